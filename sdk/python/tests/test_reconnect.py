@@ -73,6 +73,8 @@ def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(clu
         kept, deleted = (link.cluster.map(run, range(6), ordered=False, max_workers=1) for _ in range(2))
         jobs = [cluster.job(results.job) for results in (kept, deleted)]
         wait_until(lambda: kept.done and deleted.done)
+        # The first `submit` asks for the nodes, so it would wait for the end of the break.
+        link.cluster.submit(abs, 0).result(TIMEOUT)
         link.cut()
         late = link.cluster.submit(abs, -1)
         assert [job.wait(TIMEOUT).state for job in jobs] == ['cancelled'] * 2

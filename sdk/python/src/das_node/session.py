@@ -13,7 +13,7 @@ from urllib.parse import quote
 from .calls import Call
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, Refused, SessionLost
-from .models import Failure
+from .models import Failure, JobView
 from .objects import Objects
 from .patience import retry_while
 from .pickling import decode_outcome, to_error
@@ -192,7 +192,8 @@ class Session:
 
     def _has_lost_lease(self) -> bool:
         """Raises `Refused` if the job is deleted."""
-        return self._connection.call('GET', f'/v1/jobs/{self.job}').get('failure', {}).get('code') == EXPIRED_CODE
+        view: JobView = self._connection.call('GET', f'/v1/jobs/{self.job}')
+        return 'failure' in view and view['failure']['code'] == EXPIRED_CODE
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
         text = line.get('value')
