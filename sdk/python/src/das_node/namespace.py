@@ -124,7 +124,7 @@ def _decode(text: str) -> Any:
 
 def _update(owner: object, name: str, new: Any) -> None:
     """Changes an object in place if possible, because other modules may have imported it."""
-    old = getattr(owner, name, MISSING)
+    old: Any = getattr(owner, name, MISSING)
     # In a sandbox, a path that the module has derived from `__file__` is right only here.
     if isinstance(old, (str, os.PathLike, dict, list, tuple)) and BUNDLE_FOLDER in repr(old):
         return

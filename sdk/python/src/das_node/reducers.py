@@ -63,7 +63,7 @@ def _create_dispatcher(function: Callable[..., Any], registry: dict[type, Any]) 
 
 def adopt_registered_modules() -> None:
     """Follows `register_pickle_by_value` of an installed cloudpickle."""
-    registered = getattr(sys.modules.get('cloudpickle'), 'list_registry_pickle_by_value', set)()
+    registered: set[str] = getattr(sys.modules.get('cloudpickle'), 'list_registry_pickle_by_value', set)()
     cloudpickle._PICKLE_BY_VALUE_MODULES = registered
 
 

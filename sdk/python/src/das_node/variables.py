@@ -178,7 +178,7 @@ def _list_computed(file: str) -> frozenset[str]:
             tree = ast.parse(opened.read())
     except (OSError, SyntaxError, ValueError):
         return frozenset()
-    names = set()
+    names: set[str] = set()
     for statement in tree.body:
         if not (isinstance(statement, (ast.Assign, ast.AnnAssign)) and _is_placeholder(statement.value)):
             names.update(_list_bound(statement))
