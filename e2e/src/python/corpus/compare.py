@@ -11,6 +11,7 @@ import concurrent.futures.process
 import faulthandler
 import functools
 import json
+import multiprocessing
 import os
 import re
 import sys
@@ -93,6 +94,7 @@ def explain(title, local, das, codes):
 
 
 def main(root, keywords, pattern=''):
+    multiprocessing.set_start_method('fork')
     root, keywords = Path(root).absolute(), json.loads(keywords)
     programs = read_programs(pattern)
     titles = [title for title in programs if not (keywords.get('sandbox') and '[not in a sandbox]' in title)]

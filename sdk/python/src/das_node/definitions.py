@@ -8,13 +8,13 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable
 from types import CodeType, FunctionType, ModuleType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Optional
 from zlib import crc32
 
 from .errors import DasError, warn
 from .namespace import MAIN, Key, get_main_globals, read
 from .reducers import has_name
-from .stamps import ATOMS, take_stamp
+from .stamps import ATOMS, is_same, take_stamp
 from .variables import is_in_program, is_sent, list_used
 
 # These let relative imports work, and let a process that a call spawns import the script.
@@ -35,6 +35,9 @@ class Encoded(NamedTuple):
     snapshot: Snapshot | None = None
 
 
+Encode = Callable[[object, 'Snapshot', Optional[Key]], Encoded]
+
+
 class Watched(NamedTuple):
     """The variables from which a text was made. Of those that are not sent, only the identity counts."""
 
@@ -49,9 +52,10 @@ class Watched(NamedTuple):
 class Snapshot:
     """Reads each variable once. `encode` pickles the value of a variable, or a manifest if it gets no key."""
 
-    def __init__(self, encode: Callable[[object, Snapshot, Key | None], Encoded]) -> None:
+    def __init__(self, encode: Encode) -> None:
         self.watched = Watched([], [])
         self._encode = encode
+        self._stamp: list[Any] | None = None
         self._entries: dict[Key, Encoded] = {}
         self._manifests: dict[tuple[Key, ...], Encoded | None] = {}
         # The variables that are being pickled. Each one contains the next.
@@ -59,6 +63,18 @@ class Snapshot:
         # Variables that contain each other share one pickle. This gives the variable that has it.
         self._leaders: dict[Key, Key] = {}
         self._names: dict[int, str] | None = None
+
+    def seal(self) -> bool:
+        """Records the state of the variables that were read. Returns whether a later call can reuse them."""
+        # The function refers to the cluster, which a spare snapshot must not keep alive.
+        del self._encode
+        self._stamp = self.watched.take_stamp() if self._entries else None
+        return self._stamp is not None
+
+    def reopen(self, encode: Encode) -> bool:
+        """Returns whether no variable has changed since `seal`. A later call can then use this snapshot."""
+        self._encode, self._names = encode, None
+        return is_same(self._stamp, self.watched.take_stamp())
 
     def get_manifest(self, needs: tuple[Key, ...]) -> Encoded | None:
         """Returns the manifest of these variables and their dependencies. Returns None if none of them is sent."""

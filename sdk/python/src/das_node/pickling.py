@@ -45,6 +45,7 @@ class Remembered(NamedTuple):
 
 
 _remembered: WeakKeyDictionary[Objects, dict[int, Remembered]] = WeakKeyDictionary()
+_spare_snapshots: WeakKeyDictionary[Objects, dict[str, Snapshot]] = WeakKeyDictionary()
 
 
 def encode(
@@ -77,13 +78,24 @@ def encode(
     return Encoded(text, (*objects, *pickler.objects), tuple(pickler.code), sum(sizes), tuple(pickler.needs))
 
 
-def _take_snapshot(store: Objects, since: float, manifest_inline_max: int) -> Snapshot:
+def _take_snapshot(store: Objects, since: float, manifest_inline_max: int, old: Snapshot | None = None) -> Snapshot:
     def encode_part(value: object, snapshot: Snapshot, key: Key | None) -> Encoded:
         inline_max = ARGUMENTS_INLINE_MAX if key else manifest_inline_max
         return encode(value, store, since, inline_max, snapshot=snapshot, kind=VariablePickler)
 
     adopt_registered_modules()
-    return Snapshot(encode_part)
+    return old if old and old.reopen(encode_part) else Snapshot(encode_part)
+
+
+def _encode_part(part: str, value: object, store: Objects, since: float, inline_max: int) -> tuple[Encoded, Watched]:
+    """Pickles the function or the arguments of a `submit`. Reuses the variables of the last one if none has changed."""
+    spare = _spare_snapshots.setdefault(store, {})
+    snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX, spare.pop(part, None))
+    encoded = encode(value, store, since, inline_max, snapshot=snapshot)
+    watched = Watched(*map(list, snapshot.watched))
+    if snapshot.seal():
+        spare[part] = snapshot
+    return encoded, watched
 
 
 def encode_function(function: object, store: Objects, since: float) -> Encoded:
@@ -92,13 +104,12 @@ def encode_function(function: object, store: Objects, since: float) -> Encoded:
     known = remembered.get(id(function))
     if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
         return known.encoded
-    snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX)
     value = (function, is_stateless(function), *settings)
-    encoded = encode(value, store, since, 2 * FUNCTION_INLINE_MAX, snapshot=snapshot)
-    if stamp := snapshot.watched.take_stamp(function):
+    encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
+    if stamp := watched.take_stamp(function):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
-        remembered[id(function)] = Remembered(encoded, snapshot.watched, stamp, settings)
+        remembered[id(function)] = Remembered(encoded, watched, stamp, settings)
     return encoded
 
 
@@ -115,6 +126,7 @@ def encode_map_function(function: object, store: Objects, since: float) -> Encod
 def forget_functions() -> None:
     """Makes `encode_function` pickle every function again."""
     _remembered.clear()
+    _spare_snapshots.clear()
 
 
 def encode_call(
@@ -125,10 +137,11 @@ def encode_call(
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
             return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code)
-    snapshot = function.snapshot
-    text, objects, code, stored_bytes, *_ = encode(
-        (args, kwargs), store, since, ARGUMENTS_INLINE_MAX, snapshot=snapshot
-    )
+    if function.snapshot:
+        encoded = encode((args, kwargs), store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot)
+    else:
+        encoded, _ = _encode_part('arguments', (args, kwargs), store, since, ARGUMENTS_INLINE_MAX)
+    text, objects, code, stored_bytes, *_ = encoded
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
     return Encoded(f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes)
