@@ -25,7 +25,7 @@ def has_name(value: Any) -> bool:
     return read((getattr(value, '__module__', None) or '', getattr(value, '__qualname__', ''))) is value
 
 
-class Pickler(cloudpickle.Pickler):
+class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
     """Also pickles the wrappers of `functools`, and does not copy the object behind a function like `random.random`."""
 
     def reducer_override(self, value: Any) -> Any:
