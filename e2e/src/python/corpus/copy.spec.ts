@@ -10,7 +10,8 @@ needs('numpy');
 const site = new CopySite('a');
 
 /** Each program waits several seconds for its own copy. So this runs only the programs that depend on files. */
-const titles = 'module (is|finds)|imports a module|sets a global of|package|spawns|multiprocessing|its file|numpy.random';
+const titles =
+  'module (is|finds)|imports a module|sets a global of|package|spawns|multiprocessing|its file|numpy.random';
 
 it('on a copy, das_node gives the answers of a local pool', async () => {
   const names = readdirSync(__dirname).filter((name) => /\.(py|txt)$/.test(name));
