@@ -1,5 +1,6 @@
 """Measures one workload with one product, and prints the times as JSON (ms). Arguments: product, slots, rounds, workload, size."""
 import json
+import multiprocessing
 import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
@@ -13,6 +14,18 @@ PRODUCT, SLOTS, ROUNDS, WORKLOAD, SIZE = sys.argv[1], int(sys.argv[2]), int(sys.
 
 def echo(value):
     return value
+
+
+def compute(seconds, value):
+    """Uses the processor for this time. The wall clock would count the time in which other processes have it."""
+    end = time.thread_time() + seconds
+    while time.thread_time() < end:
+        pass
+    return value
+
+
+def read_last(array):
+    return float(array[-1])
 
 
 @contextmanager
@@ -36,6 +49,9 @@ def open_pool():
 
         with open_dask() as client:
             yield partial(client.submit, pure=False), lambda fn, items: dask.bag.from_sequence(items, npartitions=16 * SLOTS).map(fn).compute()
+    elif PRODUCT == 'multiprocessing':
+        with multiprocessing.Pool(SLOTS) as pool:
+            yield None, pool.map
     else:
         from joblib.externals import loky
 
@@ -72,9 +88,32 @@ def measure_submit():
         return measure(lambda: [future.result() for future in [submit(echo, n) for n in range(SIZE)]], list(range(SIZE)))
 
 
-def measure_map():
+def measure_map(function=echo):
     with open_pool() as (_, map_all):
-        return measure(lambda: list(map_all(echo, range(SIZE))), list(range(SIZE)))
+        return measure(lambda: list(map_all(function, range(SIZE))), list(range(SIZE)))
+
+
+def measure_short():
+    return measure_map(partial(compute, 0.0001))
+
+
+def measure_long():
+    return measure_map(partial(compute, 0.001))
+
+
+def measure_arrays():
+    """Sends ten different arrays, one to each call. They change in each round, so that no product can reuse a copy."""
+    import numpy
+
+    arrays = [numpy.full(SIZE * 125_000, 1000.0 * number) for number in range(10)]
+
+    def work():
+        for array in arrays:
+            array[-1] += 1
+        return list(map_all(read_last, arrays)) == [array[-1] for array in arrays]
+
+    with open_pool() as (_, map_all):
+        return measure(work, True)
 
 
 def measure_loop():
@@ -94,7 +133,7 @@ def measure_grid():
         return measure(lambda: search.fit(X, y).best_score_ > 0.9, True)
 
 
-def measure_array():
+def measure_shared():
     """Sends an array to 20 calls. It changes in each round, so that no product can reuse an earlier copy."""
     import numpy
 
