@@ -165,3 +165,9 @@ def test_a_node_that_does_not_find_the_proof_is_named(run_python, tmp_path):
         print(type(error).__name__, error)
     """)
     assert line.startswith('WorkspaceUnavailable') and 'sandbox=True' in line
+
+
+def test_a_large_array_is_in_shared_memory(cluster):
+    numpy = pytest.importorskip('numpy')
+    maps = cluster.submit(lambda array: open('/proc/self/maps').read(), numpy.zeros(100_000))
+    assert '/memfd:das-' in maps.result()

@@ -5,10 +5,11 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
-from itertools import repeat
+from itertools import chain, islice, repeat
 from typing import Any
 
 from .calls import Call
+from .chunks import BLOCK_CALLS, Chunk, Chunker, count_probes, is_block, is_plain_block
 from .errors import NotReachable
 from .pickling import encode_call, encode_map_function, name_unsent
 from .pool import Pool
@@ -52,6 +53,8 @@ class Feeder:
         self._calls_max, self._bytes_max = ahead
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
         self._calls_min = 2 * pool.launcher.slots
+        self._released = 0
+        # The bytes of the calls that have an item for themselves.
         self._sizes: dict[int, int] = {}
         self._bytes = 0
         self._began = time.monotonic()
@@ -60,14 +63,17 @@ class Feeder:
         # Other iterables, such as data loaders, can yield the same array again with other contents.
         self._is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
         self._function = encode_map_function(fn, pool.launcher.objects, self._began)
+        probes = count_probes(tally.total, pool.launcher.slots, pool.launcher.keywords) if self._is_plain else None
+        self._chunker = Chunker(tally, self._function, probes, pool.put_back) if probes else None
 
-    def release(self, index: int) -> None:
-        """Makes room for further calls, because the reader has taken this result."""
-        self._bytes -= self._sizes.pop(index)
+    def release(self, index: int, count: int) -> None:
+        """Makes room for further calls, because the reader has taken the results from `index` on."""
+        self._released += count
+        self._bytes -= self._sizes.pop(index, 0)
 
     def is_hungry(self) -> bool:
         """Returns whether there is room for enough calls to be worth a request."""
-        ahead = len(self._sizes)
+        ahead = self.count - self._released
         has_bytes = self._bytes < self._bytes_max * REFILL_SHARE or ahead < self._calls_min
         return not self.is_exhausted and has_bytes and ahead < self._calls_max * REFILL_SHARE
 
@@ -76,16 +82,18 @@ class Feeder:
         may_pause = not self._is_static and self._calls_max != math.inf
         turn_end = time.monotonic() + TURN
         while not self.tally.is_abandoned and (group := self._read_group(GROUP_CALLS if self._is_static else 1)):
-            self.pool.add([call for call in group if call.item])
+            self.pool.add([call for call in group if call.item or is_block(call)])
             if may_pause and time.monotonic() > turn_end and not self.tally.outcomes.empty():
                 return
 
     def _read_group(self, size: int) -> list[Call]:
-        """Returns the next calls for which there is room. A call that has no item has failed already."""
+        """Returns the next calls for which there is room. A single call that has no item has failed already."""
         group: list[Call] = []
-        sizes = self._sizes
-        for _ in range(int(min(size, self._calls_max - len(sizes)))):
-            if self._bytes >= self._bytes_max and len(sizes) >= self._calls_min:
+        room = int(min(size, self._calls_max - (self.count - self._released)))
+        if room and (block := self._read_block(min(room, BLOCK_CALLS))):
+            return [block]
+        for _ in range(room):
+            if self._bytes >= self._bytes_max and len(self._sizes) >= self._calls_min:
                 break
             try:
                 args = next(self._rows)
@@ -98,11 +106,22 @@ class Feeder:
                 break
         return group
 
+    def _read_block(self, size: int) -> Chunk | None:
+        """Returns None from the first block on whose arguments cannot share a pickle."""
+        rows = list(islice(self._rows, size)) if self._chunker else []
+        if self._chunker and rows and is_plain_block(rows):
+            self.count += len(rows)
+            return Chunk(self._chunker, self._moment, None, self.count - len(rows), rows)
+        if rows:
+            self._chunker, self._rows = None, chain(rows, self._rows)
+        return None
+
     def _create_call(self, args: tuple[Any, ...], since: float) -> Call:
         call, size = Call(self.tally, self._moment, None, self.count), 0
         self.count += 1
         try:
-            item = call.item = encode_call(self._function, args, {}, self.pool.launcher.objects, since)
+            launcher = self.pool.launcher
+            item = call.item = encode_call(self._function, args, {}, launcher.objects, since, launcher.may_share)
             size = len(item.text) + item.stored_bytes
         except Exception as error:
             self.tally.finish(call, None, name_unsent(error, f'item {call.index}', args))

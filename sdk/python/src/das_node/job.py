@@ -8,6 +8,7 @@ import threading
 import traceback
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, lru_cache, partial
+from time import monotonic
 from typing import Any
 
 from . import wire, worker
@@ -16,9 +17,14 @@ from .inherited import adopt_logging, run_filtered
 from .namespace import create_main, install, keep, kept, map_object
 from .reports import pending, start_reporting, take_report
 from .settings import apply_settings
+from .shared_arrays import NotShared, map_shared
 from .tracebacks import format_call
 
 RESULT_INLINE_MAX = 1024 * 1024
+# A chunk should take the first time, and ends after the second (s), or when its outcomes have this length.
+CHUNK_TIME = 0.01
+CHUNK_TIME_MAX = 0.05
+CHUNK_CHARS = 256 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
 PYTHON = '%d.%d' % sys.version_info[:2]
 NO_GUARD = nullcontext()
@@ -28,21 +34,53 @@ _preparing = threading.Lock()
 
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
-    """Returns the outcome of a call. An exception is an outcome too, unless the call has a retry left."""
+    """Returns the outcome of a call or a chunk. An exception is an outcome too, unless the call has a retry left."""
+    function_text, arguments = item.split(' ')
+    if arguments[0] == wire.CHUNK_MARK:
+        return _run_chunk(function_text, wire.decode(arguments[1:], map_object), guard)
+    outcome = _run(function_text, arguments, guard)
+    return outcome if isinstance(outcome, str) else wire.encode_inline(pickle.dumps(outcome, wire.PROTOCOL))
+
+
+def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractContextManager[None]) -> str:
+    """Runs at least one call. The client sends the rest again."""
+    outcomes: list[object] = []
+    began, chars, must_end = monotonic(), 0, False
+    for args in rows:
+        outcomes.append(outcome := _run(function_text, args, guard))
+        if type(outcome) is str:
+            chars += len(outcome)
+            # The caller must see the output of a call soon, and only once if a later call ends the process.
+            must_end = chars > CHUNK_CHARS or outcome[0] == wire.REPORT_MARK
+        if must_end or monotonic() - began > CHUNK_TIME_MAX:
+            break
+    size = len(outcomes) if must_end else int(len(outcomes) * CHUNK_TIME / (monotonic() - began + 1e-9))
+    return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes), wire.PROTOCOL))
+
+
+def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractContextManager[None]) -> object:
+    """Returns the text of an outcome, or the result itself if it is a small number or None."""
     function = args = kwargs = None
     try:
-        function_text, arguments_text = item.split(' ')
         with guard:
             function = load_function(function_text)
-            args, kwargs = wire.decode(arguments_text, map_object)
+            args, kwargs = wire.decode(arguments, _map_argument) if isinstance(arguments, str) else (arguments, {})
         with guard:
             result = function(*args, **kwargs)
+        if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
+            return result
         outcome = encode_result(result)
+    except NotShared:
+        return wire.SHARED_MARK
     except BaseException as error:
         if has_retry(error):
             raise
         outcome = wire.ERROR_MARK + encode_result(describe(error, function, args, kwargs))
     return take_report(encode_error, encode_result) + outcome if pending else outcome
+
+
+def _map_argument(name: str) -> object:
+    return map_shared(name) if name[0] == wire.SHARED_MARK else map_object(name)
 
 
 def has_retry(error: BaseException) -> bool:
@@ -103,8 +141,6 @@ def prepare_process() -> Exception | None:
 
 
 def encode_result(value: object) -> str:
-    if type(value) in PLAIN_TYPES and sys.getsizeof(value) < 64:
-        return wire.encode_inline(pickle.dumps(value, wire.PROTOCOL))
     try:
         return wire.encode(value, pickle.dumps, store_object, RESULT_INLINE_MAX)
     except (pickle.PicklingError, AttributeError, TypeError):

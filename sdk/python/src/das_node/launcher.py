@@ -12,6 +12,7 @@ from .bundle import Bundle
 from .calls import Moment
 from .connection import Connection
 from .errors import warn
+from .in_place import InPlace
 from .inherited import describe_logging
 from .modes import Mode
 from .objects import Objects
@@ -40,6 +41,8 @@ class Launcher:
         self.connection = connection
         self.objects = objects
         self.mode = mode
+        # Only a worker in place can open the memory of this process.
+        self.may_share = isinstance(mode, InPlace)
         # The keywords that the caller has given. `mode` adds them to each job.
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')

@@ -12,6 +12,7 @@ from zlib import crc32
 
 from .connection import Connection
 from .errors import Refused
+from .shared_arrays import Shared, SharedArrays
 
 # The deadline of a socket applies to a whole write, so large objects are written in pieces of this size.
 PIECE_BYTES = 1024 * 1024
@@ -44,6 +45,15 @@ class Objects:
         self._connection = connection
         self._stored: dict[str, float] = {}
         self._arrays: dict[tuple[int, int], Seen] = {}
+        # None after a worker has failed to open a shared array.
+        self.shared: SharedArrays | None = SharedArrays()
+
+    def share(self, data: bytes | PickleBuffer, since: float) -> Shared | None:
+        """Returns the name of a copy of an array in shared memory. None if the cluster must store the data."""
+        interface = getattr(memoryview(data).obj, '__array_interface__', None)
+        if isinstance(data, bytes) or interface is None or (shared := self.shared) is None:
+            return None
+        return shared.share(interface['data'][0], data.raw(), since)
 
     def store(self, data: bytes | PickleBuffer, since: float) -> str:
         """Stores bytes and returns their digest. An array is not read again if it was read after `since`."""

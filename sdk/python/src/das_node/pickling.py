@@ -23,6 +23,7 @@ from .output import Cell, warn_again
 from .picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
 from .reducers import adopt_registered_modules
 from .settings import read_settings
+from .shared_arrays import Shared
 from .stamps import is_same, is_stateless
 from .tracebacks import add_source_lines
 
@@ -44,6 +45,14 @@ class Remembered(NamedTuple):
     settings: object
 
 
+class ChunkOutcome(NamedTuple):
+    """The first calls of a chunk. `errors` has the exceptions by position, and `size` suits further such calls."""
+
+    size: int
+    values: list[Any]
+    errors: dict[int, BaseException]
+
+
 _remembered: WeakKeyDictionary[Objects, dict[int, Remembered]] = WeakKeyDictionary()
 _spare_snapshots: WeakKeyDictionary[Objects, dict[str, Snapshot]] = WeakKeyDictionary()
 
@@ -56,6 +65,7 @@ def encode(
     *,
     snapshot: Snapshot | None = None,
     kind: type[CallPickler] = CallPickler,
+    may_share: bool = False,
 ) -> Encoded:
     """Pickles a value, and stores its large parts. Arrays are taken as they were at any time after `since`."""
     variables = snapshot or _take_snapshot(store, since, FUNCTION_INLINE_MAX)
@@ -70,7 +80,7 @@ def encode(
         return file.getvalue()
 
     def store_part(data: bytes | pickle.PickleBuffer) -> str:
-        objects.append(store.store(data, since))
+        objects.append((may_share and store.share(data, since)) or store.store(data, since))
         sizes.append(memoryview(data).nbytes)
         return objects[-1]
 
@@ -87,11 +97,11 @@ def _take_snapshot(store: Objects, since: float, manifest_inline_max: int, old: 
     return old if old and old.reopen(encode_part) else Snapshot(encode_part)
 
 
-def _encode_part(part: str, value: object, store: Objects, since: float, inline_max: int) -> tuple[Encoded, Watched]:
+def _encode_part(part: str, value: object, store: Objects, since: float, inline_max: int, may_share: bool = False) -> tuple[Encoded, Watched]:
     """Pickles the function or the arguments of a `submit`. Reuses the variables of the last one if none has changed."""
     spare = _spare_snapshots.setdefault(store, {})
     snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX, spare.pop(part, None))
-    encoded = encode(value, store, since, inline_max, snapshot=snapshot)
+    encoded = encode(value, store, since, inline_max, snapshot=snapshot, may_share=may_share)
     watched = Watched(*map(list, snapshot.watched))
     if snapshot.seal():
         spare[part] = snapshot
@@ -130,21 +140,37 @@ def forget_functions() -> None:
 
 
 def encode_call(
-    function: Encoded, args: tuple[Any, ...], kwargs: Mapping[str, Any], store: Objects, since: float
+    function: Encoded,
+    args: tuple[Any, ...],
+    kwargs: Mapping[str, Any],
+    store: Objects,
+    since: float,
+    may_share: bool = False,
 ) -> Encoded:
-    """Returns the item of a call."""
+    """Returns the item of a call. With `may_share`, it can refer to the memory of this process."""
     if not kwargs and PLAIN_TYPES.issuperset(map(type, args)):
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
             return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code)
+    value = (args, kwargs)
     if function.snapshot:
-        encoded = encode((args, kwargs), store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot)
+        encoded = encode(value, store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot, may_share=may_share)
     else:
-        encoded, _ = _encode_part('arguments', (args, kwargs), store, since, ARGUMENTS_INLINE_MAX)
+        encoded, _ = _encode_part('arguments', value, store, since, ARGUMENTS_INLINE_MAX, may_share)
     text, objects, code, stored_bytes, *_ = encoded
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
     return Encoded(f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes)
+
+
+def store_shared(item: Encoded, store: Objects) -> Encoded:
+    """Returns an item whose arrays are in the cluster, and not in the memory of this process."""
+    text, objects = item.text, list(item.objects)
+    for position, name in enumerate(objects):
+        if isinstance(name, Shared):
+            objects[position] = store.store(pickle.PickleBuffer(name.view), 0)
+            text = text.replace(name, objects[position])
+    return item._replace(text=text, objects=tuple(objects))
 
 
 def name_unsent(error: BaseException, subject: str, args: tuple[Any, ...]) -> BaseException:
@@ -178,6 +204,17 @@ def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, B
         raised = RemoteError(f'{type_name}: {message}', type_name=type_name, traceback=trace)
     BaseException.__setattr__(raised, '__cause__', RemoteTraceback(trace))
     return None, raised
+
+
+def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
+    """Returns the outcomes of a chunk. `decode` gets those that are text."""
+    size, values = wire.decode(text[1:], bytes)
+    errors = {}
+    for position, outcome in enumerate(values) if str in map(type, values) else ():
+        if isinstance(outcome, str):
+            values[position], error = decode(outcome)
+            errors.update({} if error is None else {position: error})
+    return ChunkOutcome(size, values, errors)
 
 
 def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseException | None]:

@@ -8,11 +8,13 @@ from bisect import bisect
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import CancelledError
-from queue import SimpleQueue
+from contextlib import suppress
+from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import shutdown
 from .calls import Call, Future, Submitted, fail_all
+from .chunks import PROBE_PATIENCE, is_block
 from .definitions import Encoded
 from .errors import NotReachable, warn
 from .forks import reset_now_and_after_fork
@@ -47,6 +49,8 @@ class Pool:
         self._wakeups: SimpleQueue[None] = SimpleQueue()
         # The calls that have left the queue, but are not in a session yet.
         self._batch: list[Call] = []
+        # True if the queue may have blocks of calls that are not divided into chunks yet.
+        self._has_blocks = False
         # When the latest calls of `submit` have ended.
         self._ends: deque[float] = deque(maxlen=1024)
 
@@ -59,7 +63,8 @@ class Pool:
         item: Encoded | BaseException
         try:
             with retry_until(None):
-                item = encode_call(encode_function(fn, objects, since), args, kwargs, objects, since)
+                function = encode_function(fn, objects, since)
+                item = encode_call(function, args, kwargs, objects, since, self.launcher.may_share)
         except (Exception, SystemExit) as error:
             item = name_unsent(error, f'the call of {getattr(fn, "__name__", "a function")}', (*args, *kwargs.values()))
         future: Future[Any] = Future(self.abort)
@@ -73,6 +78,7 @@ class Pool:
             if self._is_closed or shutdown.is_exiting:
                 raise RuntimeError(f'cannot schedule new futures after {"interpreter " * shutdown.is_exiting}shutdown')
             self._queue += calls
+            self._has_blocks |= any(map(is_block, calls[:1]))
             if self._thread is None:
                 self._thread = threading.Thread(target=self._run, name='das-calls', daemon=True)
                 self._thread.start()
@@ -90,6 +96,7 @@ class Pool:
 
     def cancel_queued(self) -> None:
         """Cancels the calls that have not been sent. The first call of a pool counts as started, as with an idle worker."""
+        self._divide_blocks()
         calls = self._take_queued()
         started = 0 if self._sessions.all or self._batch else 1
         self._queue += calls[:started] + [call for call in calls[started:] if not call.owner.cancel_unsent(call)]
@@ -138,21 +145,31 @@ class Pool:
 
     def _run(self) -> None:
         while True:
+            self._divide_blocks()
             if self._sessions.count_room():
                 with retry_while(self._is_batch_wanted):
                     self._send_batch()
-            if self._sessions.end_unneeded(lambda: bool(self._queue) or not self._is_closed, self._put_back):
+            if self._sessions.end_unneeded(lambda: bool(self._queue) or not self._is_closed, self.put_back):
                 self._wake()
             with self._lock:
                 if not self._queue and not self._sessions.all:
                     self._thread = None
                     return
-            self._wakeups.get()
+            with suppress(Empty):
+                self._wakeups.get(timeout=PROBE_PATIENCE / 4 if self._has_blocks else None)
+
+    def _divide_blocks(self) -> None:
+        with self._lock:
+            if self._has_blocks:
+                calls = self._take_queued()
+                self._queue += (one for call in calls for one in (call.owner.divide(call) if is_block(call) else [call]))
+                self._has_blocks = any(map(is_block, self._queue))
 
     def _is_batch_wanted(self) -> bool:
         return any(not call.owner.is_abandoned for call in self._batch)
 
-    def _put_back(self, calls: list[Call]) -> None:
+    def put_back(self, calls: list[Call]) -> None:
+        """Queues calls before all others, also in a closed pool. Only the threads of the pool may call it."""
         with self._lock:
             self._queue.extendleft(reversed(calls))
 
@@ -160,7 +177,7 @@ class Pool:
         try:
             self._fill_batch()
             if self._batch:
-                self._sessions.send(self._batch, self._put_back)
+                self._sessions.send(self._batch, self.put_back)
         except BaseException as error:
             is_final = isinstance(error, NotReachable) and self._is_batch_wanted()
             fail_all(self._batch + (self._take_queued() if is_final else []), error)
@@ -172,7 +189,7 @@ class Pool:
         chars, objects, room = 0, set[str](), None
         for _ in range(len(self._queue)):
             with self._lock:
-                if not self._queue:
+                if not self._queue or is_block(self._queue[0]):
                     return
                 if self._batch and self._queue[0].moment is not self._batch[0].moment:
                     break

@@ -6,10 +6,11 @@ import re
 import threading
 import time
 import warnings
+from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import CancelledError, TimeoutError
 from queue import Empty
-from typing import TypeVar, cast
+from typing import TypeVar
 
 from .errors import Refused, publish
 from .feeder import Feeder
@@ -43,6 +44,8 @@ class Results(Iterator[T]):
         self._on_end = [on_end]
         self._lock = threading.Lock()
         self._early: dict[int, Outcome] = {}
+        # The results that are next. `_read` counts them already.
+        self._ready: deque[T] = deque()
         self._read = 0
         self._is_over = False
         try:
@@ -73,11 +76,22 @@ class Results(Iterator[T]):
         return self._tally.total
 
     def __next__(self) -> T:
+        while True:
+            # The lock would take longer than a short call.
+            try:
+                return self._ready.popleft()
+            except IndexError:
+                pass
+            self._wait()
+
+    def _wait(self) -> None:
         with self._lock:
+            if self._ready:
+                return
             if self._is_over:
                 raise StopIteration
             try:
-                _, value, error = self._take()
+                _, values, error = self._take()
                 if error is not None and self._raises:
                     # A StopIteration of the function would look like the end of the results.
                     if isinstance(error, StopIteration):
@@ -87,12 +101,12 @@ class Results(Iterator[T]):
                 self._is_over = True
                 self.cancel()
                 raise
-        return cast(T, value if error is None else error)
+            self._ready += values
 
     def _take(self) -> Outcome:
         feeder = self._feeder
         while not self._tally.is_abandoned:
-            if (self._read % 500 == 0 or self._tally.outcomes.empty()) and feeder.is_hungry():
+            if feeder.is_hungry():
                 self._feed()
             if feeder.is_exhausted and self._read == feeder.count:
                 raise feeder.error or StopIteration
@@ -100,8 +114,8 @@ class Results(Iterator[T]):
             if outcome and self._ordered and outcome[0] != self._read:
                 self._early[outcome[0]] = outcome
             elif outcome:
-                self._read += 1
-                feeder.release(outcome[0])
+                self._read += len(outcome[1])
+                feeder.release(outcome[0], len(outcome[1]))
                 return outcome
         raise CancelledError
 
@@ -118,6 +132,7 @@ class Results(Iterator[T]):
     def cancel(self) -> None:
         """Stops the calls that have not ended. Reading a further result raises `CancelledError`."""
         self._tally.is_abandoned = True
+        self._ready.clear()
         self._tally.outcomes.put(None)
         if self._tally.done < self._feeder.count:
             self._feeder.pool.drop_abandoned()

@@ -7,6 +7,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any
 from urllib.parse import quote
 
@@ -16,10 +17,10 @@ from .errors import DasError, Refused, SessionLost
 from .models import Failure, JobView
 from .objects import Objects
 from .patience import retry_while
-from .pickling import decode_outcome, to_error
+from .pickling import ChunkOutcome, decode_chunk, decode_outcome, store_shared, to_error
 from .submission import Accepted
 from .watcher import Watcher
-from .wire import REPORT_MARK
+from .wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK
 
 # With these codes, the job has accepted none of the items, and will accept no others.
 CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
@@ -41,6 +42,7 @@ class Session:
         objects: Objects,
         job: Accepted,
         on_change: Callable[[], None],
+        put_back: Callable[[list[Call]], None],
     ) -> None:
         self.job = job.view['id']
         self.calls: dict[int, Call] = {}
@@ -53,6 +55,7 @@ class Session:
         self._connection = connection
         self._objects = objects
         self._on_change = on_change
+        self._put_back = put_back
         self._proof = job.proof
         self._service = job.service
         self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
@@ -76,8 +79,10 @@ class Session:
 
     def send(self, calls: Sequence[Call]) -> None:
         """Adds calls to the job. If this raises, the session must not get further calls."""
+        for call in calls if self._objects.shared is None else ():
+            call.item = call.item and store_shared(call.item, self._objects)
         items = [call.item for call in calls if call.item]
-        objects = {digest for item in items for digest in item.objects} - self._named
+        objects = {digest for item in items for digest in item.objects if digest[0] != SHARED_MARK} - self._named
         query = f'from={self._count}' + (f'&objects={",".join(objects)}' if objects else '')
         body = ('"' + '"\n"'.join([item.text for item in items]) + '"\n').encode()
         # An outcome can arrive before the response.
@@ -196,14 +201,26 @@ class Session:
         return 'failure' in view and view['failure']['code'] == EXPIRED_CODE
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
-        text = line.get('value')
-        if text is None or REPORT_MARK in text:
+        text, decode = line.get('value'), partial(self._decode, call)
+        if text == SHARED_MARK:
+            self._objects.shared = None
+            self._put_back([call] if self.calls.pop(line['item'], None) else [])
+            return
+        if text is None:
             self._watcher.catch_up()
-        value, error = decode_outcome(text, self._objects, call.owner.cell) if text else (None, to_error(line['error']))
-        if error is not None and text:
-            self._watcher.raised += 1
-        if isinstance(error, Refused) and error.code == 'OBJECT_NOT_FOUND' and self._has_lost_lease():
+            value, error = None, to_error(line['error'])
+        else:
+            value, error = (decode_chunk(text, decode), None) if text[0] == CHUNK_MARK else decode(text)
+        errors = value.errors.values() if type(value) is ChunkOutcome else [error]
+        if any(isinstance(one, Refused) and one.code == 'OBJECT_NOT_FOUND' for one in errors) and self._has_lost_lease():
             # The cluster has deleted the result during a break. The call stays, so that it is sent again.
             return
         if self.calls.pop(line['item'], None):
             call.owner.finish(call, value, error)
+
+    def _decode(self, call: Call, text: str) -> tuple[Any, BaseException | None]:
+        if text[0] == REPORT_MARK:
+            self._watcher.catch_up()
+        value, error = decode_outcome(text, self._objects, call.owner.cell)
+        self._watcher.raised += error is not None
+        return value, error

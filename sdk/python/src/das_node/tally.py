@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
+from collections.abc import Mapping, Sequence
 from concurrent.futures import CancelledError
 from queue import SimpleQueue
 from typing import Any, Optional
@@ -12,8 +13,8 @@ from .calls import Call
 from .output import find_cell
 from .tracebacks import name_item
 
-# The position of a call, its result, and its exception.
-Outcome = tuple[int, Any, Optional[BaseException]]
+# The position of a call, with the results from there on, or with its exception, which then also is its only result.
+Outcome = tuple[int, Sequence[Any], Optional[BaseException]]
 
 
 class Tally:
@@ -51,16 +52,25 @@ class Tally:
         self.is_placed.set()
 
     def finish(self, call: Call, value: Any, error: BaseException | None) -> None:
-        if error is not None:
-            name_item(error, call.index)
+        self.finish_many(call.index, [value], {} if error is None else {0: error})
+
+    def finish_many(self, first: int, values: Sequence[Any], errors: Mapping[int, BaseException]) -> None:
+        """Receives the outcomes of the calls from `first` on. `errors` has positions in `values`, in ascending order."""
         with self._lock:
-            self.done += 1
-            self.failed += error is not None
+            self.done += len(values)
+            self.failed += len(errors)
             if self._bar is not None:
-                self._bar.update()
+                self._bar.update(len(values))
         if self.done == self.total:
             self.end()
-        self.outcomes.put((call.index, value, error))
+        start = 0
+        for end in (*errors, len(values)):
+            if start < end:
+                self.outcomes.put((first + start, values[start:end], None))
+            if (error := errors.get(end)) is not None:
+                name_item(error, first + end)
+                self.outcomes.put((first + end, [error], error))
+            start = end + 1
 
     def cancel_unsent(self, call: Call) -> bool:
         self.finish(call, None, CancelledError())

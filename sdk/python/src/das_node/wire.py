@@ -1,8 +1,9 @@
 """The text in which values travel between the client and its workers. Both sides use this module.
 
-    value   = (base64 of a pickle | "@" digest of a pickle) {"," digest of a buffer}
-    item    = value of the function " " value of (args, kwargs)
+    value   = (base64 of a pickle | "@" digest of a pickle) {"," (digest of a buffer | "#" name of a shared buffer)}
+    item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args)
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
+            | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach
     report  = "~" [value of a list of warnings] "~"; only if the call has printed or warned
     warning = (value of the object or None, nearest built-in class, message, file, line, count, module, imported module)
 
@@ -20,6 +21,8 @@ from typing import Any
 PROTOCOL = 5
 ERROR_MARK = '!'
 REPORT_MARK = '~'
+CHUNK_MARK = '*'
+SHARED_MARK = '#'
 # Each object costs a request and an open file. So smaller buffers, and any further ones, stay in the pickle.
 BUFFER_BYTES_MIN = 64 * 1024
 BUFFERS_MAX = 32
