@@ -97,7 +97,9 @@ def _take_snapshot(store: Objects, since: float, manifest_inline_max: int, old: 
     return old if old and old.reopen(encode_part) else Snapshot(encode_part)
 
 
-def _encode_part(part: str, value: object, store: Objects, since: float, inline_max: int, may_share: bool = False) -> tuple[Encoded, Watched]:
+def _encode_part(
+    part: str, value: object, store: Objects, since: float, inline_max: int, may_share: bool = False
+) -> tuple[Encoded, Watched]:
     """Pickles the function or the arguments of a `submit`. Reuses the variables of the last one if none has changed."""
     spare = _spare_snapshots.setdefault(store, {})
     snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX, spare.pop(part, None))

@@ -162,7 +162,9 @@ class Pool:
         with self._lock:
             if self._has_blocks:
                 calls = self._take_queued()
-                self._queue += (one for call in calls for one in (call.owner.divide(call) if is_block(call) else [call]))
+                self._queue += (
+                    one for call in calls for one in (call.owner.divide(call) if is_block(call) else [call])
+                )
                 self._has_blocks = any(map(is_block, self._queue))
 
     def _is_batch_wanted(self) -> bool:

@@ -212,7 +212,10 @@ class Session:
         else:
             value, error = (decode_chunk(text, decode), None) if text[0] == CHUNK_MARK else decode(text)
         errors = value.errors.values() if type(value) is ChunkOutcome else [error]
-        if any(isinstance(one, Refused) and one.code == 'OBJECT_NOT_FOUND' for one in errors) and self._has_lost_lease():
+        if (
+            any(isinstance(one, Refused) and one.code == 'OBJECT_NOT_FOUND' for one in errors)
+            and self._has_lost_lease()
+        ):
             # The cluster has deleted the result during a break. The call stays, so that it is sent again.
             return
         if self.calls.pop(line['item'], None):
