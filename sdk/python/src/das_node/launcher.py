@@ -99,7 +99,6 @@ class Launcher:
         """Adapts to the size of the cluster."""
         nodes = self.connection.list_nodes()
         self.slots = count_slots(nodes)
-        self.calls_in_flight_max = max(64, 8 * self.slots)
         self.mode.check_nodes(nodes)
 
 

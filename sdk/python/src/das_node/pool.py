@@ -27,7 +27,7 @@ from .sessions import Sessions
 BATCH_CHARS = 768 * 1024
 IN_FLIGHT_CHARS = 4 * 1024 * 1024
 # A call that was sent cannot be cancelled. So beyond those for its workers, a pool sends only the work of this time (s).
-IN_FLIGHT_TIME = 0.05
+IN_FLIGHT_TIME = 0.2
 
 
 class Pool:
@@ -52,7 +52,7 @@ class Pool:
         # True if the queue may have blocks of calls that are not divided into chunks yet.
         self._has_blocks = False
         # When the latest calls of `submit` have ended.
-        self._ends: deque[float] = deque(maxlen=1024)
+        self._ends: deque[float] = deque(maxlen=2048)
 
     def submit(
         self, fn: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any], since: float | None = None
@@ -226,7 +226,7 @@ class Pool:
         launcher = self.launcher
         at_once = launcher.max_workers or launcher.slots * (launcher.keywords.get('items_per_slot') or 1)
         # As in `ProcessPoolExecutor`, each worker has one call and finds the next one waiting.
-        return 2 * at_once + 1 + min(recent, launcher.calls_in_flight_max)
+        return 2 * at_once + 1 + recent
 
     def _notice_change(self) -> None:
         """Wakes the thread after outcomes have arrived, unless it has nothing to do."""
