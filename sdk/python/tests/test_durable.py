@@ -45,6 +45,7 @@ def test_only_what_is_missing_or_has_changed_is_computed(run_python, tmp_path):
     again = run([3, 2, 2, -1, 1], '\n\nimport other\noffset = 0')
     assert again == [(30, True), (20, False), (20, True), (None, True), (10, False)]
     assert run([1], 'offset = 1') == [(11, True)]
+    assert run([1], 'offset = 1; import decimal; decimal.getcontext().prec = 3') == [(11, True)]
     assert run([1], 'offset = 0; model.FACTOR = 7') == [(7, True)]
     (tmp_path / 'model.py').write_text('FACTOR = 10\ndef scale(x): return FACTOR * -x')
     assert run([1]) == [(-10, True)]

@@ -19,6 +19,7 @@ from .modules import list_imported_files, list_imports
 from .namespace import MAIN, Key, read
 from .picklers import Ref
 from .reducers import CACHED_FUNCTION, dump_result, has_name
+from .stamps import read_loose_globals
 from .variables import is_sent, list_used, list_used_by_code
 from .vendor import cloudpickle
 from .wire import PROTOCOL
@@ -114,7 +115,7 @@ class _Walk:
             self._add_parts(kind.__name__, sorted(value, key=self._rank) if self._enters_sets else ())
         elif kind is tuple:
             self._add_parts('tuple', value)
-        elif self._refer and isinstance(value, (FunctionType, type, ModuleType, Ref)):
+        elif self._refer and isinstance(value, (FunctionType, CACHED_FUNCTION, type, ModuleType, Ref)):
             self._add_parts('definition', [self._refer(value)])
         elif id(value) in self._seen:
             self._add_parts('seen', [self._seen[id(value)][0]])
@@ -168,7 +169,8 @@ class _Walk:
             return 'dispatcher', value.registry.items()
         self.needs.update(list_used_by_code(value))
         cells = [_read_cell(cell) for cell in value.__closure__ or ()]
-        return 'function', [value.__code__, value.__defaults__, value.__kwdefaults__, vars(value), *cells]
+        loose = read_loose_globals(value)
+        return 'function', [value.__code__, value.__defaults__, value.__kwdefaults__, vars(value), loose, *cells]
 
     def _split_object(self, value: Any) -> tuple[str, Iterable[object]]:
         module = type(getattr(value, '__self__', None)).__module__ if type(value).__module__ == 'builtins' else ''

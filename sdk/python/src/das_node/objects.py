@@ -12,7 +12,7 @@ from zlib import crc32
 
 from .connection import Connection
 from .errors import Refused
-from .shared_arrays import Shared, SharedArrays
+from .shared_arrays import Shared, SharedArrays, find_owner
 
 # The deadline of a socket applies to a whole write, so large objects are written in pieces of this size.
 PIECE_BYTES = 1024 * 1024
@@ -50,10 +50,10 @@ class Objects:
 
     def share(self, data: bytes | PickleBuffer, since: float) -> Shared | None:
         """Returns the name of a copy of an array in shared memory. None if the cluster must store the data."""
-        interface = getattr(memoryview(data).obj, '__array_interface__', None)
-        if isinstance(data, bytes) or interface is None or (shared := self.shared) is None:
+        array = memoryview(data).obj
+        if isinstance(data, bytes) or not hasattr(array, '__array_interface__') or (shared := self.shared) is None:
             return None
-        return shared.share(interface['data'][0], data.raw(), since)
+        return shared.share(array, data.raw(), since)
 
     def store(self, data: bytes | PickleBuffer, since: float) -> str:
         """Stores bytes and returns their digest. An array is not read again if it was read after `since`."""
@@ -80,10 +80,7 @@ class Objects:
             return seen.digest
         checksum = crc32(view)
         digest = seen.digest if seen and seen.checksum == checksum else sha256(view).hexdigest()
-        # Pickling creates temporary views. The memory lives as long as the array that they are views of.
-        while isinstance(getattr(array, 'base', None), type(array)):
-            array = array.base
-        arrays[key] = Seen(digest, checksum, now, weakref.ref(array, lambda _: arrays.pop(key, None)))
+        arrays[key] = Seen(digest, checksum, now, weakref.ref(find_owner(array), lambda _: arrays.pop(key, None)))
         return digest
 
     def _ensure_stored(self, digest: str, view: memoryview) -> None:

@@ -11,6 +11,7 @@ import os
 import time
 import weakref
 from contextlib import suppress
+from typing import Any
 
 from .wire import SHARED_MARK
 
@@ -30,6 +31,8 @@ class Shared(str):
     view: memoryview
     # When the array last had the content of the copy (`time.monotonic`).
     read_at: float
+    # A temporary array leaves its address to the next one, so the address alone does not identify an array.
+    owner: weakref.ref[Any]
 
 
 class SharedArrays:
@@ -39,16 +42,16 @@ class SharedArrays:
         self._all: weakref.WeakValueDictionary[str, Shared] = weakref.WeakValueDictionary()
         self._latest: weakref.WeakValueDictionary[tuple[int, int], Shared] = weakref.WeakValueDictionary()
 
-    def share(self, address: int, view: memoryview, since: float) -> Shared | None:
-        """Returns a copy of the array at `address`, as it was at any time after `since`. None if there is no room."""
-        now, key = time.monotonic(), (address, len(view))
+    def share(self, array: Any, view: memoryview, since: float) -> Shared | None:
+        """Returns a copy of the memory of an array, as it was at any time after `since`. None if there is no room."""
+        now, key, owner = time.monotonic(), (array.__array_interface__['data'][0], len(view)), find_owner(array)
         shared = self._latest.get(key)
-        if shared and shared.read_at > since:
+        if shared and shared.read_at > since and shared.owner() is owner:
             return shared
         if not (shared and _is_equal(shared.view, view)):
             shared = self._copy(view) if self._has_room(len(view)) else None
         if shared:
-            shared.read_at = now
+            shared.read_at, shared.owner = now, weakref.ref(owner)
             self._latest[key] = self._all[str(shared)] = shared
         return shared
 
@@ -68,6 +71,13 @@ class SharedArrays:
             shared.view = memoryview(mmap.mmap(file, 0, access=mmap.ACCESS_READ))
             return shared
         return None
+
+
+def find_owner(array: Any) -> Any:
+    """Returns the array with which the memory of a view lives. Pickling creates temporary views."""
+    while isinstance(getattr(array, 'base', None), type(array)):
+        array = array.base
+    return array
 
 
 def _create_file(name: str) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dis
+import sys
 from collections.abc import Iterable
 from enum import Enum
 from functools import lru_cache, partial
@@ -12,6 +13,7 @@ from typing import Any
 
 from .namespace import MAIN, MISSING
 from .reducers import CACHED_FUNCTION, has_name
+from .vendor import cloudpickle
 
 ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes, range})
 CONTAINERS = frozenset({tuple, list, set, frozenset})
@@ -42,7 +44,7 @@ def is_same(old: list[Any] | None, new: list[Any] | None) -> bool:
 def _list_children(value: Any) -> Any:
     kind = type(value)
     if kind is FunctionType:
-        return [value.__code__, *list_captured(value)] if _is_copied(value) else ()
+        return [value.__code__, *list_captured(value), *read_loose_globals(value).values()] if _is_copied(value) else ()
     if kind in CONTAINERS:
         return value
     if kind is dict:
@@ -87,6 +89,14 @@ def list_captured(function: FunctionType) -> list[Any]:
         except ValueError:
             values.append(MISSING)
     return values
+
+
+def read_loose_globals(function: FunctionType) -> dict[str, Any]:
+    """Returns the global variables of a function that belong to no module, as after `exec` or under a profiler."""
+    variables = function.__globals__
+    if getattr(sys.modules.get(variables.get('__name__', '')), '__dict__', None) is variables:
+        return {}
+    return {name: variables[name] for name in cloudpickle._extract_code_globals(function.__code__) if name in variables}
 
 
 def is_stateless(value: Any, depth: int = 8) -> bool:

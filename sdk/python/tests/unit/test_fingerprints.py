@@ -29,6 +29,8 @@ Pair = collections.namedtuple('Pair', 'a b')
 def add(n): return lambda x: x + n
 @functools.cache
 def count(n): return n and count(n - 1) + (n in {'a', 'b', 'c'})
+@functools.cache
+def get_limit(): return limit
 
 limit, nodes = 1, [Node(name) for name in 'abcd']
 for node in nodes: node.others.update(nodes)
@@ -38,10 +40,11 @@ values = [
     [add(1), add(2)], [add(2), add(1)], count, random.random, random.choice, functools.partial(add, 1), abs,
     functools.singledispatch(lambda x: 1), functools.singledispatch(lambda x: 2),
     lambda x=1: x, lambda x=2: x, collections.OrderedDict(a=1), collections.OrderedDict(a=2), collections.deque([1]),
+    eval('lambda: n', {'n': 1}), eval('lambda: n', {'n': 2}), get_limit,
 ]
 for value in values: print(Fingerprints().compute(value).hex())
 limit = 2
-print(Fingerprints().compute(Box()).hex())
+for value in (Box(), get_limit): print(Fingerprints().compute(value).hex())
 """
 
 
