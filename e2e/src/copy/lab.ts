@@ -13,6 +13,8 @@ export interface LabOptions {
   readonly uid?: number;
   /** @default true */
   readonly hasFuse?: boolean;
+  /** @default 1 */
+  readonly slots?: number;
 }
 
 const programs = ['Rscript', 'ffmpeg', 'java', 'tesseract', 'gcc', 'sort', 'find', 'tar', 'gzip'];
@@ -37,11 +39,13 @@ export class Lab {
   /** The path at which the test finds the home of the machine's user. */
   readonly home = join(this.#root, 'home');
   readonly #enter: string[];
+  readonly #slots: number;
 
   constructor(
     readonly name: string,
-    { network, uid = 1, hasFuse = true }: LabOptions,
+    { network, uid = 1, hasFuse = true, slots = 1 }: LabOptions,
   ) {
+    this.#slots = slots;
     const devices = join(this.#root, 'devices');
     for (const folder of [devices, this.home]) mkdirSync(folder);
     chmodSync(this.home, 0o711);
@@ -66,7 +70,7 @@ export class Lab {
       HOME: '/home/lab',
       DAS_HOME: '/home/lab/das',
       DAS_LABELS: 'site=lab',
-      DAS_SLOTS: '1',
+      DAS_SLOTS: String(this.#slots),
       DAS_TEST_RUN: process.env['DAS_TEST_RUN'],
     };
     return startProcess([...this.#enter, 'bash', '-c', `${das}\n${line}`], '/', env).ended;

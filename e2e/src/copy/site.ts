@@ -1,4 +1,4 @@
-// Two machines in one cluster: the submitter's runs `node-1`, and the other one `lab-2`, which gets only copies. Each node has one slot.
+// Two machines in one cluster: the submitter's runs `node-1`, and the other one `lab-2`, which gets only copies. By default, each has one slot.
 import { spawn } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -30,7 +30,7 @@ export class CopySite {
   #user: User | undefined;
 
   /** `letter` must differ between the files. */
-  constructor(letter: string) {
+  constructor(letter: string, labSlots = 1) {
     needs('mount', 'iproute', 'fuse');
     const machines = (this.machines = new TwoMachines(`c${letter}`, 44));
     beforeAll(() => machines.make());
@@ -42,7 +42,7 @@ export class CopySite {
     beforeAll(async () => {
       this.terminal = open();
       await this.#connect();
-      this.lab = (await this.addLab('lab-2')).lab;
+      this.lab = (await this.addLab('lab-2', { slots: labSlots })).lab;
     });
     beforeEach(() => void (this.terminal = open()));
     // The job of a failed test must not keep the only slot of a node.

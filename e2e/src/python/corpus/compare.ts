@@ -4,14 +4,16 @@ import { createTestFolder } from '@das/testing/folder';
 import { pythonClusterForTests, pythons, runChecked } from '../pytest.js';
 
 /** The last line of `compare.py` if all of at least 60 programs agree. */
-const allAgree = /^([6-9]\d|\d{3}) of \1 programs agree$/m;
+export const allAgree = /^([6-9]\d|\d{3}) of \1 programs agree$/m;
+
+/** A worker loses its variables if another program needs its slot. */
+export const slots = 12;
 
 /** Declares a test that runs the corpus on a cluster of its own. */
 export function compareCorpus(title: string, sandbox: boolean): void {
   const { getEnv } = pythonClusterForTests(pythons.debian, {
     nodes: 1,
-    // A worker loses its variables if another program needs its slot.
-    slots: 12,
+    slots,
     ...(!sandbox && { inPlace: true, env: { HOME: createTestFolder() } }),
   });
   it(`${title}, das_node gives the answers of a local pool`, async () => {
