@@ -1,6 +1,7 @@
 """What happens to calls when their client exits, is interrupted, is killed, forks or is idle."""
 
 import signal
+import threading
 from concurrent import futures
 from pathlib import Path
 
@@ -125,3 +126,15 @@ def test_the_import_is_light(run_python):
     assert [path.name for path in Path(worker.__file__).parents[1].glob('das*') if '.egg' not in path.name] == [
         'das_node'
     ]
+
+
+def test_the_call_that_cancel_futures_spares_runs_although_the_thread_has_seen_an_empty_queue(cluster, monkeypatch):
+    executor, may_run = Executor(1, cluster=cluster), threading.Event()
+    pool = executor._pool
+    run = pool._run
+    monkeypatch.setattr(pool, '_run', lambda: may_run.wait(TIMEOUT) and run())
+    first, second = executor.submit(abs, -1), executor.submit(abs, -2)
+    thread = pool._thread
+    second.add_done_callback(lambda _: (may_run.set(), thread.join(TIMEOUT)))
+    executor.shutdown(cancel_futures=True)
+    assert first.result(0) == 1

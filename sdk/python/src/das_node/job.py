@@ -6,13 +6,14 @@ import pickle
 import sys
 import threading
 import traceback
+import warnings
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, lru_cache, partial
 from time import monotonic
 from typing import Any
 
-from . import wire, worker
-from .errors import WorkerCrashed
+from . import namespace, wire, worker
+from .errors import DasWarning, WorkerCrashed
 from .inherited import adopt_logging, run_filtered
 from .namespace import create_main, install, keep, kept, map_object
 from .reports import pending, start_reporting, take_report
@@ -28,6 +29,7 @@ CHUNK_CHARS = 256 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
 PYTHON = '%d.%d' % sys.version_info[:2]
 NO_GUARD = nullcontext()
+SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables of a later one. Pass them as arguments'
 
 # With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
 _preparing = threading.Lock()
@@ -65,8 +67,11 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
         with guard:
             function = load_function(function_text)
             args, kwargs = wire.decode(arguments, _map_argument) if isinstance(arguments, str) else (arguments, {})
+        changes = namespace.changes
         with guard:
             result = function(*args, **kwargs)
+        if changes != namespace.changes:
+            warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
             return result
         outcome = encode_result(result)

@@ -30,6 +30,8 @@ MISSING = object()
 # The functions and manifests that are loaded, by their text. They are valid until a variable gets a new value.
 kept: dict[str, Any] = {}
 _texts: dict[Key, str] = {}
+# How often the caller has replaced the value of a variable.
+changes = 0
 _pending: dict[Key, str] = {}
 _lock = threading.RLock()
 
@@ -92,6 +94,7 @@ def find(module: str, name: str, checksum: int = 0) -> Any:
 
 
 def _define(key: Key) -> None:
+    global changes
     text = _pending.pop(key, None)
     if text is None:
         return
@@ -100,6 +103,7 @@ def _define(key: Key) -> None:
     group = [key, *(other for other in _pending if other[0] == MAIN == module and _pending[other] == text)]
     for member in group[1:]:
         del _pending[member]
+    changes += key in _texts
     if module != MAIN:
         # The code may import the module only on a path that this call does not take.
         with suppress(ImportError):

@@ -79,7 +79,11 @@ class Pool:
                 raise RuntimeError(f'cannot schedule new futures after {"interpreter " * shutdown.is_exiting}shutdown')
             self._queue += calls
             self._has_blocks |= any(map(is_block, calls[:1]))
-            if self._thread is None:
+            self._start_thread()
+
+    def _start_thread(self) -> None:
+        with self._lock:
+            if self._thread is None and self._queue:
                 self._thread = threading.Thread(target=self._run, name='das-calls', daemon=True)
                 self._thread.start()
         self._wake()
@@ -100,7 +104,8 @@ class Pool:
         calls = self._take_queued()
         started = 0 if self._sessions.all or self._batch else 1
         self._queue += calls[:started] + [call for call in calls[started:] if not call.owner.cancel_unsent(call)]
-        self._wake()
+        # The thread ends if it sees the queue while it is empty.
+        self._start_thread()
         sent = self._batch + [call for session in list(self._sessions.all) for call in session.calls.copy().values()]
         if sum(call.owner.is_paced and not call.owner.is_abandoned for call in sent) > self._count_in_flight_max():
             warn(

@@ -7,9 +7,10 @@ import io
 import sys
 from collections import Counter
 from collections.abc import Callable
+from enum import Enum
 from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, resolve_bases
 from typing import Any
-from weakref import WeakSet
+from weakref import WeakKeyDictionary
 
 from .namespace import MAIN, find, read
 from .vendor import cloudpickle
@@ -17,7 +18,8 @@ from .vendor import cloudpickle
 CACHED_FUNCTION = type(functools.cache(len))
 
 _class_counts: Counter[str] = Counter()
-_received_classes: WeakSet[type] = WeakSet()
+# The classes of the caller, with the names of the attributes that it has sent.
+_received_classes: WeakKeyDictionary[type, set[str]] = WeakKeyDictionary()
 
 
 def has_name(value: Any) -> bool:
@@ -69,14 +71,30 @@ def adopt_registered_modules() -> None:
 
 def reduce_sent_class(kind: type, reduced: tuple[Any, ...]) -> tuple[Any, ...]:
     """Changes how cloudpickle sends a class by value, so that it returns by reference and its text is repeatable."""
-    create, (*arguments, identity, extra), state, *rest = reduced
+    create, (*arguments, identity, extra), state, *_ = reduced
     if '#' not in identity:
         _class_counts[kind.__qualname__] += 1
         identity = f'{kind.__qualname__}#{_class_counts[kind.__qualname__]}'
         cloudpickle._lookup_class_or_track(identity, kind)
     # pickle adds this attribute when it meets the first instance.
     state[0].pop('__slotnames__', None)
-    return (_receive_class, (create, *arguments, identity, extra), state, *rest)
+    members = {member.name: read_member(member) for member in kind} if issubclass(kind, Enum) else {}
+    return _receive_class, (create, *arguments, identity, extra), (state, members), None, None, _fill_class
+
+
+def read_member(member: Enum) -> dict[str, Any]:
+    """Returns the attributes that the program has given to a member of an enumeration. cloudpickle omits them."""
+    return {name: value for name, value in vars(member).items() if not name[0] == name[-1] == '_'}
+
+
+def _fill_class(kind: Any, sent: tuple[Any, dict[str, dict[str, Any]]]) -> None:
+    state, members = sent
+    for name in (_received_classes[kind] - state[0].keys()) & vars(kind).keys():
+        delattr(kind, name)
+    _received_classes[kind] = set(state[0])
+    cloudpickle._class_setstate(kind, state)
+    for name, attributes in members.items():
+        vars(kind[name]).update(attributes)
 
 
 def _receive_class(create: Callable[..., type], *arguments: Any) -> type:
@@ -91,7 +109,7 @@ def _receive_class(create: Callable[..., type], *arguments: Any) -> type:
     finally:
         for ancestor, hook in hooks.items():
             ancestor.__init_subclass__ = hook
-    _received_classes.add(kind)
+    _received_classes.setdefault(kind, set())
     return kind
 
 

@@ -12,7 +12,7 @@ from types import BuiltinFunctionType, CodeType, FunctionType, MethodDescriptorT
 from typing import Any
 
 from .namespace import MAIN, MISSING
-from .reducers import CACHED_FUNCTION, has_name
+from .reducers import CACHED_FUNCTION, has_name, read_member
 from .vendor import cloudpickle
 
 ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes, range})
@@ -57,7 +57,9 @@ def _list_children(value: Any) -> Any:
         return (value.__self__,)
     if wrapped := list_wrapped(value):
         return wrapped
-    return () if isinstance(value, Enum) or kind.__name__ == '_tuplegetter' else None
+    if isinstance(value, Enum):
+        return read_member(value).values() if _is_copied(kind) else ()
+    return () if kind.__name__ == '_tuplegetter' else None
 
 
 def _is_copied(value: Any) -> bool:
@@ -67,7 +69,11 @@ def _is_copied(value: Any) -> bool:
 def _list_attributes(kind: type) -> Iterable[object]:
     """Omits the bookkeeping of Python, such as `__dataclass_fields__`."""
     for name, value in vars(kind).items():
-        if type(value) is FunctionType or not (name[0] == name[-1] == '_' or name == '_abc_impl'):
+        if (
+            type(value) is FunctionType
+            or type(value) in ATOMS
+            or not (name[0] == name[-1] == '_' or name == '_abc_impl')
+        ):
             yield value
 
 
