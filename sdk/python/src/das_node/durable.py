@@ -14,6 +14,7 @@ from itertools import repeat
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
+from .configured import read_configuration
 from .connection import Connection
 from .definitions import Encoded
 from .errors import warn
@@ -23,7 +24,6 @@ from .models import ENDED, JobView
 from .outcome_lines import follow_outcomes, is_result
 from .pickling import encode_call, encode_map_function, name_unsent
 from .scripts import Job
-from .settings import read_settings
 from .submission import get_trace_headers
 
 KEY_BYTES = 16
@@ -53,7 +53,7 @@ class DurableMap:
         fingerprints, began = Fingerprints(), time.monotonic()
         self._function = encode_map_function(fn, launcher.objects, began)
         # The limit of recursion changes no result, and the libraries of a notebook raise it at any time.
-        settings = {module: value for module, value in read_settings().items() if module != 'sys'}
+        settings = {module: value for module, value in read_configuration().items() if module != 'sys'}
         self._digest = fingerprints.compute_once((fn, settings)).hex()
         self._read_input(iterables, fingerprints, began)
         launcher.mode.get_bundle({code for item in self._items for code in item.code})

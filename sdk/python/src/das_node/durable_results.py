@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from collections.abc import Generator, Iterator
 from concurrent.futures import CancelledError, TimeoutError
@@ -45,6 +46,9 @@ class DurableResults(Iterator[T]):
         stored, sources = calls.start()
         self.total, self.reused = len(calls.keys), len(stored)
         self._done = self.reused
+        if stored:
+            note = f'{len(stored):,} of {self.total:,} results of {calls.name!r} are from an earlier run'
+            print(f'das: {note}. If data files or packages have changed, use a new name', file=sys.stderr)
         arrivals = self._receive(stored, sources, progress)
         self._arrivals = _sort(arrivals) if ordered else arrivals
 

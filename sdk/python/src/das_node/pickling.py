@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from . import wire
+from .configured import read_configuration, warn_of_setters
 from .definitions import Encoded, Snapshot, Watched
 from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
 from .inherited import describe_filters
@@ -22,7 +23,6 @@ from .objects import Objects
 from .output import Cell, warn_again
 from .picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
 from .reducers import adopt_registered_modules
-from .settings import read_settings
 from .shared_arrays import Shared
 from .stamps import is_same, is_stateless
 from .tracebacks import add_source_lines
@@ -112,12 +112,13 @@ def _encode_part(
 
 def encode_function(function: object, store: Objects, since: float) -> Encoded:
     """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
-    remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
+    remembered, settings = _remembered.setdefault(store, {}), (read_configuration(), describe_filters())
     known = remembered.get(id(function))
     if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
         return known.encoded
     value = (function, is_stateless(function), *settings)
     encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
+    warn_of_setters(watched.sent)
     if stamp := watched.take_stamp(function):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
@@ -130,8 +131,9 @@ def encode_map_function(function: object, store: Objects, since: float) -> Encod
     snapshot = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX)
     # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
     sharing = is_stateless(function) or (type(function) is FunctionType and since)
-    value = (function, sharing, read_settings(), describe_filters())
+    value = (function, sharing, read_configuration(), describe_filters())
     encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot)
+    warn_of_setters(snapshot.watched.sent)
     return encoded._replace(snapshot=snapshot)
 
 

@@ -87,7 +87,7 @@ def list_used_by_code(function: FunctionType) -> Iterator[Key]:
         return
     own, names = _list_names(function.__code__)
     if home == MAIN and {'eval', 'globals'}.intersection(own):
-        own += tuple(name for name, value in variables.items() if name[0] != '_' and _is_plain(value))
+        own += tuple(name for name, value in variables.items() if name[0] != '_' and is_plain(value))
     yield from ((home, name) for name in own)
     candidates = [*map(variables.get, own), *map(sys.modules.get, names), *list_captured(function)]
     seen = set()
@@ -127,12 +127,12 @@ def is_sent(key: Key, value: Any) -> bool:
     if callable(value) and has_name(value):
         return (value.__module__, value.__qualname__) != key
     is_own_record = is_record(value) and (is_in_program(type(value).__module__) or 'Namespace' in type(value).__name__)
-    if _is_plain(vars(value) if is_own_record else value):
+    if is_plain(vars(value) if is_own_record else value):
         return True
     return ('.' not in name and name not in source.computed) or name.rpartition('.')[2] in _find_changed(_read_script())
 
 
-def _is_plain(value: Any) -> bool:
+def is_plain(value: Any) -> bool:
     """Returns whether a value is small, and a copy of it is as good as the original."""
     parts = [value]
     for part in parts:

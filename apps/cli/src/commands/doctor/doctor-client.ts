@@ -13,6 +13,8 @@ export async function describePythonClient(folder = clientFolder): Promise<Findi
   if (wheel === undefined && !names.includes('pyproject.toml')) return [];
   const path = join(folder, wheel ?? '');
   const word = /^[\w./@+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
-  const says = `to use the cluster from Python, run in your environment: python3 -m pip install ${word}`;
+  // Debian and others refuse pip outside a virtual environment (PEP 668). The package has no dependencies that could conflict.
+  const outside = 'outside a virtual environment, add --user --break-system-packages';
+  const says = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${word}`;
   return [{ level: 'ok', what: 'client', says }];
 }
