@@ -212,7 +212,7 @@ def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, B
 
 def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
     """Returns the outcomes of a chunk. `decode` gets those that are text."""
-    size, values = wire.decode(text[1:], bytes)
+    size, values = wire.decode(text[1:], str.encode)
     errors = {}
     for position, outcome in enumerate(values) if str in map(type, values) else ():
         if isinstance(outcome, str):

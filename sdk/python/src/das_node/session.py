@@ -206,6 +206,7 @@ class Session:
             self._objects.shared = None
             self._put_back([call] if self.calls.pop(line['item'], None) else [])
             return
+        error: BaseException | None
         if text is None:
             self._watcher.catch_up()
             value, error = None, to_error(line['error'])

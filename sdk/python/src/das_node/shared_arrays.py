@@ -65,7 +65,7 @@ class SharedArrays:
         with suppress(ImportError, OSError):
             file = _create_file(f'das-{token}')
             shared = Shared(f'{SHARED_MARK}{os.getpid()}.{file}.{token}')
-            weakref.finalize(shared, os.close, file).atexit = False
+            weakref.finalize(shared, os.close, file).atexit = False  # type: ignore[misc]
             with open(file, 'wb', closefd=False) as writer:
                 writer.write(view)
             shared.view = memoryview(mmap.mmap(file, 0, access=mmap.ACCESS_READ))
