@@ -31,6 +31,17 @@ def test_a_call_that_outlasts_its_cell_still_shows_there(kernel):
     assert kernel.shown[first].startswith('from a child\n') and 'UserWarning: too late' in kernel.shown[first]
 
 
+def test_a_map_with_a_name_shows_its_output_under_its_cell(kernel):
+    first = kernel.run("""
+        def talk(word):
+            print(word)
+            warnings.warn('named')
+        results = cluster.map(talk, ['hello'], name='talk', progress=False)
+    """)
+    assert kernel.show('_ = list(results)') == ''
+    assert 'hello\n' in kernel.shown[first] and 'UserWarning: named' in kernel.shown[first]
+
+
 def test_a_traceback_shows_the_item_and_the_lines_of_the_cell(kernel):
     kernel.run("""
         def invert(n):

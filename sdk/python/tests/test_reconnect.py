@@ -1,6 +1,7 @@
 """A break of the network between the client and the cluster. The limits are short, so a few seconds exceed all of them."""
 
 import os
+import signal
 import socket
 import threading
 from concurrent import futures
@@ -93,3 +94,28 @@ def test_a_timeout_ends_the_wait_during_a_break(link):
     with pytest.raises(futures.TimeoutError):
         next(results)
     link.cluster.close()
+
+
+@pytest.mark.parametrize('is_named', [False, True])
+def test_ctrl_c_ends_the_program_during_a_break(cluster, link, start_python, is_named):
+    name = create_name()
+    program = start_python(f"""
+        import signal, time
+        from das_node import Cluster, connection, worker
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        connection.WARN_AFTER, connection.select_addresses = 0, lambda *args, **kwargs: []
+        def hold(name):
+            with worker.lock(name):
+                time.sleep({TIMEOUT})
+        with Cluster('http://127.0.0.1:{link.server_address[1]}') as cluster:
+            results = cluster.map(hold, [{name!r}], name={name if is_named else None!r})
+            print(results.{'jobs[0]' if is_named else 'job'}, flush=True)
+            next(results)
+    """)
+    job = cluster.job(program.stdout.readline().strip())
+    wait_until(lambda: is_held(name))
+    link.cut()
+    assert any('keeps trying' in line for line in program.stderr)
+    program.send_signal(signal.SIGINT)
+    assert program.wait(TIMEOUT) == -signal.SIGINT
+    job.cancel()

@@ -111,9 +111,9 @@ def test_a_worker_that_cannot_open_the_memory_gets_the_array_from_the_cluster(ru
 
 
 def test_calls_use_one_copy_of_an_array_until_it_changes():
-    arrays, data = SharedArrays(), bytearray(1001)
-    first = arrays.share(1, memoryview(data), time.monotonic())
-    assert arrays.share(1, memoryview(data), time.monotonic()) is first
+    arrays, data = SharedArrays(), numpy.zeros(1001, numpy.uint8)
+    first = arrays.share(data, memoryview(data), time.monotonic())
+    assert arrays.share(data, memoryview(data), time.monotonic()) is first
     data[-1] = 1
-    second = arrays.share(1, memoryview(data), time.monotonic())
+    second = arrays.share(data, memoryview(data), time.monotonic())
     assert (first.view[-1], second.view[-1]) == (0, 1)

@@ -78,7 +78,8 @@ def test_output_appears_while_the_call_runs(cluster, capsys):
 
 def test_omitted_output_is_counted(cluster, capsys):
     cluster.submit(print, '\n' * 20_009).result(TIMEOUT)
-    assert '10 lines dropped' in capsys.readouterr().err
+    shown = capsys.readouterr().err
+    assert '10 lines dropped' in shown and 'log_size=' in shown
 
 
 @pytest.mark.parametrize('action', ['default', 'always', 'ignore', 'error'])

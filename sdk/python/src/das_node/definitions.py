@@ -11,6 +11,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, Optional
 from zlib import crc32
 
+from .changes import find_changed_by_code
 from .errors import DasError, warn
 from .namespace import MAIN, Key, get_main_globals, read
 from .reducers import has_name
@@ -63,6 +64,9 @@ class Snapshot:
         # Variables that contain each other share one pickle. This gives the variable that has it.
         self._leaders: dict[Key, Key] = {}
         self._names: dict[int, str] | None = None
+        # The first variable that contains an object without a name. The reference keeps the ID of the object in use.
+        self._owners: dict[int, tuple[Key, object]] = {}
+        self._sharing: set[tuple[Key, Key]] = set()
 
     def seal(self) -> bool:
         """Records the state of the variables that were read. Returns whether a later call can reuse them."""
@@ -95,7 +99,26 @@ class Snapshot:
         manifest = self._encode([(key, found[key].text) for key in keys], self, None)
         objects = (digest for part in (manifest, *found.values()) for digest in part.objects)
         code = tuple(code for entry in found.values() for code in entry.code)
+        self._warn_of_sharing(keys, code)
         return Encoded(manifest.text, tuple(dict.fromkeys(objects)), code)
+
+    def note_part(self, value: object) -> None:
+        """Records that the variable that is being pickled gets a copy of a mutable object."""
+        if self._open:
+            owner, _ = self._owners.setdefault(id(value), (self._open[-1], value))
+            if owner != self._open[-1]:
+                self._sharing.add((owner, self._open[-1]))
+
+    def _warn_of_sharing(self, keys: list[Key], code: tuple[CodeType, ...]) -> None:
+        """Two copies of an object are harmless while the calls only read them."""
+        for pair in sorted(self._sharing):
+            is_split = set(pair) <= set(keys) and len({self._leaders.get(key, key) for key in pair}) == 2
+            first, second = (name for _, name in pair)
+            if is_split and any({first, second} & find_changed_by_code(one) for one in code):
+                warn(
+                    f'the global variables {first} and {second} share an object, but calls get a copy in each. '
+                    'Assign that object to a global variable of the script'
+                )
 
     def _get_entry(self, key: Key) -> Encoded:
         """Returns a variable. Its text is empty if it is not sent."""

@@ -43,6 +43,7 @@ class DurableResults(Iterator[T]):
         self._raises = raises
         self._deadline = deadline
         self._is_cancelled = False
+        self._cell = find_cell()
         stored, sources = calls.start()
         self.total, self.reused = len(calls.keys), len(stored)
         self._done = self.reused
@@ -68,7 +69,9 @@ class DurableResults(Iterator[T]):
                 raise
             objects = self._calls.launcher.objects
             value, error = (
-                decode_outcome(line['value'], objects) if 'value' in line else (None, to_error(line['error']))
+                decode_outcome(line['value'], objects, self._cell)
+                if 'value' in line
+                else (None, to_error(line['error']))
             )
         if error is not None and self._raises:
             self._arrivals.close()
@@ -111,7 +114,7 @@ class DurableResults(Iterator[T]):
     def _follow(self, source: Source) -> Iterator[Arrival]:
         job, indexes, is_own = source
         watcher = Watcher(self._calls.launcher.connection, job._view, lambda: True)
-        watcher.printer.place(0, [find_cell()])
+        watcher.printer.place(0, [self._cell])
         try:
             with closing(follow_outcomes(self._calls.launcher.connection, job.id)) as lines:
                 for line in lines:

@@ -15,6 +15,7 @@ from typing import Any
 from . import namespace, wire, worker
 from .errors import DasWarning, WorkerCrashed
 from .inherited import adopt_logging, run_filtered
+from .lost_state import watch
 from .namespace import create_main, install, keep, kept, map_object
 from .reports import pending, start_reporting, take_report
 from .settings import apply_settings
@@ -68,8 +69,13 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
             function = load_function(function_text)
             args, kwargs = wire.decode(arguments, _map_argument) if isinstance(arguments, str) else (arguments, {})
         changes = namespace.changes
-        with guard:
-            result = function(*args, **kwargs)
+        stamps = watch.take_stamps() if watch.pool or watch.is_seed_expected else None
+        try:
+            with guard:
+                result = function(*args, **kwargs)
+        finally:
+            if stamps is not None:
+                watch.check(stamps)
         if changes != namespace.changes:
             warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
@@ -132,6 +138,7 @@ def prepare_process() -> Exception | None:
     create_main()
     if worker.is_worker():
         start_reporting()
+        watch.begin(worker.params.get('pool'))
     if 'logging' in worker.params:
         adopt_logging(worker.params['logging'])
     try:

@@ -46,6 +46,7 @@ class Launcher:
         # The keywords that the caller has given. `mode` adds them to each job.
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')
+        self._id = os.urandom(8).hex()
         self._trace: Mapping[str, str] = {}
         self._moment: Moment | None = None
         self._inspect_nodes()
@@ -72,6 +73,8 @@ class Launcher:
     def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
         spec = {**self.describe_job(), 'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS}}, 'keep': False}
+        if self.max_workers == 1:
+            spec['params']['pool'] = self._id
         return self.mode.submit_session(spec, bundle, surroundings, self._trace)
 
     def describe_job(self) -> dict[str, Any]:

@@ -45,6 +45,11 @@ def get_main_globals() -> dict[str, Any]:
     return vars(sys.modules[MAIN])
 
 
+def list_received() -> list[Key]:
+    """Returns the variables that the caller has sent."""
+    return list(_texts)
+
+
 def read(key: Key) -> Any:
     """Returns the value of a variable of this process, or `MISSING`. Runs no code of the program."""
     value: Any = sys.modules.get(key[0])

@@ -13,6 +13,7 @@ from weakref import WeakKeyDictionary
 
 from .connection import NETWORK_ERRORS, Connection
 from .errors import DasError, DasWarning
+from .keywords import FIELDS, Options
 from .models import JobView
 
 # Pause between two requests for the notes of a job that runs (s).
@@ -21,6 +22,10 @@ NOTES_PAUSE = 2.0
 WAIT_SILENT_MAX = 3.0
 # The reasons to wait that follow from the job itself.
 OWN_WAITS = ('concurrency', 'rate', 'retry', 'input', 'steps')
+# This note answers the client's own request to stop a job.
+CONFIRMATION = 'stop confirmed:'
+# A command line, or a flag with the word that may be its value.
+FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?([a-z][a-z-]*)( [^\s,;)]+)?')
 
 _shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 
@@ -30,14 +35,31 @@ def escape_controls(text: str) -> str:
     return re.sub(r'[\x00-\x08\x0b-\x1f\x7f-\x9f]', lambda found: f'\\u{ord(found[0]):04x}', text)
 
 
+def name_keywords(text: str) -> str:
+    """Replaces each flag of the command line by the keyword for the same option. Whole commands remain."""
+    # No keyword keeps output files.
+    return FLAG.sub(_name_keyword, text.replace('run it with --output-dir DIR', 'return their contents'))
+
+
+def _name_keyword(flag: re.Match[str]) -> str:
+    name, word = (flag[2] or '').replace('-', '_'), flag[3] or ''
+    name = {'timeout': 'call_timeout', 'concurrency': 'max_workers'}.get(name, name)
+    if name not in FIELDS and name not in Options.__annotations__:
+        return flag[0]
+    unit = FIELDS[name][1] if name in FIELDS else {'sandbox': 'switch', 'include': 'paths'}.get(name)
+    if unit in ('switch', 'toggle'):
+        return f'{name}={not flag[1]}{word}'
+    return f'{name}={[word[1:]]}' if word and unit in ('paths', 'variables') else f'{name}={word}'
+
+
 def show_notes(connection: Connection, notes: Iterable[str]) -> None:
     """Warns of each note that is new for the connection."""
     shown = _shown.setdefault(connection, set())
     for note in notes:
-        if note not in shown:
+        if note not in shown and not note.startswith(CONFIRMATION):
             shown.add(note)
             # No line of the caller has caused the note, so the warning has no position in the source.
-            warnings.warn_explicit(escape_controls(note), DasWarning, 'das_node', 0)
+            warnings.warn_explicit(escape_controls(name_keywords(note)), DasWarning, 'das_node', 0)
 
 
 class Notes:

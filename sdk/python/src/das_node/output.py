@@ -13,10 +13,14 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from typing import Any, Optional
 
+from .notes import name_keywords
+
 # The header of the request with which a Jupyter kernel runs a cell. None outside a kernel.
 Cell = Optional[Mapping[str, Any]]
 
 MAP_PART = re.compile(r'map:(\d+)-(\d+)(~?)')
+# The cluster adds this line to the log.
+DROPPED = re.compile(r'… \d+ lines dropped: ')
 # Number of attempts whose lines are remembered, in case their calls run again.
 ATTEMPTS_MAX = 64
 # Number of times that one warning of one call is raised again.
@@ -79,7 +83,8 @@ class Printer:
             printed[key] += 1
             if printed[key] > shown[key]:
                 shown[key] += 1
-                texts.append(line if position in unfinished else line + '\n')
+                text = name_keywords(line) if DROPPED.match(line) else line
+                texts.append(text if position in unfinished else text + '\n')
         if texts:
             cell = self._cells[bisect_right(self._starts, items.start) - 1]
             CellStream('stdout' if event['stream'] == 'stdout' else 'stderr', cell).write(''.join(texts))

@@ -118,7 +118,12 @@ class VariablePickler(CallPickler):
 
     def persistent_id(self, value: object) -> tuple[str, str, int] | None:
         # pickle does not pass these types to `reducer_override`.
-        return self._find_variable(value) if type(value) in MUTABLE_TYPES else None
+        if type(value) not in MUTABLE_TYPES:
+            return None
+        variable = self._find_variable(value)
+        if variable is None:
+            self._snapshot.note_part(value)
+        return variable
 
     def _find_variable(self, value: object) -> tuple[str, str, int] | None:
         """Returns the arguments of `namespace.find` for the value of another variable."""

@@ -17,6 +17,7 @@ from .configured import read_configuration, warn_of_setters
 from .definitions import Encoded, Snapshot, Watched
 from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
 from .inherited import describe_filters
+from .lost_state import read_news
 from .models import Failure
 from .namespace import Key
 from .objects import Objects
@@ -225,7 +226,8 @@ def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseEx
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:
-        warned = wire.decode(report, store.load) if report else ()
+        warned, news = wire.decode(report, store.load) if report else ([], [])
+        read_news(news)
         for pickled, base, message, file, line, times, module, imported in warned:
             # A module that this process has imported has warned here already.
             if imported not in sys.modules:

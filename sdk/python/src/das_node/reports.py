@@ -23,6 +23,13 @@ UNBUFFERED = 2
 
 # The warnings since the last report, each with its count and modules. The key None means that something was printed.
 pending: dict[tuple[type[Warning], str, str, int] | None, list[Any]] = {}
+_news: list[object] = []
+
+
+def add_news(news: object) -> None:
+    """Adds a finding of `lost_state` to the next report."""
+    _news.append(news)
+    pending[None] = []
 
 
 def start_reporting() -> None:
@@ -49,7 +56,8 @@ def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Ca
             (category, message, file, line), (warning, times, *modules) = key, entry
             base = next(kind for kind in category.__mro__ if kind.__module__ == 'builtins')
             warned.append((encode_warning(warning, message), base, message, file, line, times, *modules))
-    return wire.REPORT_MARK + (encode(warned) if warned else '') + wire.REPORT_MARK
+    news, _news[:] = list(_news), []
+    return wire.REPORT_MARK + (encode((warned, news)) if warned or news else '') + wire.REPORT_MARK
 
 
 def _record_warning(

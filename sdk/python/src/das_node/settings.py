@@ -9,6 +9,8 @@ from functools import reduce
 from importlib import import_module
 from typing import Any, NamedTuple
 
+from . import lost_state
+
 # A module, followed by the names of attributes and by keys. Each key is in a tuple of its own.
 Path = tuple[Any, ...]
 
@@ -59,6 +61,12 @@ SETTINGS = {
         _write_numpy,
     ),
     'csv': Setting(131_072, lambda csv: csv.field_size_limit(), lambda csv, limit: csv.field_size_limit(limit)),
+    # Workers with the same seed would repeat each other's numbers. So they only learn that the caller has one.
+    lost_state.__name__: Setting(
+        False,
+        lambda _: lost_state.is_numpy_seeded(),
+        lambda _, is_seeded: setattr(lost_state.watch, 'is_seed_expected', is_seeded),
+    ),
 }
 
 _applied: dict[str | Path, object] = {}

@@ -9,7 +9,6 @@ import ast
 import dis
 import linecache
 import os
-import re
 import sys
 from collections.abc import Iterator
 from enum import Enum
@@ -18,17 +17,13 @@ from pathlib import PurePath
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
+from .changes import find_changed_attributes, find_changed_by_functions, find_changed_variables
 from .modules import is_installed
 from .namespace import MAIN, MISSING, Key, get_main_globals, is_record, read
 from .reducers import has_name
 from .stamps import ATOMS, CONTAINERS, PARTS_MAX, list_captured, list_wrapped
 
 GLOBAL_STEPS = ('LOAD_GLOBAL', 'STORE_GLOBAL', 'DELETE_GLOBAL', 'LOAD_NAME')
-# Finds `name` in `x.name = …`, `x.name[…] += …`, `x.name.part = …` and `x.name.update(…)`.
-CHANGED_ATTRIBUTE = re.compile(
-    r'(?<!\bself)\.(\w+)(?=(?:\.\w+|\[[^]\n]*\])*'
-    r'(?: *[-+*/|]?=(?!=)|\.(?:add|append|clear|extend|fill|fit|insert|load|pop|remove|set|sort|update)\w*\())'
-)
 
 
 class Source(NamedTuple):
@@ -38,6 +33,8 @@ class Source(NamedTuple):
     modified: int | None
     # The variables that the import computes, and that no function assigns. Workers can compute them too.
     computed: frozenset[str]
+    # The variables whose object a function of the module changes.
+    changed: frozenset[str]
 
 
 _sources: dict[str, Source] = {}
@@ -129,7 +126,19 @@ def is_sent(key: Key, value: Any) -> bool:
     is_own_record = is_record(value) and (is_in_program(type(value).__module__) or 'Namespace' in type(value).__name__)
     if is_plain(vars(value) if is_own_record else value):
         return True
-    return ('.' not in name and name not in source.computed) or name.rpartition('.')[2] in _find_changed(_read_script())
+    return ('.' not in name and name not in source.computed) or _seems_changed(name, value, source)
+
+
+def _seems_changed(name: str, value: Any, source: Source) -> bool:
+    """Returns whether the program changes what a module has computed. A wrong yes only costs the time to send it."""
+    script = _read_script()
+    if name.rpartition('.')[2] in find_changed_attributes(script):
+        return True
+    # Other objects, such as loggers and connections, belong to the worker.
+    if not isinstance(value, (dict, list, set, bytearray)) and type(value).__name__ not in ('ndarray', 'DataFrame'):
+        return False
+    variables = get_main_globals()
+    return name in source.changed or any(variables.get(alias) is value for alias in find_changed_variables(script))
 
 
 def is_plain(value: Any) -> bool:
@@ -151,17 +160,11 @@ def _read_script() -> str:
     return ''.join([*linecache.getlines(variables.get('__file__') or ''), *variables.get('_ih', ())])
 
 
-@lru_cache(maxsize=1)
-def _find_changed(text: str) -> frozenset[str]:
-    """Returns the attributes that a text seems to change. A wrong one only costs the time to send it."""
-    return frozenset(CHANGED_ATTRIBUTE.findall(text))
-
-
 def _get_source(module: str) -> Source:
     source, spec = _sources.get(module), read((module, '__spec__'))
     if source is None or source.spec is not spec:
         file = read((module, '__file__'))
-        source = _sources[module] = Source(spec, _read_time(module), _list_computed(file))
+        source = _sources[module] = Source(spec, _read_time(module), *_read_file(file))
     return source
 
 
@@ -172,12 +175,17 @@ def _read_time(module: str) -> int | None:
         return None
 
 
-def _list_computed(file: str) -> frozenset[str]:
+def _read_file(file: str) -> tuple[frozenset[str], frozenset[str]]:
+    """Returns `computed` and `changed` of a `Source`."""
     try:
         with open(file, 'rb') as opened:
-            tree = ast.parse(opened.read())
+            tree = ast.parse(text := opened.read())
     except (OSError, SyntaxError, ValueError):
-        return frozenset()
+        return frozenset(), frozenset()
+    return _list_computed(tree), find_changed_by_functions(tree, text.decode(errors='replace'))
+
+
+def _list_computed(tree: ast.Module) -> frozenset[str]:
     names: set[str] = set()
     for statement in tree.body:
         if not (isinstance(statement, (ast.Assign, ast.AnnAssign)) and _is_placeholder(statement.value)):
