@@ -2,7 +2,8 @@
 // largest size, it runs another job, during which `--churn` executors crash and as many join. With `--failover`, it kills the leader during
 // a last job. Exit code 1 if a result is incomplete or the leader changed without a reason. Linux only.
 // `node bench/scale.mjs [--nodes 50,200,1000] [--slots 64] [--seconds 30,60,180] [--churn 100] [--event-seconds 60] [--item-ms 2000]
-// [--idle-seconds 15] [--failover] [--out FILE]`. `--seconds` is the work of a job for each slot, for each size.
+// [--idle-seconds 15] [--uneven] [--failover] [--out FILE]`. `--seconds` is the work of a job for each slot, for each size.
+// `--uneven` gives the executors speeds of ±20 %, because equal items reward wrong designs.
 // A run without options or with `--record` writes bench/results/scale.json, and the tables and charts of docs/internals/scale.md.
 import { loadavg } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -24,6 +25,7 @@ const {
   'event-seconds': 60,
   'item-ms': 2_000,
   'idle-seconds': 15,
+  uneven: false,
   failover: false,
   out: '',
   record: false,
@@ -47,7 +49,7 @@ async function killLeader({ nodes }, { firstAssignments }) {
 }
 
 await withScaleCluster(async (cluster) => {
-  const fleet = new Fleet(cluster, { slots: options.slots, itemMs: options['item-ms'] });
+  const fleet = new Fleet(cluster, { slots: options.slots, itemMs: options['item-ms'], isUneven: options.uneven });
   for (const [index, nodes] of sizes.entries()) {
     const start = await fleet.prepare(nodes - fleet.executors.length);
     await start();

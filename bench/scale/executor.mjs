@@ -31,6 +31,12 @@ const description = {
   machine: { cpu: 0.5, memoryBytes: gibibyte, memoryAllBytes: 256 * gibibyte, upMs: 0 },
 };
 
+const goldenRatio = 0.618_034;
+
+/** Returns the time per item of the node with this index (ms). Uneven nodes have speeds from 80 to 120 %, evenly spread for any number. */
+export const getItemMs = (itemMs, index, isUneven) =>
+  isUneven ? Math.round(itemMs / (0.8 + 0.4 * ((index * goldenRatio) % 1))) : itemMs;
+
 export class SimulatedExecutor {
   #state;
   #term = 0;

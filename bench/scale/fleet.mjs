@@ -1,7 +1,7 @@
 // The simulated executors of a cluster. Each has its own credential as a worker, and its own connection with TLS.
 import { heartbeatMs } from '../../libs/execution/dist/index.js';
 import { clock } from './cluster.mjs';
-import { SimulatedExecutor } from './executor.mjs';
+import { SimulatedExecutor, getItemMs } from './executor.mjs';
 
 const errorsShown = 5;
 
@@ -14,8 +14,9 @@ export class Fleet {
   firstAssignments = new Map();
   #admitted = 0;
 
-  constructor(cluster, { slots, itemMs }) {
+  constructor(cluster, { slots, itemMs, isUneven }) {
     this.cluster = cluster;
+    this.isUneven = isUneven;
     const onAssigned = (term) => this.firstAssignments.has(term) || this.firstAssignments.set(term, clock.monotonic());
     const onError = (error) => (this.errors += 1) <= errorsShown && console.error(`an attempt was returned: ${error}`);
     this.options = { slots, itemMs, onCommit: () => (this.commits += 1), onAssigned, onError };
@@ -24,6 +25,11 @@ export class Fleet {
 
   get slots() {
     return this.executors.length * this.options.slots;
+  }
+
+  /** The speed of the cluster if all slots are busy. */
+  get itemsPerMs() {
+    return this.executors.reduce((sum, { options }) => sum + options.slots / options.itemMs, 0);
   }
 
   get busySlots() {
@@ -37,7 +43,8 @@ export class Fleet {
     while (added.length < count) {
       this.cluster.signal.throwIfAborted();
       const credential = await this.cluster.admit(`x-${(this.#admitted += 1)}`, 'worker');
-      added.push(new SimulatedExecutor(await this.cluster.connect(credential, 'executor'), clock, this.options));
+      const options = { ...this.options, itemMs: getItemMs(this.options.itemMs, this.#admitted, this.isUneven) };
+      added.push(new SimulatedExecutor(await this.cluster.connect(credential, 'executor'), clock, options));
     }
     return async () => {
       this.executors.push(...added);

@@ -65,7 +65,8 @@ export async function measureJob(cluster, fleet, seconds, disturb = async () => 
     parts,
     partsPerSecond: round((parts * 1000) / wallMs, 1),
     busyInMiddle: round(mean(busy.slice(busy.length >> 2, Math.ceil(busy.length * 0.75)))),
-    efficiency: round((items * fleet.options.itemMs) / fleet.slots / wallMs),
+    efficiency: round(items / fleet.itemsPerMs / wallMs),
+    lostSeconds: round((wallMs - items / fleet.itemsPerMs) / 1000, 1),
     isComplete: state === 'succeeded' && (await countCorrectResults(das, job)) === items,
     busyEachSecond: busy.join(' '),
   };
