@@ -41,7 +41,7 @@ def test_another_version_of_a_package_in_a_sandbox_is_an_error(run_python):
         cluster = das_node.Cluster(sandbox=True)
         get_version = lambda: __import__('cloudpickle').__version__
         print(cluster.submit(get_version).result() == cloudpickle.__version__)
-        cloudpickle.__version__ = '0.1'
+        vars(cloudpickle).update(__version__='0.1')  # An assignment would reach the workers.
         error = das_node.Cluster(sandbox=True).submit(get_version).exception()
         print(type(error).__name__, str(error).partition(',')[0])
     """) == ['True', 'VersionMismatch cloudpickle is 0.1 here']
