@@ -247,16 +247,13 @@ export const openPartSchema = z.object({
   to: count('end of the range (exclusive)'),
   tries: count('number of earlier failures of its items'),
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
-  needsMemory: z
-    .boolean()
-    .optional()
-    .describe('the item was stopped for memory, so its retry occupies more slots; the store does not keep this'),
+  needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
+  returns: count('number of times that a node returned the part unfinished').optional(),
+  hadSecond: z.boolean().optional().describe('the part has had a second attempt, so it gets no further one'),
   state: partStateSchema,
   lastAttempt: count('highest attempt number so far'),
   live: z.array(z.object({ attempt: z.int().min(1), node: nodeIdSchema })),
-  cooldownMs: count(
-    'time until the next attempt may start (ms); for hooks, and if a script chose the time of a retry',
-  ).optional(),
+  cooldownMs: count('time until the next attempt of a hook or a retry may start (ms)').optional(),
 });
 export type OpenPart = z.infer<typeof openPartSchema>;
 

@@ -9,7 +9,7 @@ import {
   partKindSchema,
 } from '../job.js';
 import { defineOperation } from '../operation.js';
-import { attemptRefSchema, generation } from './attempt.js';
+import { attemptRefSchema, generation, rangeSchema } from './attempt.js';
 
 /* Writes of the leader, and the data that a new leader reads. The store rejects a write if a newer term exists. */
 
@@ -34,6 +34,7 @@ export type NewPart = z.infer<typeof newPartSchema>;
 
 const endedAttemptSchema = attemptRefSchema.extend({
   reason: z.string().max(200),
+  isReturn: z.boolean().optional().describe('the end counts as a return of the part'),
   slot: count('slot of the attempt').optional(),
   end: z
     .enum(['nodeLost', 'queued'])
@@ -44,8 +45,8 @@ export type EndedAttempt = z.infer<typeof endedAttemptSchema>;
 
 /**
  * Saves a batch of the leader's decisions in one transaction. These are new parts, the number of items that now belong to parts (`cut`),
- * new attempts and ended attempts. Idempotent. A decision that no longer applies is skipped, e.g. because the part was committed or the job
- * ended. `stale` contains the jobs of such decisions, and the leader reads these jobs again.
+ * new attempts and ended attempts. Idempotent. A decision that no longer applies is skipped. The leader then reads the range of each
+ * part in `refused` again, and each job in `stale`.
  */
 export const savePlan = defineOperation(
   'store.save-plan',
@@ -53,10 +54,18 @@ export const savePlan = defineOperation(
     leaderRef: leaderRefSchema,
     parts: z.array(newPartSchema).max(10_000),
     cuts: z.array(z.object({ job: jobIdSchema, generation, cut: z.int() })),
-    attempts: z.array(attemptRefSchema.extend({ node: nodeIdSchema })).max(10_000),
+    attempts: z.array(attemptRefSchema.extend({ node: nodeIdSchema, isSecond: z.boolean().optional() })).max(10_000),
     ended: z.array(endedAttemptSchema).max(10_000),
   }),
-  z.object({ outcome: z.enum(['saved', 'staleTerm']), term: z.int(), stale: z.array(jobIdSchema) }),
+  z.object({
+    outcome: z.enum(['saved', 'staleTerm']),
+    term: z.int(),
+    stale: z.array(jobIdSchema).describe('jobs whose generation, state or cut differs from the plan'),
+    refused: z
+      .array(z.object({ job: jobIdSchema, part: partIdSchema }))
+      .optional()
+      .describe('parts of other jobs for which an attempt could not start or end'),
+  }),
   { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );
 
@@ -112,9 +121,17 @@ export const loadJobs = defineOperation(
   z.object({ jobs: z.array(z.object({ record: jobRecordSchema, counts: jobCountsSchema })), more: z.boolean() }),
 );
 
-/** Returns a page of a job's open parts (pending or assigned) with their live attempts. */
+/**
+ * Returns a page of a job's open parts (pending or assigned) with their live attempts. With `range`, it returns only the parts within this
+ * range, and the counts of the range at the same moment. The reply is empty if the job has another generation.
+ */
 export const loadParts = defineOperation(
   'store.load-parts',
-  z.object({ job: jobIdSchema, generation, after: partIdSchema.optional() }),
-  z.object({ parts: z.array(openPartSchema), more: z.boolean() }),
+  z.object({
+    job: jobIdSchema,
+    generation,
+    after: partIdSchema.optional(),
+    range: rangeSchema.extend({ kind: partKindSchema }).optional(),
+  }),
+  z.object({ parts: z.array(openPartSchema), more: z.boolean(), counts: jobCountsSchema.optional() }),
 );
