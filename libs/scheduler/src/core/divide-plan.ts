@@ -13,7 +13,7 @@ export function listJobsToSave({ parts, cuts, attempts, ended }: Plan): JobId[] 
 export function dividePlan(plan: Plan): [Plan, Plan] {
   const jobs = listJobsToSave(plan);
   const first = new Set(jobs.slice(0, jobs.length >> 1));
-  const none = { drops: [], loads: [], notes: [], nextAt: undefined };
+  const none = { drops: [], loads: [], notes: [] };
   return [
     { ...plan, ...selectJobs(plan, (job) => first.has(job)), ...none },
     { ...plan, ...selectJobs(plan, (job) => !first.has(job)) },

@@ -70,7 +70,6 @@ describe('a large cluster', () => {
         { kind: 'heartbeat', heartbeat: createHeartbeat(name, size, attempts) },
         cluster.now,
       );
-    // Every plan would at least ask for the next one.
     expect(send(slots)).toEqual([]);
     expect(send(slots + 1)).toMatchObject([{ kind: 'save' }]);
   });
@@ -113,31 +112,11 @@ describe('a large cluster', () => {
 });
 
 describe('an overloaded leader', () => {
-  it('makes longer parts while saves are slow, and shorter ones afterwards', () => {
+  it('ends no attempt while saves are slow', () => {
     const { cluster } = start(10, 8, 10_000, 20);
-    const measurePartMs = (): number => {
-      cluster.run(40_000);
-      const before = { ...cluster.totals };
-      cluster.run(20_000);
-      return (cluster.totals.busyMs - before.busyMs) / (cluster.totals.parts - before.parts);
-    };
     cluster.saveMs = 1_200;
-    expect(measurePartMs()).toBeGreaterThan(10_000);
-    cluster.saveMs = 5;
-    // The budget permits parts of 4 s, and their time slice is 6 s.
-    expect(measurePartMs()).toBeLessThan(7_000);
+    cluster.run(30_000);
     expect(cluster.totals.ended).toBe(0);
-  });
-
-  it('does not delay the end of a job with long last parts', () => {
-    const { cluster, assigner } = start(20, 8, 20, 20);
-    const seconds = [];
-    while (!cluster.isDone && seconds.length < 100) {
-      assigner.overload = 4;
-      seconds.push(...runSeconds(cluster, 1));
-    }
-    // The work takes 20 s, and the budget permits last parts of 8 s.
-    expect(seconds.length).toBeLessThanOrEqual(30);
   });
 
   it('loses no node while the heartbeats of most nodes wait in its backlog', () => {

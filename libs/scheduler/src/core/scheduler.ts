@@ -214,7 +214,6 @@ function perform(scheduler: SchedulerState, planned: Plan, stale: ReadonlySet<Jo
     if (!postponeRead(scheduler, job))
       effects.push({ kind: 'readJob', read: { epoch: scheduler.epoch, job, polled: false } });
   for (const note of planned.notes) effects.push({ kind: 'note', ...note });
-  if (planned.nextAt !== undefined) effects.push({ kind: 'planAt', at: planned.nextAt });
   return effects;
 }
 
@@ -272,7 +271,6 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.isInterrupted = false;
   scheduler.assigner = new AssignerState(before.config, now);
   scheduler.assigner.connected = before.connected;
-  scheduler.assigner.overload = before.overload;
   for (const [node, { reason, at }] of before.lost) recordLostNode(scheduler.assigner, node, reason, at);
   keepPauses(before, scheduler.assigner, now);
   for (const event of queue) {

@@ -1,7 +1,7 @@
 import type { CommandSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { type AttemptFinished, formatPartId, limits } from '@das/contracts';
-import { mustSave } from './plan.js';
+import { type Plan, mustSave } from './plan.js';
 import { Scenario, createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner.scenario.js';
 
 const node2 = parseNodeId('node-2');
@@ -30,34 +30,27 @@ describe('assigning', () => {
     expect(nodes.sort()).toEqual(['node-1', 'node-1', 'node-2', 'node-2']);
   });
 
-  it('queues a short part behind a running part, but not a long one', () => {
-    const short = Scenario.withNode(1);
-    const [first] = short.load(
-      createJobRecord('j', 30, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }),
-    ).attempts;
-    expect(short.finish(first!, { busyMs: 5 }).attempts).toHaveLength(9);
-    const long = Scenario.withNode(1);
-    const [slow] = long.load(
-      createJobRecord('j', 30, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }),
-    ).attempts;
-    expect(long.finish(slow!, { busyMs: 500 }).attempts).toHaveLength(1);
+  it('assigns a part only to a free slot, however short the parts are', () => {
+    const cluster = Scenario.withNode(1);
+    const record = createJobRecord('j', 30, { spec: { options: optionsWith({ itemsPerPart: 1 }) } });
+    const [first] = cluster.load(record).attempts;
+    expect(cluster.finish(first!, { busyMs: 5 }).attempts).toHaveLength(1);
+    expect(cluster.wait(5).do({ kind: 'tick' }).attempts).toEqual([]);
   });
 
-  it('assigns the next part shortly before the running one is expected to end', () => {
-    const cluster = Scenario.withNode(1);
-    const [first] = cluster.load(createJobRecord('j', 100_000)).attempts;
-    const next = cluster.finish(first!, { items: 1_000, busyMs: 1_000 });
-    expect(next.attempts).toMatchObject([{ part: 'map:50000-51000' }]);
-    expect(next.nextAt).toBe(cluster.now + 950);
-    expect(cluster.wait(949).do({ kind: 'tick' }).attempts).toEqual([]);
-    expect(cluster.wait(1).do({ kind: 'tick' }).attempts).toMatchObject([{ part: 'map:51000-52000' }]);
+  it('assigns retries first, and then the lowest items', () => {
+    const parts = [7, 2, 5].map((item) => openPart('map', item, item + 1, { lastAttempt: item === 5 ? 1 : 0 }));
+    const record = createJobRecord('j', 10, { cut: 9 });
+    const { attempts } = Scenario.withNode(5).load(record, {}, [...parts, openPart('map', 8, 9, { tries: 1 })]);
+    expect(attempts.map(({ part }) => part)).toEqual(['map:8-9~1', 'map:2-3', 'map:5-6', 'map:7-8', 'map:9-10']);
   });
 
-  it('assigns nothing more to a slot whose part takes longer than expected', () => {
+  it('does not end an attempt that its node reports as queued, because it possibly starts at this moment', () => {
     const cluster = Scenario.withNode(1);
-    const [first] = cluster.load(createJobRecord('j', 100_000)).attempts;
-    cluster.finish(first!, { items: 1_000, busyMs: 1_000 });
-    expect(cluster.wait(1_051).do({ kind: 'tick' }).attempts).toEqual([]);
+    const [{ node }] = cluster.load(createJobRecord('j', 1)).attempts as [Plan['attempts'][number]];
+    cluster.sendHeartbeat('node-2', 1);
+    const held = cluster.listAttempts(node).map((one) => ({ ...one, phase: 'queued' as const }));
+    for (const ms of [0, 2_500]) expect(cluster.wait(ms).sendHeartbeat(node, 1, held).ended).toEqual([]);
   });
 
   it('limits the duration of a map part, unless the user chose its size', () => {
@@ -158,7 +151,7 @@ describe('lost nodes and messages', () => {
   });
 
   it('records the slot of each attempt that ran on a lost node: the last reported one, or a free one', () => {
-    const cluster = Scenario.withNode(2, { queuedMs: 10_000 });
+    const cluster = Scenario.withNode(2);
     cluster.load(createJobRecord('j', 4, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }));
     const [first] = cluster.listAttempts(parseNodeId('node-1'));
     cluster.sendHeartbeat('node-1', 2, [{ ...first!, slot: 1 }]);

@@ -13,10 +13,6 @@ export interface AssignerConfig extends CutConfig {
    * again.
    */
   readonly missedHeartbeats: number;
-  /** The next part for a slot is assigned this long before the slot is expected to be free (ms). */
-  readonly queuedMs: number;
-  /** Maximum number of parts that wait for each slot. */
-  readonly queuedParts: number;
   /** If nodes return the same part unfinished this number of times, the job fails. */
   readonly returnsMax: number;
   /** Maximum number of new parts in one plan, and also the maximum number of new attempts. */
@@ -36,8 +32,6 @@ export const defaultAssignerConfig: AssignerConfig = {
   lostMs: 3_000,
   graceMs: 1_500,
   missedHeartbeats: 2,
-  queuedMs: 50,
-  queuedParts: 8,
   returnsMax: 20,
   batchMax: 2_000,
   partsPerSecond: 200,

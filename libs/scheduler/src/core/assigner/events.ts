@@ -182,9 +182,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   stopLosers(state, part, finished.attempt.attempt);
   removePart(state, job, part);
   recordCopyCommit(state, job, part, finished, now);
-  // A new part with a live attempt contains an item that has exceeded its time slice. So no estimate says when its slot is free.
-  for (const child of children)
-    for (const kept of addPart(state, job, child, now).live.values()) kept.endsAt = Number.POSITIVE_INFINITY;
+  for (const child of children) addPart(state, job, child, now);
   updateCounts(job, finished, live?.isFetching !== true);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job);

@@ -1,6 +1,6 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode, limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
-import { raiseOverload, recordTick, slowMs } from './capacity/budget.js';
+import { recordTick, slowMs } from './capacity/budget.js';
 import { recordItemTime } from './progress.js';
 import {
   type AssignerState,
@@ -12,7 +12,6 @@ import {
 } from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
-import { moveLateAttempts } from './conditions/queued-attempts.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
@@ -76,7 +75,6 @@ function compareAttempts(state: AssignerState, node: TrackedNode, isComplete: bo
     if (hasRestarted && found === undefined && runsOnce(state, live)) endAttempt(state, live, 'it was restarted', now);
     else compareAttempt(state, node, live, found, now);
   }
-  moveLateAttempts(state, node, now);
   findUnknownAttempts(state, node, now);
   confirmStops(state, node);
 }
@@ -94,9 +92,6 @@ function compareAttempt(
     live.committing = reported.phase === 'committing';
     live.slot = reported.slot;
     resizeAttempt(state, live, reported.slots ?? 1);
-    if (reported.phase === 'queued') state.queued.add(live);
-    else if (live.queuedSince !== undefined) state.queued.delete(live);
-    live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
     watchAttempt(state, live, reported, now);
     return;
@@ -187,7 +182,6 @@ export function expireSilentNodes(state: AssignerState, now: number): void {
   if (hasBacklog(state, now)) {
     state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
     state.lagMs = Math.max(state.lagMs, state.config.lostMs);
-    raiseOverload(state);
   }
   for (const node of [...state.nodes.values()]) {
     const silentMs = now - node.lastHeartbeat;

@@ -22,7 +22,7 @@ import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
 import { forgetReady } from './conditions/ready-jobs.js';
-import { countAttemptSlots, estimateEnd } from './slots.js';
+import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
 
@@ -92,21 +92,11 @@ export function addAttempt(
 ): LiveAttempt {
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = trackNode(state, node, now);
-  const items = part.to - part.from;
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
   const isSecond = part.live.size > 0;
   const isFetching = job.copying.isFetching(node);
-  const isTypical = part.kind === 'map' && !isSecond && !isFetching;
-  const endsAt = isTypical ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
-  const unreported = {
-    absent: 0,
-    isCompared: false,
-    committing: false,
-    slot: undefined,
-    queuedSince: undefined,
-    itemMs: 0,
-  };
-  const live: LiveAttempt = { ref, node, isSecond, isFetching, endsAt, sentAt: now, ...size, ...unreported };
+  const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
+  const live: LiveAttempt = { ref, node, isSecond, isFetching, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSecond ||= isSecond;
   part.live.set(attempt, live);
@@ -133,7 +123,6 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
 function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
   const node = state.nodes.get(live.node);
   if (node?.live.delete(toAttemptKey(live.ref)) === true) state.rooms.markChanged(node);
-  state.queued.delete(live);
   state.liveAttempts -= 1;
   job.slowAttempts.delete(live);
   job.liveAttempts -= 1;
@@ -176,9 +165,8 @@ export function endAttempt(
 ): void {
   const job = state.jobs.get(live.ref.job);
   if (job !== undefined && runsOnce(state, live) && !unstarted) return loseCommand(state, job, live, reason);
-  const { ref, slot, queuedSince } = live;
-  const end = nodeLost ? ('nodeLost' as const) : queuedSince === undefined ? undefined : ('queued' as const);
-  const more = { ...(slot !== undefined && { slot }), ...(end && { end }) };
+  const { ref, slot } = live;
+  const more = { ...(slot !== undefined && { slot }), ...(nodeLost && { end: 'nodeLost' as const }) };
   state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more });
   const part = state.jobs.get(live.ref.job)?.parts.get(live.ref.part);
   if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;
@@ -187,13 +175,9 @@ export function endAttempt(
 }
 
 /** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
-const mayHaveRunInPlace = (
-  { record, copying, incompatible }: TrackedJob,
-  { node, copy, queuedSince }: LiveAttempt,
-): boolean =>
+const mayHaveRunInPlace = ({ record, copying, incompatible }: TrackedJob, { node, copy }: LiveAttempt): boolean =>
   record.spec.workspace?.mayCopy === true &&
   copy === undefined &&
-  queuedSince === undefined &&
   !copying.nodes.has(node) &&
   !lacksWorkspace(incompatible.get(node)?.reason);
 

@@ -55,8 +55,6 @@ export interface Plan {
   readonly advances: Advance[];
   readonly loads: JobId[];
   readonly notes: Note[];
-  /** Time at which the next plan is due, even if no event arrives before that time. */
-  nextAt: number | undefined;
 }
 export interface Send {
   readonly node: NodeId;
@@ -93,17 +91,16 @@ export function plan(state: AssignerState, now: number): Plan {
     advances: [],
     loads: [...state.loads],
     notes: [],
-    nextAt: undefined,
   };
   state.loads.clear();
   resend(state, planned);
   reviewJobs(state, planned, now);
-  assignParts(state, planned, now);
+  const nodes = new NodeChooser(state, now);
+  assignParts(state, planned, nodes, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
-  planSecondAttempts(state, now, assign, () => isFull(state, planned));
+  planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.notes.splice(0));
   state.isPlanFull = isFull(state, planned) || state.ending.length > 0;
-  planned.nextAt = state.ready.isEmpty ? undefined : state.rooms.estimateNextRoom(now);
   return planned;
 }
 
@@ -119,8 +116,8 @@ export function needsPlan(state: AssignerState, now: number): boolean {
 /** A plan with this many assignment requests is full, because the service sends all of them without a pause. */
 const sendsMax = 500;
 
-const isFull = ({ config, overload }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
-  overload * Math.max(parts.length, attempts.length) >= config.batchMax || overload * sends.length >= sendsMax;
+const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
+  Math.max(parts.length, attempts.length) >= config.batchMax || sends.length >= sendsMax;
 
 /** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
@@ -138,32 +135,33 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
 }
 
 /**
- * Assigns parts to nodes. Each free slot goes to the job that has used the least slot time in relation to its priority. If this job can run
- * only on nodes that are full, the next free slot of these nodes is reserved for this job. Other jobs then use the other nodes.
- * The same applies to the next free GPUs.
+ * Assigns parts to free slots. Each slot goes to the job that has used the least slot time in relation to its priority. If the next part of
+ * this job fits nowhere, one node is reserved for it, and other work uses the other nodes.
  */
-function assignParts(state: AssignerState, planned: Plan, now: number): void {
+function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, now: number): void {
   const cutJobs = new Set<TrackedJob>();
-  const nodes = new NodeChooser(state, now);
+  const passed = new Map<TrackedPart, TrackedJob>();
   while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
-    const node = nodes.choose(job, findNextPending(job));
-    if (node === undefined) {
-      state.ready.skip(job.record.spec.job);
-      continue;
-    }
-    const pending = findPendingFor(job, node.node);
-    if (pending === undefined) cutJobs.add(job);
-    assignPart(
-      state,
-      planned,
-      job,
-      pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now),
-      node,
-      now,
-    );
+    const next = findNextPending(job);
+    const node = nodes.choose(job, next);
+    if (node !== undefined) {
+      const pending = findPendingFor(job, node.node);
+      if (pending === undefined) cutJobs.add(job);
+      const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
+      assignPart(state, planned, job, part, node, now);
+    } else if (nodes.reserve(job, next) && next?.needsMemory === true) {
+      // Only this retry is so wide. The other parts of the job and of its group may still fit.
+      passed.set(next, job);
+      job.pending.delete(next);
+      updateReady(state, job, now);
+    } else state.ready.skip(job.record.spec.job);
+  }
+  for (const [part, job] of passed) {
+    job.pending.push(part, now);
+    updateReady(state, job, now);
   }
   state.ready.endSkips(now);
   for (const { record } of cutJobs)

@@ -1,7 +1,6 @@
 import type { OpenPart } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
-import { PendingQueue } from './queues/pending-queue.js';
 
 const nodes = Array.from({ length: 5 }, (_, i) => parseNodeId(`node-${i + 1}`));
 
@@ -59,15 +58,6 @@ describe('loading many open parts', () => {
     expect(countVisits(() => loadParts(parts))).toBeLessThan(visitsMax);
   });
 
-  it('visits each part only a few times to assign them', () => {
-    const queue = new PendingQueue<number>();
-    const visits = countVisits(() => {
-      for (let i = 0; i < size; i++) queue.push(i);
-      for (let next = queue.peek(); next !== undefined; next = queue.peek()) queue.delete(next);
-    });
-    expect(visits).toBeLessThan(visitsMax);
-  });
-
   it('keeps one record for each open part and deletes the records of ended parts', () => {
     const s = loadParts(openParts(1_000, true));
     const job = [...s.state.jobs.values()][0]!;
@@ -80,27 +70,6 @@ describe('loading many open parts', () => {
       for (const { ref, node } of [...live.values()]) s.finish({ ...ref, node });
     expect([...countParts(), onNodes()]).toEqual([200, 0, 200, 0]);
     expect([s.state.ending, s.state.resend, s.state.stopping.size]).toEqual([[], [], 0]);
-  });
-});
-
-describe('a pending queue', () => {
-  it('is a first-in, first-out queue without duplicates, whatever elements are deleted', () => {
-    const queue = new PendingQueue<number>();
-    const naive: number[] = [];
-    let seed = 7;
-    const random = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below;
-    for (let step = 0; step < 20_000; step++) {
-      const element = random(300);
-      if (random(2) === 0) {
-        queue.push(element);
-        if (!naive.includes(element)) naive.push(element);
-      } else {
-        queue.delete(element);
-        if (naive.includes(element)) naive.splice(naive.indexOf(element), 1);
-      }
-      if (queue.size !== naive.length || queue.peek() !== naive[0]) throw new Error(`differs at step ${step}`);
-    }
-    expect(queue.size).toBe(naive.length);
   });
 });
 

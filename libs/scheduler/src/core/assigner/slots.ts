@@ -1,5 +1,4 @@
 import { countNeededSlots } from '@das/contracts';
-import { estimateFreeSlots } from './queues/tracked-node.js';
 import type { TrackedJob, TrackedNode, TrackedPart } from './state.js';
 
 /**
@@ -13,10 +12,3 @@ export function countAttemptSlots({ record }: TrackedJob, node: TrackedNode, par
   const factor = Math.max(2, (node.slots / slots) ** (1 / options.retries));
   return Math.min(node.slots, Math.round(slots * factor ** part.tries));
 }
-
-/**
- * Returns the time at which a part with this many items is expected to end, if the node receives it now. Returns Infinity if the time per
- * item is unknown.
- */
-export const estimateEnd = (node: TrackedNode, job: TrackedJob, items: number, slots: number, now: number): number =>
-  job.msPerItem === undefined ? Number.POSITIVE_INFINITY : estimateFreeSlots(node, slots, now) + items * job.msPerItem;

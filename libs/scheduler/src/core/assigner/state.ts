@@ -166,15 +166,11 @@ export class AssignerState {
   readonly slotless = new Map<NodeId, number>();
   /** Number of nodes ever added to `nodes`. */
   nodesAdded = 0;
-  readonly rooms: NodeQueue;
+  readonly rooms = new NodeQueue();
   /** Results of {@link countOnce}. They are discarded when the size of a node changes, or whether it takes work. */
   sums = new WeakMap<object, number>();
   /** Number of live attempts of all jobs. */
   liveAttempts = 0;
-  /** The live attempts that wait for a slot of their node. */
-  readonly queued = new Set<LiveAttempt>();
-  /** Factor by which an overloaded leader makes parts longer and plans smaller. It is 1 without overload. */
-  overload = 1;
   /** Time by which heartbeats are possibly late, because the leader has a backlog (ms). */
   lagMs = 0;
   /** Duration of the slowest save since the last tick (ms). It is 0 if none was slow. */
@@ -227,7 +223,6 @@ export class AssignerState {
     readonly config: AssignerConfig,
     public lastTick: number,
   ) {
-    this.rooms = new NodeQueue(config);
     this.graceUntil = lastTick + config.lostMs;
   }
 }

@@ -12,20 +12,16 @@ import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 const openTargetMs = 200;
 /** A save or a tick that takes this long shows that the leader or the store is overloaded (ms). */
 export const slowMs = 1_000;
-/** An overloaded leader divides its budget and the size of its plans by at most this factor. */
-const overloadMax = 4;
-/** Time in which the factor falls by half after an overload (ms). */
-const overloadHalfLifeMs = 10_000;
 
 /** Returns the duration of parts (ms) at which this many attempts use up the budget. */
 export const toBudgetMs = (state: AssignerState, attempts: number): number =>
-  (1_000 * state.overload * Math.min(attempts, countSlots(state))) / state.config.partsPerSecond;
+  (1_000 * Math.min(attempts, countSlots(state))) / state.config.partsPerSecond;
 
 /** Returns the shortest duration of a new part of the job (ms). A job may use an equal share of the budget, whatever the others use. */
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.liveAttempts, job.liveAttempts * state.jobs.size));
 
-/** Returns the settings for the size of the job's next part. No duration is shorter than the budget without overload permits. */
+/** Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. */
 export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   const { targetMs, leastMs, firstMs } = state.config;
   const budgetMs = getBudgetMs(state, job);
@@ -33,27 +29,18 @@ export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   return {
     ...state.config,
     targetMs: Math.max(wantedMs, budgetMs),
-    // An overload passes within seconds, but the other slots would wait for a long last part until the job ends.
-    leastMs: Math.max(leastMs, budgetMs / state.overload),
+    leastMs: Math.max(leastMs, budgetMs),
     firstMs: Math.max(firstMs, budgetMs),
   };
 }
 
 /** Records how long a save took. Its reply waits behind all messages that the leader has not read yet, so this measures the backlog too. */
 export function recordSave(state: AssignerState, ms: number): void {
-  if (ms <= slowMs) return;
-  state.slowestSaveMs = Math.max(state.slowestSaveMs, ms);
-  raiseOverload(state);
+  if (ms > slowMs) state.slowestSaveMs = Math.max(state.slowestSaveMs, ms);
 }
 
-/** Updates the overload at a tick. `gapMs` is the time since the previous tick. */
+/** Updates `lagMs` at a tick. `gapMs` is the time since the previous tick. */
 export function recordTick(state: AssignerState, gapMs: number): void {
-  state.overload = Math.max(1, state.overload * 0.5 ** (Math.max(0, gapMs) / overloadHalfLifeMs));
   state.lagMs = Math.max(state.slowestSaveMs, state.lagMs - Math.max(0, gapMs));
   state.slowestSaveMs = 0;
-  if (gapMs > slowMs) raiseOverload(state);
-}
-
-export function raiseOverload(state: AssignerState): void {
-  state.overload = Math.min(overloadMax, 2 * state.overload);
 }

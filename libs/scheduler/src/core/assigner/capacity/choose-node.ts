@@ -2,8 +2,9 @@ import { getOpenInput } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { canAssign } from '../conditions/compatibility.js';
 import { listOwnNodes } from '../conditions/in-place.js';
-import { findRoom } from '../conditions/room.js';
-import { countOpen, hasRoom } from '../queues/tracked-node.js';
+import { countFreeGpus, findRoom } from '../conditions/room.js';
+import { countFree, hasRoom } from '../queues/tracked-node.js';
+import { countAttemptSlots } from '../slots.js';
 import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /**
@@ -14,7 +15,7 @@ const spreadNodesMax = 32;
 
 /** Chooses the nodes for the parts of one plan. */
 export class NodeChooser {
-  /** Nodes whose next free slot, or whose next free GPUs, belong to a job that waits for them. */
+  /** Nodes whose free slots, or whose free GPUs, are kept for an attempt that waits for them. */
   readonly #reserved = new Set<TrackedNode>();
   readonly #withoutGpus = new Set<TrackedNode>();
   readonly #used = new Set<TrackedNode>();
@@ -26,20 +27,32 @@ export class NodeChooser {
   ) {}
 
   get hasRoom(): boolean {
-    return this.state.rooms.countWithRoom(this.now) > this.#reserved.size;
+    return this.state.rooms.countWithRoom() > this.#reserved.size;
   }
 
-  /** Returns the best node for a part of the job. If there is none, reserves the next free slot or GPUs of the job's nodes. */
+  isReserved(node: TrackedNode): boolean {
+    return this.#reserved.has(node);
+  }
+
+  /** Returns the best node on which a part of the job can start now. */
   choose(job: TrackedJob, part: TrackedPart | undefined): TrackedNode | undefined {
-    const nodes = this.#listCandidates(job, part);
-    this.#last = findBestNode(nodes, job, part);
+    this.#last = findBestNode(this.#listCandidates(job, part), job, part);
     if (this.#last !== undefined) this.#used.add(this.#last);
-    else
-      for (const node of nodes) {
-        if (findRoom(node, job, part) === 'full') this.#reserved.add(node);
-        else if (usesGpus(job)) this.#withoutGpus.add(node);
-      }
     return this.#last;
+  }
+
+  /**
+   * Keeps the free slots of one node for a part that fits nowhere, and returns true. If slots would not help, keeps the free GPUs of one
+   * node. The node that lacks the least is chosen. It gets no other work, so the next plan chooses it again, or a node that lacks less.
+   */
+  reserve(job: TrackedJob, part: TrackedPart | undefined): boolean {
+    const nodes = this.#listCandidates(job, part);
+    const short = nodes.filter((node) => findRoom(node, job, part) === 'full');
+    const forSlots = findLeast(short, (node) => countAttemptSlots(job, node, part) - countFree(node));
+    const forGpus = usesGpus(job) ? findLeast(nodes, (node) => -countFreeGpus(node)) : undefined;
+    if (forSlots !== undefined) this.#reserved.add(forSlots);
+    else if (forGpus !== undefined) this.#withoutGpus.add(forGpus);
+    return forSlots !== undefined;
   }
 
   #listCandidates(job: TrackedJob, part: TrackedPart | undefined): TrackedNode[] {
@@ -52,11 +65,11 @@ export class NodeChooser {
       !job.incompatible.has(node.node) &&
       part?.avoid !== node.node;
     const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
-    if (last !== undefined && countOpen(last) < last.slots && isGood(last)) return [last];
-    const nodes = state.rooms.listBest(now, isGood);
+    if (last !== undefined && hasRoom(last) && isGood(last)) return [last];
+    const nodes = state.rooms.listBest(isGood);
     for (const name of [job.record.spec.contact, ...listPreferred(job)]) {
       const node = state.nodes.get(name);
-      if (node !== undefined && hasRoom(state.config, node, now)) nodes.push(node);
+      if (node !== undefined && hasRoom(node)) nodes.push(node);
     }
     return nodes.filter(isUsable);
   }
@@ -68,13 +81,16 @@ export class NodeChooser {
  */
 const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.copying.nodes.size > 0 ? listOwnNodes(job) : []);
 
+const findLeast = (nodes: readonly TrackedNode[], count: (node: TrackedNode) => number): TrackedNode | undefined =>
+  nodes.toSorted((one, other) => count(one) - count(other) || one.order - other.order)[0];
+
 const usesGpus = ({ record }: TrackedJob): boolean => (record.spec.options.gpus ?? 0) > 0;
 const isStep = (part: TrackedPart | undefined): boolean =>
   part !== undefined && part.kind !== 'map' && part.kind !== 'reduce';
 
 /**
  * Returns the best node for a part. A step runs on the contact node if possible. A retry avoids the node of the last failure if possible.
- * In all other cases, the node with the largest share of free slots is best. A wide attempt waits on a node only if it can start nowhere.
+ * In all other cases, the node with the largest share of free slots is best.
  */
 function findBestNode(
   nodes: readonly TrackedNode[],
@@ -84,17 +100,15 @@ function findBestNode(
   let best: TrackedNode | undefined;
   let bestScore = Number.NEGATIVE_INFINITY;
   for (const node of nodes) {
-    const room = findRoom(node, job, part);
-    if (room === 'full' || room === 'blocked') continue;
-    let score = (node.slots - countOpen(node)) / node.slots;
-    if (score > 0 && listPreferred(job).includes(node.node)) score += 1;
+    if (findRoom(node, job, part) !== 'fits') continue;
+    let score = countFree(node) / node.slots;
+    if (listPreferred(job).includes(node.node)) score += 1;
     // A node that rejected the job or needs a copy receives a part only if no other node has a free slot.
     if (job.incompatible.has(node.node) || job.copying.isOnTrial(node.node)) score -= 1;
     else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;
     if (part?.avoid === node.node) score -= 1_000;
-    if (room === 'gathers') score -= 10_000;
     if (score > bestScore || (score === bestScore && node.order < (best?.order ?? 0)))
       [best, bestScore] = [node, score];
   }

@@ -178,14 +178,6 @@ describe('work that stays in place', () => {
     giveBack('lab', needed);
     expect(listSent(waitForCopies())).toEqual([]);
   });
-
-  it('does not include a part that has only waited for a slot', () => {
-    start({ own: 1, lab: 1 }, createRecord(2));
-    commit('own');
-    reportAs('own', { phase: 'queued' });
-    cluster.wait(2_000);
-    expect(reportAs('own', { phase: 'queued' }).drops).toMatchObject([{ node: 'own' }]);
-  });
 });
 
 describe('a command that runs once', () => {
@@ -239,7 +231,8 @@ describe('a failure on trial', () => {
   });
 
   it('runs on the copy again if no node is in place', () => {
-    expect(listSent(lose('own'))).toEqual(['lab map:1-2 final']);
+    expect(listSent(lose('own'))).toEqual(['lab map:0-1 final']);
+    expect(listSent(commit('lab'))).toEqual(['lab map:1-2 final']);
     expect(commit('lab').notes).toEqual([]);
   });
 });

@@ -6,7 +6,7 @@ import { awayMs } from './compatibility.js';
 import { listWaiting } from './waiting.js';
 
 const gib = 2 ** 30;
-const node = parseNodeId('node-1');
+const [node, node2] = [parseNodeId('node-1'), parseNodeId('node-2')];
 
 function createJob(id: string, items: number, options: Partial<StoredOptions> = {}) {
   const defaults = createJobRecord(id, items).spec.options;
@@ -91,6 +91,18 @@ describe('a wide job', () => {
     expect(ended.map(({ ref }) => ref.job)).toContain('wide');
   });
 
+  it('reserves only the node that lacks the fewest slots, and starts when that node has room', () => {
+    const cluster = createCluster(4);
+    join(cluster, 4, 0, node2);
+    const { attempts } = cluster.load(createJob('narrow', 100));
+    const [first, second] = [node, node2].map((name) => attempts.filter((one) => one.node === name));
+    cluster.wait(1_000).load(createJob('wide', 1, { cpus: 3 }));
+    expect(cluster.finish(second![0]!).attempts).toEqual([]);
+    expect(cluster.finish(second![1]!).attempts).toEqual([]);
+    expect(cluster.finish(first![0]!).attempts).toMatchObject([{ job: 'narrow', node }]);
+    expect(cluster.finish(second![2]!).attempts).toMatchObject([{ job: 'wide', node: node2 }]);
+  });
+
   it('gets as many slots as a narrow job, not as many attempts', () => {
     const cluster = createCluster(16);
     cluster.load(createJob('wide', 10_000, { cpus: 4 }));
@@ -144,23 +156,24 @@ describe('an item that was stopped for memory', () => {
   it('keeps other parts away from its slots until it has ended', () => {
     const cluster = createCluster(2);
     const first = cluster.load(createJob('j', 100));
-    const retry = stop(cluster, first, 1);
+    expect(stop(cluster, first, 1).attempts).toEqual([]);
+    const retry = cluster.finish(first.attempts[1]!);
     expect(listSizes(retry)).toEqual([2]);
-    expect(cluster.finish(first.attempts[1]!).attempts).toEqual([]);
-    expect(cluster.finish(retry.attempts[0]!).attempts.length).toBeGreaterThan(1);
+    expect(listSizes(cluster.finish(retry.attempts[0]!))).toEqual([1, 1]);
   });
 
-  it.each([
-    ['stays while the other node has too few free slots', 1, []],
-    ['moves to a node with enough free slots', 0, [{ part: 'map:0-1~1', node: 'node-2' }]],
-  ])('%s', (_, otherItems, moved) => {
+  it('lets the other items of its job use the nodes that are too busy for it', () => {
     const cluster = createCluster(2);
-    stop(cluster, cluster.load(createJob('j', 2 + otherItems)), 1);
-    const held = cluster
-      .listAttempts(node)
-      .map((one) => (one.part.endsWith('~1') ? { ...one, phase: 'queued' as const } : one));
-    cluster.sendHeartbeat('node-1', 2, held);
-    cluster.sendHeartbeat('node-2', 2);
-    expect(cluster.wait(2_500).sendHeartbeat('node-1', 2, held).attempts).toMatchObject(moved);
+    join(cluster, 2, 0, node2);
+    const first = cluster.load(createJob('j', 100));
+    expect(stop(cluster, first, 1).attempts).toEqual([]);
+    const other = first.attempts.find((one) => one.node === node2)!;
+    expect(cluster.finish(other).attempts).toMatchObject([{ part: 'map:4-5', node: node2 }]);
+  });
+
+  it('starts on the first node with room', () => {
+    const cluster = createCluster(2);
+    stop(cluster, cluster.load(createJob('j', 2)), 1);
+    expect(join(cluster, 2, 0, node2).attempts).toMatchObject([{ part: 'map:0-1~1', node: node2 }]);
   });
 });

@@ -73,15 +73,16 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
     };
   if (!hasNode(state, job, now))
     return explainDrained(state, job) ?? job.awaited ?? explainPlacement(state, job, now, epochMs);
-  const getRoom = (node: TrackedNode): Room =>
-    canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : 'full';
-  const rooms = state.rooms.listBest(now, (node) => getRoom(node) === 'fits').map(getRoom);
-  if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
+  const getRoom = (node: TrackedNode): Room | undefined =>
+    canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
+  const rooms = state.rooms.listBest((node) => getRoom(node) === 'fits').map(getRoom);
+  if (rooms.includes('fits')) return undefined;
   if (isAtRate(job))
     return { code: 'rate', text: `Its items start as fast as its rate of ${record.spec.options.rate} allows.` };
   const countSuitable = (node: TrackedNode): number =>
     isSuitable(job, node) && !lacksWorkspace(job.incompatible.get(node.node)?.reason) ? node.slots : 0;
-  if (!rooms.includes('blocked')) return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
+  if (!rooms.includes('blocked') && !rooms.includes('full'))
+    return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
@@ -122,7 +123,7 @@ function explainSlots(
   const [where, priority] =
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
   const all = suitable === 1 ? `The only slot${where} is` : `All ${suitable} slots${where} are`;
-  // Attempts that wait for a slot or for their commit are live too.
+  // Attempts that wait for their commit are live too.
   const used = Math.min(liveSlots, suitable);
   const { rate } = record.spec.options;
   const pace = rate === undefined ? '' : ` Its rate is ${rate}, and items wait for their start in a slot.`;

@@ -1,25 +1,23 @@
-import { PendingQueue } from './pending-queue.js';
 import { RankedQueue } from './ranked-queue.js';
 
 /**
- * The open parts of a job that have no live attempt. Retried items come first, because they show whether the script works. Parts that lost
- * an attempt follow, because the results of later items wait for them.
+ * The open parts of a job that have no live attempt. Retried items come first, because they show whether the script works. Otherwise, the
+ * lowest items come first, because the results of later items wait for them.
  */
 export class PendingParts<
-  Part extends { readonly tries: number; readonly lastAttempt: number; readonly cooldownUntil: number },
+  Part extends { readonly tries: number; readonly from: number; readonly cooldownUntil: number },
 > {
-  readonly #retries = new PendingQueue<Part>();
-  readonly #interrupted = new PendingQueue<Part>();
-  readonly #others = new PendingQueue<Part>();
+  readonly #retries = new RankedQueue<Part>();
+  readonly #others = new RankedQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
   readonly #cooling = new RankedQueue<Part>();
-  /** The parts of `#interrupted` and `#others` that may run on a copy. So a part that waits for a node in place blocks no copy. */
-  readonly #portable = new PendingQueue<Part>();
+  /** The parts of `#others` that may run on a copy. So a part that waits for a node in place blocks no copy. */
+  readonly #portable = new RankedQueue<Part>();
 
   constructor(private readonly isPortable: (part: Part) => boolean) {}
 
   get size(): number {
-    return this.#retries.size + this.#interrupted.size + this.#others.size + this.#cooling.size;
+    return this.#retries.size + this.#others.size + this.#cooling.size;
   }
 
   /** The part whose cooldown ends first. */
@@ -33,8 +31,7 @@ export class PendingParts<
   }
 
   delete(part: Part): void {
-    for (const queue of [this.#cooling, this.#retries, this.#interrupted, this.#others, this.#portable])
-      queue.delete(part);
+    for (const queue of [this.#cooling, this.#retries, this.#others, this.#portable]) queue.delete(part);
   }
 
   /** Makes parts available if their cooldown has ended. */
@@ -48,7 +45,7 @@ export class PendingParts<
 
   /** Returns the next part that may start. With `retriesOnly`, returns only a part whose item is retried. */
   peek(retriesOnly: boolean): Part | undefined {
-    return this.#retries.peek() ?? (retriesOnly ? undefined : (this.#interrupted.peek() ?? this.#others.peek()));
+    return this.#retries.peek() ?? (retriesOnly ? undefined : this.#others.peek());
   }
 
   /** Returns the next part that may start on a copy. */
@@ -57,12 +54,7 @@ export class PendingParts<
   }
 
   #enqueue(part: Part): void {
-    this.#queueFor(part).push(part);
-    if (this.isPortable(part)) this.#portable.push(part);
-  }
-
-  #queueFor({ tries, lastAttempt }: Part): PendingQueue<Part> {
-    if (tries > 0) return this.#retries;
-    return lastAttempt > 0 ? this.#interrupted : this.#others;
+    (part.tries > 0 ? this.#retries : this.#others).set(part, part.from, 0);
+    if (this.isPortable(part)) this.#portable.set(part, part.from, 0);
   }
 }

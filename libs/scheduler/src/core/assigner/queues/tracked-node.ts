@@ -1,11 +1,5 @@
 import type { Assignment, AttemptRef, LabelledNode, NodeAttempt } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { AssignerConfig } from '../config.js';
-
-/*
- * Estimates when the slots of a node are free. The next part is assigned shortly before that, so that the slot does not wait for the
- * assignment.
- */
 
 /** A live attempt as the leader knows it. */
 export interface LiveAttempt {
@@ -17,8 +11,6 @@ export interface LiveAttempt {
   copy?: Assignment['copy'];
   /** The attempt is one of the first on its copy. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
-  /** Expected end of the attempt. Infinity if it is unknown. */
-  endsAt: number;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
   sentAt: number;
   /** Number of consecutive heartbeats that did not list the attempt. */
@@ -27,13 +19,11 @@ export interface LiveAttempt {
   isCompared: boolean;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
-  /** Number of slots that the attempt occupies or waits for. */
+  /** Number of slots that the attempt occupies. */
   slots: number;
   readonly gpus: number;
   /** Slot of the attempt in the latest heartbeat. */
   slot: number | undefined;
-  /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
-  queuedSince: number | undefined;
   /** Time for which its current item had run at the latest heartbeat (ms). */
   itemMs: number;
 }
@@ -72,15 +62,13 @@ export interface TrackedNode {
   unknownAttempts: Map<string, { readonly ref: AttemptRef; heartbeats: number }>;
 }
 
-/** If an attempt exceeds its expected end by more than this time, its duration counts as unknown (ms). */
-const overdueMs = 50;
 /**
  * Maximum number of finished attempts per slot that wait for their commit. These attempts use no slot. But every heartbeat lists them, so
  * their number must stay limited while the storage is unavailable.
  */
 const committingMax = 100;
 
-/** Returns the number of slots that the attempts of the node use or wait for. */
+/** Returns the number of slots that the attempts of the node use. */
 export const countOpen = (node: TrackedNode): number => (node.open ??= sumOpen(node));
 
 function sumOpen({ live, slots }: TrackedNode): number {
@@ -92,42 +80,8 @@ function sumOpen({ live, slots }: TrackedNode): number {
   return committing > committingMax * slots ? open + committing : open;
 }
 
-/** Returns the time at which the attempt is expected to end. Returns Infinity if this time is unknown. */
-const expectEnd = ({ endsAt }: LiveAttempt, now: number): number =>
-  endsAt + overdueMs < now ? Number.POSITIVE_INFINITY : endsAt;
+/** Returns the number of free slots. It is negative if the node has received attempts that the leader did not expect. */
+export const countFree = (node: TrackedNode): number => node.slots - countOpen(node);
 
-/**
- * Returns the time at which `wanted` slots of the node are expected to be free: `now` if they are free, and Infinity if the running attempts
- * have an unknown duration.
- */
-export function estimateFreeSlots(node: TrackedNode, wanted: number, now: number): number {
-  if (countOpen(node) + wanted <= node.slots) return now;
-  const open = [...node.live.values()].filter(({ committing }) => !committing);
-  let missing = open.reduce((sum, { slots }) => sum + slots, wanted - node.slots);
-  // Usually the first end is enough, so sorting all attempts would take longer.
-  let at = now;
-  while (missing > 0 && open.length > 0) {
-    const first = open.reduce((one, other) => (expectEnd(other, now) < expectEnd(one, now) ? other : one));
-    open.splice(open.indexOf(first), 1);
-    missing -= first.slots;
-    at = Math.max(now, expectEnd(first, now));
-  }
-  return at;
-}
-
-/** Returns whether the node can receive a part: a slot is free, or will be free soon. */
-export function hasRoom(config: AssignerConfig, node: TrackedNode, now: number): boolean {
-  const { live, slots, draining } = node;
-  if (draining || slots === 0) return false;
-  const open = countOpen(node);
-  if (open < slots) return true;
-  if (open >= (1 + config.queuedParts) * slots) return false;
-  let busy = 0;
-  for (const attempt of live.values())
-    if (!attempt.committing && expectEnd(attempt, now) > now + config.queuedMs) busy += attempt.slots;
-  return busy < slots;
-}
-
-/** Returns the time at which a full node is expected to have room. Returns Infinity if no estimate exists. */
-export const estimateRoom = ({ queuedMs }: AssignerConfig, node: TrackedNode, now: number): number =>
-  node.draining || node.slots === 0 ? Number.POSITIVE_INFINITY : estimateFreeSlots(node, 1, now) - queuedMs;
+/** Returns whether the node can receive a part. */
+export const hasRoom = (node: TrackedNode): boolean => !node.draining && countFree(node) > 0;

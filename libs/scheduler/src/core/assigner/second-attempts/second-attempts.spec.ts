@@ -122,16 +122,10 @@ describe('a slow item', () => {
     expect(job.report(node1, { itemMs: 99_000 }).attempts).toEqual([]);
   });
 
-  it('leaves a free slot to an attempt that waits on another node', () => {
+  it('leaves a free slot to a wide attempt that waits for the node', () => {
     const job = new SlowJob();
-    job.load(createJobRecord('other', 1));
-    const [slow, other] = job.listAttempts(node1);
-    const attempts = [
-      { ...slow!, itemMs: 99_000 },
-      { ...other!, phase: 'queued' as const },
-    ];
-    expect(job.runFor(0, {}, {}).attempts).toEqual([]);
-    expect(job.report(node1, {}, { attempts }).attempts).toEqual([]);
+    job.load(createJobRecord('wide', 1, { spec: { options: { ...defaults, cpus: 2 } } }));
+    expect(job.report(node1, { itemMs: 99_000 }, { slots: 2 }).attempts).toEqual([]);
   });
 
   it('of a command that reads lines is compared with the time for all items of its part', () => {
@@ -199,6 +193,13 @@ describe('a part with two attempts', () => {
     expect(planned.attempts).toMatchObject([{ job: 'other', node: 'node-2' }]);
     job.finish(planned.attempts[0]!);
     expect(job.startSecond()).toMatchObject({ attempt: 3 });
+  });
+
+  it('gives the slot of the second attempt to a wide job that waits for its node', () => {
+    job.report(node2, {}, { slots: 2 });
+    job.load(createJobRecord('wide', 1, { spec: { options: { ...defaults, cpus: 2 } } }));
+    job.report(node2, {}, { slots: 2 });
+    expect(job.do({ kind: 'tick' }).attempts).toMatchObject([{ job: 'wide', node: 'node-2' }]);
   });
 
   it('keeps the second attempt if the first one is lost', () => {

@@ -1,11 +1,11 @@
 import { type NodeAttempt, spareReasons } from '@das/contracts';
 import { getBudgetMs } from '../capacity/budget.js';
+import type { NodeChooser } from '../capacity/choose-node.js';
 import { canAssign, notify } from '../conditions/compatibility.js';
 import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
 import { addAttempt, endAttempt } from '../parts.js';
-import { countOpen } from '../queues/tracked-node.js';
-import { countAttemptSlots } from '../slots.js';
+import { countFree } from '../queues/tracked-node.js';
 import type { AssignerState, ItemProgress, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /*
@@ -46,6 +46,7 @@ function locate({ jobs, nodes }: AssignerState, live: LiveAttempt): Located | un
  */
 export function planSecondAttempts(
   state: AssignerState,
+  nodes: NodeChooser,
   now: number,
   assign: (second: Located) => void,
   isFull: () => boolean,
@@ -56,8 +57,11 @@ export function planSecondAttempts(
   for (const [live, reported] of oldestFirst) {
     const found = isFull() ? undefined : locate(state, live);
     if (found === undefined) continue;
-    if (live.isSecond) yieldSlot(state, found, now);
-    else if (needsSecond(state, found, reported.itemMs, now)) startSecond(state, found, reported, now, assign);
+    if (live.isSecond) yieldSlot(state, nodes, found, now);
+    else if (needsSecond(state, found, reported.itemMs, now)) {
+      const node = findSpareNode(state, nodes, found, now);
+      if (node !== undefined) assign(startSecond(state, found, node, reported, now));
+    }
   }
 }
 
@@ -81,58 +85,46 @@ function mayRunTwice({ record, copying }: TrackedJob, { node, isConfined }: Trac
 function startSecond(
   state: AssignerState,
   first: Located,
+  node: TrackedNode,
   { items, itemMs }: ItemProgress,
   now: number,
-  assign: (second: Located) => void,
-): void {
+): Located {
   const { job, part } = first;
-  const node = findSpareNode(state, first, now);
-  if (node === undefined) return;
-  assign({ job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) });
   const age = `item ${part.from + items} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
   notify(state, job, `${age}, so it also starts on ${node.node}; the first result counts`);
+  return { job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) };
 }
 
 /** Returns a node with many free slots that no other work needs. The node of the first attempt comes last, because it may be slow. */
 function findSpareNode(
   state: AssignerState,
+  nodes: NodeChooser,
   { job, part, node: first }: Located,
   now: number,
 ): TrackedNode | undefined {
   // The free GPUs of a node can be reserved for a job that waits for more of them.
   if ((job.record.spec.options.gpus ?? 0) > 0 && !state.ready.isEmpty) return undefined;
-  const countFree = (node: TrackedNode): number => node.slots - countOpen(node);
   const isSpare = (node: TrackedNode): boolean =>
-    countFree(node) >= Math.max(1, countAttemptSlots(job, node, part)) &&
     findRoom(node, job, part) === 'fits' &&
     canAssign(job, node, now) &&
     !job.incompatible.has(node.node) &&
     mayRunTwice(job, node) &&
-    !isAwaited(state, node, now);
+    !nodes.isReserved(node);
   const rank = (node: TrackedNode): number => (node === first ? 0 : countFree(node));
-  const best = state.rooms.listBest(now, (node) => node !== first && isSpare(node));
+  const best = state.rooms.listBest((node) => node !== first && isSpare(node));
   return best.filter(isSpare).sort((one, other) => rank(other) - rank(one) || one.order - other.order)[0];
 }
 
-/** Returns whether an attempt waits for a slot on another node, and will soon move to this one. */
-function isAwaited({ queued, jobs }: AssignerState, target: TrackedNode, now: number): boolean {
-  for (const { ref, slots } of queued) {
-    const job = jobs.get(ref.job);
-    if (job !== undefined && slots + countOpen(target) <= target.slots && canAssign(job, target, now)) return true;
-  }
-  return false;
-}
-
 /** Ends a second attempt if other work waits for its slot. The item can get another second attempt later. */
-function yieldSlot(state: AssignerState, { part, node, live }: Located, now: number): void {
-  if (part.live.size < 2 || !needsSlot(state, node, now)) return;
+function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live }: Located, now: number): void {
+  if (part.live.size < 2 || !(nodes.isReserved(node) || needsSlot(state, node, now))) return;
   part.hadSecond = false;
   state.stops.push({ node: node.node, attempts: [live.ref] });
   endAttempt(state, live, spareReasons.displaced, now);
 }
 
 function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {
-  const free = node.slots - countOpen(node);
+  const free = countFree(node);
   if (free !== 0) return free < 0;
   const id = ready.peek(now);
   const next = id === undefined ? undefined : jobs.get(id);
