@@ -52,12 +52,15 @@ async function measure({ nodes, slots, itemMs, seconds, scale = 1, slowness = 1,
   const job = cluster.submit(createJobRecord('job', items).spec);
   await cluster.clock.runUntil(() => job.finishedAt !== undefined || getElapsedMs() > stuckFactor * idealMs);
   if (job.state !== 'succeeded') throw new Error(`the job is in the state ${job.state} after ${getElapsedMs()} ms`);
+  const count = (isCounted) => cluster.incidents.filter(isCounted).length;
   return {
     slots: nodes * scale * slots,
     busy: round(idealMs / getElapsedMs(), 3),
     lostS: round((getElapsedMs() - idealMs) / 1_000, 1),
     firstTenthS: round((seen.orderedAt - from) / 1_000, 1),
     parts: seen.parts * scale,
+    endedAttempts: count(({ kind, cause }) => kind === 'attemptEnded' && cause !== 'gaveWay'),
+    reads: count(({ kind, cause }) => kind !== 'attemptEnded' && cause !== 'newState' && cause !== 'newJob'),
   };
 }
 

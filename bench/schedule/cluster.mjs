@@ -29,6 +29,8 @@ export class VirtualCluster {
   data = { ...createEmptyData(), term: 1, leader };
   /** @type {SimulatedExecutor[]} */
   executors = [];
+  /** @type {import('@das/scheduler').Incident[]} */
+  incidents = [];
   /** Receives each commit that the store has accepted. */
   onCommit = (_request) => undefined;
   /** For each node: the handlers of its executor, by their operation. */
@@ -93,6 +95,7 @@ export class VirtualCluster {
         else if (effect.kind === 'stop') void this.#askNode(contracts.stopAttempts, effect);
         else this.#runner.perform(this.scheduler, effect);
       }
+      this.incidents.push(...this.scheduler.assigner.incidents.splice(0));
     });
   }
 

@@ -1,3 +1,4 @@
+import { Metrics } from '@das/api';
 import {
   coordinator,
   executorHeartbeat,
@@ -50,6 +51,7 @@ describe('a new leader after its predecessor has failed', () => {
   let shell: LeaderShell;
   let state: Member['state'];
   let saved: Acts[];
+  let metrics: Metrics;
   /** The fake membership service replies to `listMembers` only after this promise has resolved. */
   let gate: Promise<void>;
 
@@ -77,7 +79,9 @@ describe('a new leader after its predecessor has failed', () => {
     const quiet = (): void => undefined;
     const log = { debug: quiet, info: quiet, warn: quiet, error: quiet };
     const events = new MemoryEventLog();
-    shell = new LeaderShell(own, clock, createBus('job-splitter'), events, log, createId, new LeaderSettings({}));
+    metrics = new Metrics();
+    const settings = new LeaderSettings({});
+    shell = new LeaderShell(own, clock, createBus('job-splitter'), events, log, createId, settings, metrics);
     await shell.onApplicationBootstrap();
   });
   afterEach(async () => {
@@ -97,6 +101,10 @@ describe('a new leader after its predecessor has failed', () => {
     await elect();
     expect(listEndedAttempts()).toMatchObject([
       { part: 'map:0-16', attempt: 1, reason: 'membership reports it as dead' },
+    ]);
+    expect(metrics.format().match(/^das_leader.*/gm)).toEqual([
+      'das_leader_attempts_ended_total{cause="nodeLost"} 1',
+      'das_leader_job_reads_total{cause="newState"} 1',
     ]);
   });
 

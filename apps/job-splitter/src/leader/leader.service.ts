@@ -1,4 +1,4 @@
-import { readNodeRows } from '@das/api';
+import { Metrics, readNodeRows } from '@das/api';
 import {
   attemptFinished,
   coordinator,
@@ -64,6 +64,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(NEW_ID) createId: () => string,
     settings: LeaderSettings,
+    private readonly metrics: Metrics,
   ) {
     this.#leadership = createLeadership(node, createId());
     this.#config = {
@@ -128,8 +129,9 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   }
 
   #enter(term: number, trustedUntil: number): void {
-    const { node, clock, bus, events, log } = this;
-    const scheduler = new Scheduler({ node, clock, bus, events, log }, term, this.#config, trustedUntil, (current) => {
+    const { node, clock, bus, events, log, metrics } = this;
+    const context = { node, clock, bus, events, log, metrics };
+    const scheduler = new Scheduler(context, term, this.#config, trustedUntil, (current) => {
       this.log.warn({ term, current }, 'leader: this term has ended');
       this.#follow(onTermEnded(this.#leadership, term));
     });

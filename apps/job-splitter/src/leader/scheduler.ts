@@ -1,3 +1,4 @@
+import type { Metrics } from '@das/api';
 import {
   type Failure,
   type Operation,
@@ -11,6 +12,7 @@ import {
 import { type Cancel, assertNever, getErrorMessage } from '@das/kernel';
 import {
   type AssignerConfig,
+  type Incident,
   type SchedulerEffect,
   type SchedulerEvent,
   type SchedulerState,
@@ -29,6 +31,12 @@ import { JobLoader } from './job-loader.js';
 /** Maximum interval between two messages about waiting jobs (ms). */
 const waitingMs = 5_000;
 
+const counterNames = {
+  attemptEnded: 'das_leader_attempts_ended_total',
+  jobRead: 'das_leader_job_reads_total',
+  rangeRead: 'das_leader_range_reads_total',
+} as const satisfies Record<Incident['kind'], string>;
+
 type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K }>;
 
 /**
@@ -42,7 +50,9 @@ export class Scheduler {
   #waiting = { text: '', at: -Infinity };
 
   constructor(
-    private readonly context: Pick<ServiceContext, 'node' | 'clock' | 'bus' | 'events' | 'log'>,
+    private readonly context: Pick<ServiceContext, 'node' | 'clock' | 'bus' | 'events' | 'log'> & {
+      readonly metrics: Metrics;
+    },
     readonly term: number,
     config: AssignerConfig,
     trustedUntil: number,
@@ -83,6 +93,8 @@ export class Scheduler {
   }
 
   #perform(effects: readonly SchedulerEffect[]): void {
+    for (const { kind, cause } of this.#state.assigner.incidents.splice(0))
+      this.context.metrics.count(counterNames[kind], 1, `{cause="${cause}"}`);
     for (const effect of effects) this.#do(effect);
   }
 

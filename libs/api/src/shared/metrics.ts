@@ -8,6 +8,9 @@ const counters = {
   das_jobs_submitted_total: 'Number of jobs accepted by this node.',
   das_results_bytes_total: 'Number of result bytes sent.',
   das_http_requests_total: 'Number of REST requests by method, route and status.',
+  das_leader_attempts_ended_total: 'Number of attempts that ended without a commit, by cause.',
+  das_leader_job_reads_total: 'Number of times that the leader read all open parts of a job, by cause.',
+  das_leader_range_reads_total: 'Number of times that the leader read the open parts of a range of items, by cause.',
 } as const;
 export type CounterName = keyof typeof counters;
 

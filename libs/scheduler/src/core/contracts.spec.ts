@@ -1,7 +1,7 @@
 import { advanceJob, assignParts, formatPartId, jobEventSchema, limits, savePlan, stopAttempts } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import fc from 'fast-check';
-import { createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner/assigner.scenario.js';
+import { checkState, createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner/assigner.scenario.js';
 import { hasWork } from './assigner/conditions/ready-jobs.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { createScheduler, stepScheduler } from './scheduler.js';
@@ -30,6 +30,7 @@ class CheckedScheduler {
 
   handle(event: SchedulerEvent): void {
     const effects = stepScheduler(this.state, event, this.now);
+    checkState(this.state.assigner);
     for (const effect of effects) {
       checkEffect(effect);
       if (effect.kind === 'save') this.#saving = effect.request.leaderRef.writeSeq;

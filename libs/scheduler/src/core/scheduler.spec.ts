@@ -1,6 +1,6 @@
 import { formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { createJobRecord, createHeartbeat, openPart } from './assigner/assigner.scenario.js';
+import { checkState, createJobRecord, createHeartbeat, openPart } from './assigner/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { stepScheduler, createScheduler } from './scheduler.js';
 import { type SchedulerEffect, type SchedulerEvent, type SchedulerState, queuedMax } from './scheduler-types.js';
@@ -17,7 +17,9 @@ class SchedulerHarness {
   now = 0;
 
   do(event: SchedulerEvent): SchedulerEffect[] {
-    return stepScheduler(this.scheduler, event, this.now);
+    const effects = stepScheduler(this.scheduler, event, this.now);
+    checkState(this.scheduler.assigner);
+    return effects;
   }
   heartbeat(): SchedulerEffect[] {
     return this.do({ kind: 'heartbeat', heartbeat: createHeartbeat(node, 2, []) });

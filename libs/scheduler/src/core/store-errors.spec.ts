@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { createHeartbeat, createJobRecord } from './assigner/assigner.scenario.js';
+import { checkState, createHeartbeat, createJobRecord } from './assigner/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toRefusal } from './assigner/conditions/store-errors.js';
 import { createScheduler, stepScheduler } from './scheduler.js';
@@ -30,7 +30,9 @@ class FakeCluster {
     }
   }
   handle(event: SchedulerEvent): void {
-    for (const effect of stepScheduler(this.state, event, this.now)) {
+    const effects = stepScheduler(this.state, event, this.now);
+    checkState(this.state.assigner);
+    for (const effect of effects) {
       this.effects.push({ at: this.now, effect });
       const nextEvent = this.reply(effect) ?? this.perform(effect);
       if (nextEvent !== undefined) this.handle(nextEvent);

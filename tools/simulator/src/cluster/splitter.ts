@@ -10,6 +10,7 @@ import {
   createScheduler,
   pollMs,
   collectProgress,
+  listInconsistencies,
   onTermEnded,
   onTermRead,
   splitterHeartbeatMs,
@@ -108,6 +109,10 @@ export class Splitter {
   #step(scheduler: SchedulerState | undefined, event: SchedulerEvent): void {
     if (scheduler === undefined) return;
     const effects = this.cluster.schedulerStep(scheduler, event, this.process.readClock());
+    scheduler.assigner.incidents.length = 0;
+    if (this.cluster.options.large === undefined)
+      for (const text of listInconsistencies(scheduler.assigner))
+        this.cluster.checker.fail('derived values are correct', text);
     this.cluster.onSchedulerEffects(this.process, event, effects);
     for (const effect of effects) this.#performer.perform(scheduler, effect);
   }

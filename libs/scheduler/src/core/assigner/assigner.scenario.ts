@@ -9,6 +9,7 @@ import {
   formatPartId,
 } from '@das/contracts';
 import { parseJobId, parseNodeId, type NodeId } from '@das/kernel';
+import { listInconsistencies } from './checks/self-check.js';
 import { apply } from './events.js';
 import { plan, type Plan } from './plan.js';
 import { defaultAssignerConfig, type AssignerConfig } from './config.js';
@@ -61,6 +62,12 @@ export function createJobRecord(
   };
 }
 
+/** @throws Error if a derived value of the state is wrong. @internal */
+export function checkState(state: AssignerState): void {
+  const found = listInconsistencies(state);
+  if (found.length > 0) throw new Error(found.join('; '));
+}
+
 /** Runs the assigner in a test. The test sets the time. `plans` contains all plans that the assigner has made. @internal */
 export class Scenario {
   readonly state: AssignerState;
@@ -94,6 +101,7 @@ export class Scenario {
   do(event: Parameters<typeof apply>[1]): Plan {
     apply(this.state, event, this.now);
     const planned = plan(this.state, this.now);
+    checkState(this.state);
     this.plans.push(planned);
     return planned;
   }

@@ -169,7 +169,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   // A node can claim any attempt. If the leader does not know its owner, only the store can tell whether an open part or the job has ended.
   const isUnproven = owner === undefined && (part !== undefined || finished.ended === true);
   if (finished.outcome === 'jobEnded' || isUnproven) {
-    startReload(state, finished.attempt.job);
+    startReload(state, finished.attempt.job, isUnproven ? 'unprovenReport' : 'staleJob');
     return;
   }
   markCompatible(job, finished.node, finished.attempt, now);
@@ -185,7 +185,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   for (const child of children) addPart(state, job, child, now);
   updateCounts(job, finished, live?.isFetching !== true);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
-  if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job);
+  if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job, 'alreadyCommitted');
 }
 
 /**
@@ -199,14 +199,15 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
   const { outcome, incompatible, reason = 'returned by its node', unstarted } = finished;
   if (outcome === 'staleAttempt') {
     // The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store.
-    if (part.kind === 'map') endAttempt(state, live, 'it did not succeed, and another attempt was running', now);
-    startReload(state, finished.attempt.job);
+    if (part.kind === 'map')
+      endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
+    startReload(state, finished.attempt.job, 'staleAttempt');
   } else if (incompatible !== undefined) {
     const kind = recordCopyReturn(state, job, live, incompatible, now);
     if (kind === 'faulty') return returnPart(state, job, live, reason, now, unstarted);
     if (kind === 'other') markIncompatible(state, job, live, incompatible, now);
-    endAttempt(state, live, reason, now, { unstarted });
-  } else if (live.isSecond) endAttempt(state, live, reason, now);
+    endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  } else if (live.isSecond) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);
 }
 
@@ -243,7 +244,7 @@ function returnPart(
       else job.fatal ??= failure;
     }
   }
-  endAttempt(state, live, reason, now, { unstarted });
+  endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
 }
 
 /** Ends the attempts that a draining node rejected. The other attempts on this node continue. */
@@ -253,7 +254,7 @@ function onAttemptsRejected(state: AssignerState, event: RefusedAttempts, now: n
   setCapacity(state, node, { draining: true });
   for (const ref of event.attempts) {
     const live = node.live.get(toAttemptKey(ref));
-    if (live !== undefined) endAttempt(state, live, event.reason, now);
+    if (live !== undefined) endAttempt(state, live, event.reason, now, { cause: 'returned' });
   }
 }
 
@@ -268,7 +269,7 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   if (event.outcome !== 'advanced') return reloadAfterError(state, event.job, event.refusal, now);
   job.storeErrors = undefined;
   if (event.record === undefined || event.record.finishedAt !== undefined) return removeJob(state, event.job, now);
-  if (isLate) return startReload(state, event.job);
+  if (isLate) return startReload(state, event.job, 'lateReply');
   takeChangedOptions(job, event.record, now);
   job.record = { ...event.record, spec: job.record.spec, cut: Math.max(event.record.cut, job.record.cut) };
   job.progressed = true;

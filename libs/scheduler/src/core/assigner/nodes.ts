@@ -72,7 +72,8 @@ function compareAttempts(state: AssignerState, node: TrackedNode, isComplete: bo
     live.isCompared = found !== undefined && !live.isSecond;
     // The node restarted and does not list this command. Its assignment is not sent again. Otherwise, the command could run twice, because
     // the node possibly lost the disk on which it records the commands that it has started.
-    if (hasRestarted && found === undefined && runsOnce(state, live)) endAttempt(state, live, 'it was restarted', now);
+    if (hasRestarted && found === undefined && runsOnce(state, live))
+      endAttempt(state, live, 'it was restarted', now, { cause: 'attemptLost' });
     else compareAttempt(state, node, live, found, now);
   }
   findUnknownAttempts(state, node, now);
@@ -98,7 +99,8 @@ function compareAttempt(
   }
   if (now - live.sentAt < state.config.graceMs + state.lagMs) return;
   live.absent += 1;
-  if (live.absent >= state.config.missedHeartbeats) return endAttempt(state, live, 'its node no longer runs it', now);
+  if (live.absent >= state.config.missedHeartbeats)
+    return endAttempt(state, live, 'its node no longer runs it', now, { cause: 'attemptLost' });
   live.sentAt = now;
   state.resend.push(live);
 }
@@ -268,7 +270,7 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   assumeSlots(node);
   const ended = [...node.live.values()].filter((live) => !mayReturn(state, live, now));
   const jobs = new Set(ended.map((live) => live.ref.job));
-  for (const live of ended) endAttempt(state, live, reason, now, { nodeLost: true });
+  for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
   for (const job of jobs) state.notes.push({ job, message: `${name}: ${reason}; its parts go to other nodes` });
   if (node.slots > 0)
     for (const { ref } of node.live.values())

@@ -18,6 +18,7 @@ import {
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
+import type { EndCause } from './checks/incidents.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
@@ -77,7 +78,7 @@ function endAttemptsOnLostNodes(state: AssignerState, part: TrackedPart, now: nu
   for (const live of [...part.live.values()]) {
     const lost = state.lost.get(live.node);
     if (lost !== undefined && !mayReturn(state, live, now))
-      endAttempt(state, live, lost.reason, now, { nodeLost: true });
+      endAttempt(state, live, lost.reason, now, { cause: 'nodeLost' });
   }
 }
 
@@ -154,19 +155,20 @@ const reasonCharsMax = 200;
 
 /**
  * Removes a live attempt. The next save records in the store that the attempt has ended. If the attempt has possibly started a command that
- * runs once, the job fails instead. `nodeLost` is true if the node is unavailable, and false if the node returned the attempt.
+ * runs once, the job fails instead.
  */
 export function endAttempt(
   state: AssignerState,
   live: LiveAttempt,
   reason: string,
   now: number,
-  { unstarted = false, nodeLost = false } = {},
+  { unstarted = false, cause = 'other' }: { unstarted?: boolean | undefined; cause?: EndCause } = {},
 ): void {
+  state.incidents.push({ kind: 'attemptEnded', cause });
   const job = state.jobs.get(live.ref.job);
   if (job !== undefined && runsOnce(state, live) && !unstarted) return loseCommand(state, job, live, reason);
   const { ref, slot } = live;
-  const more = { ...(slot !== undefined && { slot }), ...(nodeLost && { end: 'nodeLost' as const }) };
+  const more = { ...(slot !== undefined && { slot }), ...(cause === 'nodeLost' && { end: 'nodeLost' as const }) };
   state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more });
   const part = state.jobs.get(live.ref.job)?.parts.get(live.ref.part);
   if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;

@@ -12,6 +12,7 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
+import type { Incident } from './checks/incidents.js';
 import { Copying } from './queues/copying.js';
 import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
@@ -218,6 +219,7 @@ export class AssignerState {
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */
   readonly notes: Note[] = [];
+  readonly incidents: Incident[] = [];
 
   constructor(
     readonly config: AssignerConfig,

@@ -1,5 +1,6 @@
 import type { Failure, JobState, OpenPart, JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import type { ReadCause } from './checks/incidents.js';
 import { copyCompatibility, recordEarlierRuns } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { withKnownPause } from './conditions/retry-delay.js';
@@ -11,9 +12,12 @@ import { recordStoreError, refusalsMax } from './conditions/store-errors.js';
 /* Compares the jobs of the leader with the stored jobs, and reloads a job if its two versions differ. */
 
 /** Requests a reload of the job and its open parts. The job is not planned until the reload is complete. */
-export function startReload(state: AssignerState, id: JobId): void {
+export function startReload(state: AssignerState, id: JobId, cause: ReadCause): void {
   const job = state.jobs.get(id);
-  if (job !== undefined) job.reload ??= new Map();
+  if (job !== undefined && job.reload === undefined) {
+    job.reload = new Map();
+    state.incidents.push({ kind: 'jobRead', cause });
+  }
   state.changed.add(id);
   state.loads.add(id);
 }
@@ -22,7 +26,7 @@ export function startReload(state: AssignerState, id: JobId): void {
 export function reloadAfterError(state: AssignerState, id: JobId, failure: Failure | undefined, now: number): void {
   const job = state.jobs.get(id);
   if (job !== undefined) recordStoreError(state, job, failure, now);
-  startReload(state, id);
+  startReload(state, id, failure === undefined ? 'staleJob' : 'storeError');
 }
 
 /** The store permanently rejected a request for the job. */
@@ -67,6 +71,8 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   }
   // The leader needs the parts of the job, but this reply does not contain them. So request the job again, with its parts.
   if (parts === undefined) return void state.loads.add(id);
+  if (known?.reload === undefined)
+    state.incidents.push({ kind: 'jobRead', cause: state.allLoaded ? 'newJob' : 'newState' });
   replaceWithStored(state, event, parts, now);
 }
 
@@ -148,7 +154,7 @@ function refreshJob(
   // The store also creates parts for new items of an open job, and their announcement may be lost.
   const hasUnknownParts = record.cut > job.record.cut || (counts.open > 0 && job.parts.size === 0 && !job.advancing);
   const wasDecided = record.decision !== undefined && job.record.decision === undefined;
-  if (hasUnknownParts || wasDecided) startReload(state, record.spec.job);
+  if (hasUnknownParts || wasDecided) startReload(state, record.spec.job, 'poll');
   // Ignore a record that was read before the last change of the job's state.
   if (stages.indexOf(record.state) < stages.indexOf(job.record.state) || record.items < job.record.items) return;
   if (job.record.sealed && !record.sealed) return;

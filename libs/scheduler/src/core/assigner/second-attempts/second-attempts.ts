@@ -120,7 +120,7 @@ function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live 
   if (part.live.size < 2 || !(nodes.isReserved(node) || needsSlot(state, node, now))) return;
   part.hadSecond = false;
   state.stops.push({ node: node.node, attempts: [live.ref] });
-  endAttempt(state, live, spareReasons.displaced, now);
+  endAttempt(state, live, spareReasons.displaced, now, { cause: 'gaveWay' });
 }
 
 function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {

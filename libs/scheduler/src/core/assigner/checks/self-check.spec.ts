@@ -1,0 +1,22 @@
+import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import { listInconsistencies } from './self-check.js';
+
+type Damage = (of: { state: AssignerState; job: TrackedJob; node: TrackedNode }) => unknown;
+
+it.each<[string, Damage]>([
+  ['liveAttempts is 3 instead of 2', ({ state }) => (state.liveAttempts += 1)],
+  ['liveAttempts of a is 3 instead of 2', ({ job }) => (job.liveAttempts += 1)],
+  ['liveSlots of a is 3 instead of 2', ({ job }) => (job.liveSlots += 1)],
+  ['retrying of a is 1 instead of 0', ({ job }) => (job.retrying += 1)],
+  ['pending of a is 1 instead of 0', ({ job }) => job.pending.push([...job.parts.values()][0]!, 0)],
+  ['open of node-1 is 1 instead of 2', ({ node }) => (node.open = 1)],
+  ['attempts on nodes is 0 instead of 2', ({ node }) => node.live.clear()],
+  ['slots is 2 instead of 3', ({ node }) => (node.slots = 3)],
+])('finds that %s', (text, damage) => {
+  const scenario = Scenario.withNode(2);
+  scenario.load(createJobRecord('a', 100));
+  const { state } = scenario;
+  damage({ state, job: [...state.jobs.values()][0]!, node: [...state.nodes.values()][0]! });
+  expect(listInconsistencies(state)).toContain(text);
+});

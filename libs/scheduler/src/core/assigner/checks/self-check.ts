@@ -1,0 +1,57 @@
+import { countPlaces } from '../conditions/room.js';
+import { countOpen } from '../queues/tracked-node.js';
+import { type AssignerState, type LiveAttempt, type TrackedJob, countSlots, toAttemptKey } from '../state.js';
+
+/** The name of a derived value, the value that the state keeps, and the value that follows from the parts and nodes. */
+type Comparison = readonly [name: string, kept: number, computed: number];
+
+/**
+ * Computes every derived value of the state again, and describes those that differ. Tests and simulations call it after each event. It
+ * takes time proportional to the open parts, so the service does not call it.
+ */
+export function listInconsistencies(state: AssignerState): string[] {
+  // The last event is not completely applied yet.
+  if (state.deferred.length > 0) return [];
+  const jobs = [...state.jobs.values()];
+  const live = jobs.flatMap(listAttempts);
+  const uncached = { ...state, sums: new WeakMap() };
+  const comparisons: Comparison[] = [
+    ['liveAttempts', state.liveAttempts, live.length],
+    ['slots', countSlots(state), countSlots(uncached)],
+    ...jobs.flatMap((job) => compareJob(state, uncached, job)),
+    ...compareNodes(state, live),
+  ];
+  return comparisons.flatMap(([name, kept, computed]) =>
+    kept === computed ? [] : `${name} is ${kept} instead of ${computed}`,
+  );
+}
+
+const listAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
+  [...parts.values()].flatMap(({ live }) => [...live.values()]);
+
+function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJob): Comparison[] {
+  const id = job.record.spec.job;
+  const parts = [...job.parts.values()];
+  const live = listAttempts(job);
+  return [
+    [`liveAttempts of ${id}`, job.liveAttempts, live.length],
+    [`liveSlots of ${id}`, job.liveSlots, live.reduce((sum, { slots }) => sum + slots, 0)],
+    [`retrying of ${id}`, job.retrying, parts.filter(({ kind, tries }) => kind === 'map' && tries > 0).length],
+    [`pending of ${id}`, job.pending.size, parts.filter((part) => part.live.size === 0).length],
+    [`places of ${id}`, countPlaces(state, job), countPlaces(uncached, job)],
+  ];
+}
+
+function compareNodes({ nodes }: AssignerState, live: readonly LiveAttempt[]): Comparison[] {
+  const all = [...nodes.values()];
+  const isOnNode = (attempt: LiveAttempt): boolean =>
+    nodes.get(attempt.node)?.live.get(toAttemptKey(attempt.ref)) === attempt;
+  return [
+    ['attempts on nodes', all.reduce((sum, node) => sum + node.live.size, 0), live.length],
+    ['attempts on their own node', live.filter(isOnNode).length, live.length],
+    ...all.map((node): Comparison => {
+      const open = countOpen({ ...node, open: undefined });
+      return [`open of ${node.node}`, node.open ?? open, open];
+    }),
+  ];
+}
