@@ -76,7 +76,7 @@ async function startNodes(home, signal, closers) {
   const das = connectApi([nodes.api.rest]);
   for (const node of Object.keys(joining)) await waitFor(`${node} to drain`, () => das.call(api.drainNode, { node }));
   const processes = { ...nodes, postgres: first.postgres, nats: first.nats };
-  return { ...access, das, nodes, processes, signal, closers };
+  return { ...access, das, leaderApi: connectApi([nodes.leader.rest]), nodes, processes, signal, closers };
 }
 
 /** Uses the authority of the cluster to admit nodes, and to read the counters of the NATS server. */

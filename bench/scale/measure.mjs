@@ -10,6 +10,17 @@ const round = (value, digits = 3) => Number(value.toFixed(digits));
 const mapValues = (record, map) => Object.fromEntries(Object.entries(record).map(([k, v]) => [k, map(v, k)]));
 const mean = (values) => values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 
+/** Returns the counters of the first leader for ended attempts and reads of open parts. A killed leader has none. */
+async function readIncidents({ leaderApi }) {
+  const text = await leaderApi.open(api.getMetrics, {}).then(
+    (response) => response.text(),
+    () => '',
+  );
+  return Object.fromEntries(
+    [...text.matchAll(/^das_leader_(\S+) (\d+)$/gm)].map(([, name, count]) => [name, Number(count)]),
+  );
+}
+
 /** Starts a measurement. The returned function ends it, and returns the cores that each process used and the messages that it got. */
 async function startMeter({ processes, nodes, countMessages, das }) {
   const read = async () => {
@@ -47,6 +58,7 @@ export async function measureIdle(cluster, seconds) {
 export async function measureJob(cluster, fleet, seconds, disturb = async () => ({})) {
   const { das, signal } = cluster;
   const items = fleet.slots * Math.ceil((seconds * 1000) / fleet.options.itemMs);
+  const incidentsBefore = await readIncidents(cluster);
   const { id: job } = await das.call(api.submitJob, {}, { upload: createUpload(items), signal });
   const [from, commits] = [clock.monotonic(), fleet.commits];
   const endMeter = await startMeter(cluster);
@@ -68,6 +80,7 @@ export async function measureJob(cluster, fleet, seconds, disturb = async () => 
     efficiency: round(items / fleet.itemsPerMs / wallMs),
     lostSeconds: round((wallMs - items / fleet.itemsPerMs) / 1000, 1),
     isComplete: state === 'succeeded' && (await countCorrectResults(das, job)) === items,
+    incidents: mapValues(await readIncidents(cluster), (count, name) => count - (incidentsBefore[name] ?? 0)),
     busyEachSecond: busy.join(' '),
   };
 }

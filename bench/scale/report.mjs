@@ -47,6 +47,7 @@ export function formatTables({ idle, jobs }) {
     ['commits/s', ({ partsPerSecond }) => formatNumber(partsPerSecond)],
     ['busy slots, middle half of the job', ({ busyInMiddle }) => percent(busyInMiddle)],
     ['busy slots, whole job', ({ efficiency }) => percent(efficiency)],
+    ['time lost', ({ lostSeconds }) => `${Math.round(lostSeconds)} s`],
     ['complete result', ({ isComplete }) => (isComplete ? 'yes' : 'no')],
   ];
   return `${formatTable('idle', idle, usage)}\n\n${formatTable('during a job', jobs, [...outcome, ...usage])}`;
