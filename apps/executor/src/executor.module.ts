@@ -25,7 +25,7 @@ import { EPOCH } from './epoch.js';
 import { ExecutorService } from './executor.service.js';
 import { NodeRecord } from './node-record.js';
 import { FileSpool } from './files/file-spool.js';
-import { OutputSpool } from './output/output-spool.js';
+import { Outbox } from './output/outbox.js';
 
 function createDirectPages(bus: ServiceBus, settings: CommonSettings, clock: Clock, log: Logger): DirectPages {
   const onFallback = (message: string): void => log.warn({}, message);
@@ -44,7 +44,7 @@ function createFileSpool(
   return new FileSpool({ folder: getSpoolFolder(settings, node), bytesMax, store, direct, createId, log });
 }
 
-function createSpool(
+function createOutbox(
   settings: ExecutorSettings,
   node: NodeId,
   store: StoreClient,
@@ -53,7 +53,7 @@ function createSpool(
   outputFiles: FileSpool,
 ) {
   const files = new FolderSpool(getSpoolFolder(settings, node));
-  return new OutputSpool(
+  return new Outbox(
     { files, outputFiles, store, clock, log },
     { bytesMax: settings.DAS_SPOOL_BYTES_MAX, filesMax: attemptsMax },
   );
@@ -93,8 +93,8 @@ function createReadiness(service: ExecutorService): Readiness {
       inject: [ExecutorSettings, NODE_ID, StoreClient, NEW_ID, LOGGER, DirectPages],
     },
     {
-      provide: OutputSpool,
-      useFactory: createSpool,
+      provide: Outbox,
+      useFactory: createOutbox,
       inject: [ExecutorSettings, NODE_ID, StoreClient, CLOCK, LOGGER, FileSpool],
     },
     { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },

@@ -25,7 +25,7 @@ import { PendingOutputMonitor } from './output/pending-output-monitor.js';
 import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
-import { OutputSpool } from './output/output-spool.js';
+import { Outbox } from './output/outbox.js';
 import { RetirementWatch } from './attempts/retirement-watch.js';
 import { RunningItems } from './running/running-items.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
@@ -55,7 +55,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     @Inject(EPOCH) private readonly epoch: string,
     private readonly settings: ExecutorSettings,
     private readonly resources: AttemptResources,
-    private readonly spool: OutputSpool,
+    private readonly outbox: Outbox,
     private readonly terms: TermGuard,
     private readonly record: NodeRecord,
   ) {
@@ -71,13 +71,13 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
 
   /** Starts the executor. @throws InterpreterMissingError, NoSandboxError. After these errors, no process is left running. */
   async onApplicationBootstrap(): Promise<void> {
-    const { bus, log, settings, spool } = this;
+    const { bus, log, settings, outbox } = this;
     const { node } = bus;
     // `#shell` is created later, because it needs these resources.
     const shared = await this.resources.open((full) => this.#shell?.setBufferFull(full));
-    this.#outputMonitor = new PendingOutputMonitor(shared.ledger, spool, getSpoolFolder(settings, node), log);
-    const kept = await spool.open();
-    this.#shell = new ExecutorShell({ node, bus, log }, shared, this.terms, spool, settings.DAS_SLOTS, kept);
+    this.#outputMonitor = new PendingOutputMonitor(shared.ledger, outbox, getSpoolFolder(settings, node), log);
+    const kept = await outbox.open();
+    this.#shell = new ExecutorShell({ node, bus, log }, shared, this.terms, outbox, settings.DAS_SLOTS, kept);
     this.#sendHeartbeat();
     this.describe({ slots: settings.DAS_SLOTS, id: this.record.identity.id });
     this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#beat()));
@@ -123,7 +123,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   async onModuleDestroy(): Promise<void> {
     for (const cancel of this.#cancels) cancel();
     if (this.#shell !== undefined) await this.#end(this.#shell);
-    await this.spool.close();
+    await this.outbox.close();
     await this.resources.close();
   }
 

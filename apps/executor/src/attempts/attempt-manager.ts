@@ -38,7 +38,7 @@ import type { WorkingAttempt } from '../running/running-items.js';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
 import { RefusedError } from '../output/output.js';
-import type { OutputSpool } from '../output/output-spool.js';
+import type { Outbox } from '../output/outbox.js';
 import { isJobEndedFault, toIncompatibility } from '../store/store-faults.js';
 import type { TermGuard } from '../terms/term-guard.js';
 
@@ -61,7 +61,7 @@ export class ExecutorShell {
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'log'>,
     private readonly attemptContext: AttemptContext,
     private readonly terms: TermGuard,
-    private readonly spool: OutputSpool,
+    private readonly outbox: Outbox,
     slots: number,
     kept: readonly Assignment[],
   ) {
@@ -69,9 +69,9 @@ export class ExecutorShell {
     this.#state = createExecutor(slots, terms.read(), attemptContext.pools.gpus);
     for (const { job } of kept) this.#watchJob(job);
     this.#handle({ kind: 'restored', assignments: kept });
-    spool.start({
+    outbox.start({
       onHandedOver: (key) => this.#onHandedOver(key),
-      onEnded: (key, assignment, kind, report) => this.#reportEnd(key, assignment, kind, report),
+      onEnded: (key, assignment, kind, report) => this.#end(key, assignment, kind, report),
     });
   }
 
@@ -171,12 +171,10 @@ export class ExecutorShell {
    */
   async #returnAttempt({ key, assignment }: Attempt, reason: string): Promise<void> {
     const run = this.#runs.get(key);
-    if (run === undefined && this.spool.has(key)) return;
-    const pending = run?.held;
-    if (pending !== undefined && (await this.spool.secure(key, pending))) return;
+    if (this.outbox.has(key) && (await this.outbox.secure(key))) return;
     this.#handle({ kind: 'returned', key });
     this.#runs.delete(key);
-    this.spool.drop(key);
+    this.outbox.drop(key);
     const prevented = run?.preventStart();
     await run?.stop();
     this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...prevented });
@@ -253,7 +251,7 @@ export class ExecutorShell {
   #stop({ key }: Attempt): void {
     const run = this.#runs.get(key);
     this.#runs.delete(key);
-    this.spool.drop(key);
+    this.outbox.drop(key);
     run?.stop().catch((error: unknown) => this.context.log.error({ err: error }, 'a worker could not be stopped'));
   }
 
@@ -264,8 +262,7 @@ export class ExecutorShell {
       const key = toAttemptKey(run.assignment);
       // The worker has finished, so another attempt can use the slot while the commit is in progress.
       this.#handle({ kind: 'finished', key });
-      const result = await run.sender.send(ran, (pending) => this.spool.offer(key, pending));
-      this.#end(key, run.assignment, 'committed', toAttemptReport(result));
+      await this.outbox.add(await run.finish(ran));
     } catch (error) {
       this.#onError(run, error);
     }
@@ -274,8 +271,7 @@ export class ExecutorShell {
   #onError(run: AttemptRun, error: unknown): void {
     const { assignment } = run;
     const key = toAttemptKey(assignment);
-    void run.stop();
-    if (error instanceof StoppedError || this.#runs.get(key) !== run) return;
+    if (error instanceof StoppedError || this.#runs.get(key) !== run) return void run.stop();
     if (error instanceof RefusedError) {
       return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
     }
@@ -291,27 +287,20 @@ export class ExecutorShell {
       outcome: isJobEndedFault(error) ? 'jobEnded' : 'abandoned',
       reason: getErrorMessage(error),
       ...toIncompatibility(error),
-      ...run.preventStart(),
     });
   }
 
-  /**
-   * Removes an attempt and reports its result. Does nothing if the attempt was stopped, or if its output is on disk. In the second case,
-   * the spool reports the result later.
-   */
+  /** Removes an attempt and reports its result. */
   #end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    if (!this.#runs.delete(key)) return;
-    this.spool.drop(key);
-    this.#reportEnd(key, assignment, kind, report);
-  }
-
-  #reportEnd(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    this.#reporter.tell(key, assignment, report);
+    const run = this.#runs.get(key);
+    this.#runs.delete(key);
+    if (kind === 'returned') void run?.stop();
+    this.#reporter.tell(key, assignment, { ...report, ...(report.outcome === 'abandoned' && run?.preventStart()) });
     this.#handle({ kind, key });
   }
 
   /**
-   * Called when the output of an attempt is on disk. Removes the attempt from memory. Does not report its result, because the spool sends
+   * Called when the output of an attempt is on disk. Removes the attempt from memory. Does not report its result, because the outbox sends
    * the output later and then reports the result.
    */
   #onHandedOver(key: AttemptKey): void {

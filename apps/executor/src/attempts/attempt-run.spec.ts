@@ -10,6 +10,7 @@ import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js'
 import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../variables/secret-mask.js';
 import type { AttemptContext } from './attempt-context.js';
+import { sendCommit } from '../output/commit-sender.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { JobLogs, endMs } from './job-logs.js';
 
@@ -320,14 +321,15 @@ describe('an attempt', () => {
       return { body: { outcome: 'committed', children: [], failed: [] }, raw: new Uint8Array() };
     };
     const logs = new JobLogs(events, clock, quietLog);
-    const tools = toolsWith(clock, printing(), {
-      store: { askUntilReply: ask } as unknown as AttemptContext['store'],
-      logs,
-    });
+    const tools = toolsWith(clock, printing(), { logs });
+    const commitRun = async (one: AttemptRun, commit: Commit): Promise<unknown> => {
+      const { read, staging } = await one.finish(commit);
+      return sendCommit(ask as never, read, staging);
+    };
     const [spec, assignment] = [createSpec(), toAssignment('main')];
 
     const run = new AttemptRun(tools, spec, assignment);
-    const committing = run.sender.send(await run.run());
+    const committing = commitRun(run, await run.run());
     await flushPromises();
     expect(did).toEqual(['append']);
     store();
@@ -335,7 +337,7 @@ describe('an attempt', () => {
     expect(did).toEqual(['append', commitPart.name]);
 
     const other = new AttemptRun(tools, spec, assignment);
-    const late = other.sender.send(await other.run());
+    const late = commitRun(other, await other.run());
     await clock.advanceAsync(endMs);
     await late;
     expect(did.slice(2)).toEqual(['append', commitPart.name]);

@@ -14,13 +14,13 @@ import { drainEventLoop } from '@das/sandbox';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
 import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
-import type { CommitSender } from './parts/commit-sender.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
+import type { FinishedAttempt } from '../output/pending-commit.js';
 import { StartPermits } from '../rate/start-times.js';
 import type { WorkingAttempt } from '../running/running-items.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
@@ -49,6 +49,8 @@ export class AttemptRun {
   #worker: PooledWorker | undefined;
   readonly #progress = new ProgressMeter();
   #environment: JobEnvironment = { binding: {}, script: {}, mask: noMask };
+  /** Resolves when the log lines of the attempt are stored. */
+  #logged: Promise<void> | undefined;
   readonly #stopper: WorkerStopper;
   readonly #bounds: EffectiveLimits;
   /** Set if the attempt is a command that runs once. */
@@ -105,15 +107,6 @@ export class AttemptRun {
 
   get assignment(): Assignment {
     return this.#attempt.assignment;
-  }
-
-  get sender(): CommitSender {
-    return this.#attempt.sender;
-  }
-
-  /** The finished commit in a form for the disk. A commit that divides the part stays in memory, because the worker waits for its reply. */
-  get held(): CommitSender['held'] {
-    return this.#recall.isDividing ? undefined : this.sender.held;
   }
 
   /** Fetches the code and the first items in advance. */
@@ -186,6 +179,13 @@ export class AttemptRun {
     }
   }
 
+  /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
+  async finish(commit: Commit): Promise<FinishedAttempt> {
+    await waitUnlessStopped(this.#stop.signal, this.#command?.waitUntilSent() ?? Promise.resolve());
+    this.#check();
+    return this.#attempt.finish(commit, this.#logged);
+  }
+
   /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
   #explain(thrown: unknown): unknown {
     const failure = this.#environment.copy?.failure;
@@ -234,7 +234,7 @@ export class AttemptRun {
     } finally {
       this.#worker = undefined;
       this.#input.abort();
-      this.sender.logged = logs.finish();
+      this.#logged = logs.finish();
     }
   }
 

@@ -4,7 +4,7 @@ import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMa
 import type { OutputBudget } from './output-budget.js';
 
 /** The rows of one message, and their bytes. */
-export interface RowBatch {
+interface RowBatch {
   readonly rows: OutputRow[];
   readonly raw: Uint8Array;
 }
@@ -61,17 +61,16 @@ export class Output {
   }
 
   /**
-   * Stages all rows that do not fit into the commit message, and returns the remaining rows.
+   * Stages all rows that do not fit into the commit message, and resolves when the store has confirmed them.
    * @throws RefusedError; StoppedError; Fault if the store permanently rejects the rows.
    */
-  async finish(): Promise<RowBatch> {
+  finish(): Promise<void> {
     this.#addRows(this.rows.finish());
     while (this.#waitingBytes > rowBytes || this.#waiting.length > rowsPerMessageMax) {
       if (this.#waiting.length === 1) break;
       this.#stageSome();
     }
-    await this.#staging;
-    return toBatch(this.#waiting);
+    return this.#staging;
   }
 
   /** Returns the rows that the store has not confirmed yet, in order. */

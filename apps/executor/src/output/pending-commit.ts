@@ -22,6 +22,19 @@ export interface PendingCommit {
 }
 export type PendingCommitHeader = Omit<PendingCommit, 'raw'>;
 
+/** An attempt whose commit is still in memory. */
+export interface FinishedAttempt {
+  readonly assignment: Assignment;
+  /** Returns the commit. Its rows become fewer while `staging` is pending. */
+  readonly read: () => PendingCommit;
+  /** Resolves when the store has the log lines, and the rows that the running attempt began to stage. */
+  readonly staging: Promise<void>;
+  /** Aborted when the attempt is stopped. */
+  readonly signal: AbortSignal;
+  /** Releases the memory of the output. */
+  readonly release: () => void;
+}
+
 /** Maximum number of rows in the header of a spooled file. */
 const rowsMax = 1_000_000;
 const version = 1;

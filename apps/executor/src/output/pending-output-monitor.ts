@@ -2,7 +2,7 @@ import type { PendingOutput } from '@das/contracts';
 import { describePendingOutput } from '@das/execution';
 import type { Logger } from '@das/platform';
 import type { OutputBudget } from './output-budget.js';
-import type { OutputSpool } from './output-spool.js';
+import type { Outbox } from './outbox.js';
 
 /**
  * Reports problems with output that waits for the store, such as a full disk. While a problem lasts, every heartbeat contains a warning.
@@ -13,14 +13,14 @@ export class PendingOutputMonitor {
 
   constructor(
     private readonly ledger: OutputBudget,
-    private readonly spool: OutputSpool,
+    private readonly outbox: Outbox,
     private readonly folder: string,
     private readonly log: Logger,
   ) {}
 
   look(): PendingOutput {
     const { ledger, folder } = this;
-    const { bytes: spooledBytes, bytesMax: spoolBytesMax, files: spooled, torn, trouble } = this.spool.figures;
+    const { bytes: spooledBytes, bytesMax: spoolBytesMax, files: spooled, torn, trouble } = this.outbox.figures;
     const memory = { memoryBytes: ledger.bytes, memoryBytesMax: ledger.bytesMax, full: ledger.full };
     const notice = describePendingOutput({ ...memory, spooledBytes, spoolBytesMax, trouble, folder });
     this.#logChange(notice);

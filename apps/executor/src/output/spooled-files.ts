@@ -9,7 +9,10 @@ export interface SpooledFiles {
   has(key: AttemptKey): boolean;
   /** Finds the files that are on disk from before a restart. Deletes the files of attempts that are not in `kept`. */
   open(kept: Iterable<AttemptKey>): Promise<void>;
-  /** Stores the files of an attempt as objects. @throws Fault, for example because the storage is unavailable. */
-  send(assignment: Assignment): Promise<void>;
+  /**
+   * Stores the files of an attempt as objects. With `signal`, repeats each failed request, and calls `onFailed`.
+   * @throws Fault, for example because the storage is unavailable.
+   */
+  send(assignment: Assignment, signal?: AbortSignal, onFailed?: () => void): Promise<void>;
   remove(key: AttemptKey): Promise<void>;
 }

@@ -2,12 +2,7 @@ import type { Assignment } from '@das/contracts';
 import { type AttemptKey, type FolderSpool, toAttemptKey, toSpoolName } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import type { Logger } from '@das/platform';
-import {
-  type PendingCommit,
-  type PendingCommitHeader,
-  encodePendingCommit,
-  parsePendingCommitHeader,
-} from './pending-commit.js';
+import { type PendingCommit, encodePendingCommit, parsePendingCommitHeader } from './pending-commit.js';
 
 /**
  * Number of consecutive failed reads after which an attempt is returned to the leader. With the pauses between the reads, this takes about
@@ -68,13 +63,13 @@ export class StoredOutputs {
    * Reads an output. Returns undefined if the read failed and must be retried, for example because the process has too many open files.
    * @throws Error if the file is damaged, or after {@link readTriesMax} failed reads.
    */
-  async read(key: AttemptKey): Promise<{ head: PendingCommitHeader; raw: Uint8Array } | undefined> {
+  async read(key: AttemptKey): Promise<PendingCommit | undefined> {
     const read = await this.#readFile(key);
     if (read === undefined) return undefined;
     if ('reason' in read) throw this.#reportLoss(key, read.reason);
     const head = parsePendingCommitHeader(read.head);
     if (head === undefined) throw this.#reportLoss(key, 'another version of the service wrote it');
-    return { head, raw: read.raw };
+    return { ...head, raw: [read.raw] };
   }
 
   /** Forgets an output at once, and deletes its file in the background. */

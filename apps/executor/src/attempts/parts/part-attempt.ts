@@ -1,9 +1,11 @@
-import type { Assignment, Fault, JobSpec } from '@das/contracts';
-import { type AttemptPhase, type Commit, PhaseTimer } from '@das/execution';
+import type { Assignment, JobSpec } from '@das/contracts';
+import { type AttemptPhase, type Commit, type CommitResult, PhaseTimer } from '@das/execution';
+import { createAttemptTraceparent, findTraceId } from '@das/platform';
 import type { PooledWorker } from '@das/workers';
+import { sendUntilReply } from '../../output/commit-sender.js';
+import type { FinishedAttempt, PendingCommit } from '../../output/pending-commit.js';
 import type { AttemptContext } from '../attempt-context.js';
 import { AttemptLocks } from '../attempt-locks.js';
-import { CommitSender } from './commit-sender.js';
 import type { PartContext } from './part-context.js';
 import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
@@ -18,7 +20,6 @@ export interface RunContext extends Omit<PartContext, 'locks'> {
 export class PartAttempt {
   readonly part: PartRun;
   readonly locks: AttemptLocks;
-  readonly sender: CommitSender;
   slot = 0;
   /** The time at which the worker began the first item. */
   beganMs = 0;
@@ -30,12 +31,9 @@ export class PartAttempt {
     readonly assignment: Assignment,
     private readonly run: RunContext,
   ) {
-    const { command, signal } = run;
     this.#phases = new PhaseTimer(context.clock.monotonic());
     this.locks = new AttemptLocks(context.locks, context.node, assignment, run.inputSignal);
     this.part = new PartRun(spec, assignment, { ...run, locks: this.locks });
-    const reject = (fault: Fault): Commit => this.addTiming(this.part.toRefusalCommit(fault));
-    this.sender = new CommitSender(context, { spec, assignment, output: this.part.output, command, signal, reject });
   }
 
   /** Returns the attempt of the kept items. It runs in the same slot, and gets the time that {@link addRecallTiming} has left to it. */
@@ -80,5 +78,30 @@ export class PartAttempt {
     const { bounds, signal } = this.run;
     const files = new PartFiles(this.context, this.spec, this.assignment, this.part, bounds, signal);
     return files.complete(commit, worker, left);
+  }
+
+  /** Closes the output. The commit waits for `logged`, so that the log is complete when the job ends. */
+  finish({ request, keepsOutput, items }: Commit, logged?: Promise<void>): FinishedAttempt {
+    const { assignment, spec } = this;
+    const { output } = this.part;
+    const head = {
+      assignment,
+      request: findTraceId(spec.traceparent) === undefined ? request : { ...request, isTraced: true },
+      items,
+      traceparent: createAttemptTraceparent(spec.traceparent, assignment),
+    };
+    const read = (): PendingCommit => {
+      const left = keepsOutput ? output.getUnstagedRows() : [];
+      return { ...head, rows: left.map(({ row }) => row), raw: left.flatMap(({ chunks }) => chunks) };
+    };
+    const staging = Promise.resolve(keepsOutput ? output.finish() : undefined).finally(() => logged);
+    // The sender handles a rejection, but only after it has sent the files.
+    staging.catch(() => undefined);
+    return { assignment, read, staging, signal: this.run.signal, release: () => output.drop() };
+  }
+
+  /** Sends a commit that divides the part. It never goes to disk, because the worker waits for the reply. */
+  divide(commit: Commit): Promise<CommitResult> {
+    return sendUntilReply(this.context.store, this.context.fileSpool, this.finish(commit));
   }
 }

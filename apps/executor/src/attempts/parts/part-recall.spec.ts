@@ -23,11 +23,9 @@ function block({ usesLocks = false, copy = undefined as Assignment['copy'] } = {
     addFiles: (commit: object) => commit,
     addRecallTiming: (commit: object) => commit,
     continueWith: createAttempt,
-    sender: {
-      send: (commit: object) => {
-        calls.push(`commit ${assignment.part}`);
-        return new Promise((resolve) => (control.reply = (children) => resolve({ commit, reply: { children } })));
-      },
+    divide: (commit: object) => {
+      calls.push(`commit ${assignment.part}`);
+      return new Promise((resolve) => (control.reply = (children) => resolve({ commit, reply: { children } })));
     },
   });
   const clock = new FakeClock();

@@ -22,10 +22,6 @@ export class PartRecall {
     private readonly signal: AbortSignal,
   ) {}
 
-  get isDividing(): boolean {
-    return this.#dividing !== undefined;
-  }
-
   /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
   async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
     const { timeSlice, from, to, copy } = this.current.assignment;
@@ -43,7 +39,7 @@ export class PartRecall {
   #onBlocked(worker: PooledWorker, blockage: Blockage, onDivided: DivisionListener): void {
     const { part, locks, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
-    if (this.isDividing || locks.isUsed) return;
+    if (this.#dividing !== undefined || locks.isUsed) return;
     const sinceMs = Math.max(beganMs, blockage.sinceMs);
     const commit = part.toRecallCommit(blockage.begunUpTo, sinceMs - beganMs, this.clock.monotonic() - beganMs);
     if (commit === undefined) return;
@@ -53,7 +49,7 @@ export class PartRecall {
 
   async #divide(commit: Commit, worker: PooledWorker, sinceMs: number, onDivided: DivisionListener): Promise<void> {
     const divided = this.current;
-    const result = await divided.sender.send(divided.addRecallTiming(await divided.addFiles(commit, worker), sinceMs));
+    const result = await divided.divide(divided.addRecallTiming(await divided.addFiles(commit, worker), sinceMs));
     if (this.signal.aborted) throw new StoppedError();
     const kept = findKeptAttempt(divided.assignment, result);
     if (kept !== undefined) {

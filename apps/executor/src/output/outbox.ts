@@ -17,18 +17,23 @@ import {
   countSpooledBytes,
   countSpooledFiles,
   emptyReport,
+  toAttemptKey,
   toAttemptReport,
 } from '@das/execution';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
-import { type PendingCommit, encodePendingCommit } from './pending-commit.js';
-import { sendPendingCommit } from './pending-commit-sender.js';
+import { sendCommit, sendUntilReply } from './commit-sender.js';
+import { RefusedError } from './output.js';
+import { type FinishedAttempt, encodePendingCommit } from './pending-commit.js';
 import { isJobEndedFault } from '../store/store-faults.js';
 import type { SpooledFiles } from './spooled-files.js';
 import { StoredOutputs } from './stored-outputs.js';
 
-/** The dependencies of the spool. */
-export interface SpoolContext {
+/** Time after which a commit without a reply is written to disk (ms). A reply normally takes 2 to 20 ms. */
+const answerMs = 1_000;
+
+/** The dependencies of the outbox. */
+export interface OutboxContext {
   readonly files: FolderSpool;
   /** The output files of the attempts. They are stored before the commit is sent. */
   readonly outputFiles: SpooledFiles;
@@ -44,11 +49,10 @@ export interface SpoolListener {
 }
 
 /**
- * Saves output on disk if the store does not reply to the commit in time, so that the output is not lost after a restart. The spool then
- * reads the output from disk and sends it to the store. The state machine in `libs/execution` decides when output is written, sent and
- * removed.
+ * Holds each finished attempt until the store replies to its commit. If the reply is late, the commit moves from memory to the spool on
+ * disk, so that it survives a restart. The state machine in `libs/execution` decides when a file is written, sent and removed.
  */
-export class OutputSpool {
+export class Outbox {
   #state: SpoolState;
   readonly #stored: StoredOutputs;
   #found: SpoolEvent[] = [];
@@ -56,11 +60,10 @@ export class OutputSpool {
   #cancelTimer: Cancel = () => undefined;
   #closed = false;
   #writing: Promise<void> = Promise.resolve();
-  /** Outputs that are only in memory. Each function returns the commit with the output. */
-  readonly #offers = new Map<AttemptKey, () => PendingCommit>();
+  readonly #inMemory = new Map<AttemptKey, FinishedAttempt>();
 
   constructor(
-    private readonly context: SpoolContext,
+    private readonly context: OutboxContext,
     bounds: SpoolBounds,
   ) {
     this.#state = createSpool(bounds);
@@ -91,36 +94,40 @@ export class OutputSpool {
     for (const event of this.#found.splice(0)) this.#handle(event);
   }
 
-  /**
-   * Adds a commit to which the store did not reply in time. `pending` returns the commit. This function is called again when the commit is
-   * written to disk, because the store may have confirmed more rows by then.
-   */
-  offer(key: AttemptKey, pending: () => PendingCommit): void {
-    if (this.#closed || this.#stored.find(key) || this.#offers.has(key)) return;
-    this.#offers.set(key, pending);
-    const { head, raw } = encodePendingCommit(pending());
-    const bytes = raw.reduce((sum, { length }) => sum + length, Buffer.byteLength(head));
-    this.#handle({ kind: 'offered', key, bytes, target: this.#findTarget(key) });
+  /** Sends the commit at once, and reports the result to the listener. Resolves when the commit has left the memory. */
+  async add(finished: FinishedAttempt): Promise<void> {
+    const { store, outputFiles, clock } = this.context;
+    const { assignment } = finished;
+    const key = toAttemptKey(assignment);
+    const isInMemory = (): boolean => this.#inMemory.get(key) === finished;
+    const onLate = (): void => this.#offer(key);
+    this.#inMemory.set(key, finished);
+    const cancel = clock.callAfter(answerMs, onLate);
+    try {
+      const result = await sendUntilReply(store, outputFiles, finished, onLate);
+      if (isInMemory()) this.#end(key, assignment, 'committed', toAttemptReport(result));
+    } catch (error) {
+      if (isInMemory()) this.#onRejected(key, assignment, error);
+    } finally {
+      cancel();
+    }
   }
 
-  /**
-   * Adds a commit like {@link offer}, and waits until its output is written. Returns whether the output is on disk. The outputs of several
-   * calls are written one after the other.
-   */
-  async secure(key: AttemptKey, pending: () => PendingCommit): Promise<boolean> {
-    this.offer(key, pending);
+  /** Writes a commit to disk now, after the writes that wait already. Returns whether it is on disk, and false for an unknown attempt. */
+  async secure(key: AttemptKey): Promise<boolean> {
+    this.#offer(key);
     while (isWritePending(this.#state, key)) await this.#writing;
     return isSpooled(this.#state, key);
   }
 
-  /** Returns whether the output is on disk, and no longer in memory. */
+  /** Returns whether the commit of an attempt is in memory or on disk. */
   has(key: AttemptKey): boolean {
-    return isSpooled(this.#state, key);
+    return this.#inMemory.has(key) || this.#stored.find(key) !== undefined;
   }
 
-  /** Removes an output that is no longer needed, for example because it was committed from memory. */
+  /** Removes a commit that is no longer needed. */
   drop(key: AttemptKey): void {
-    this.#offers.delete(key);
+    this.#inMemory.delete(key);
     this.#handle({ kind: 'committed', key });
     this.#removeFiles(key);
   }
@@ -144,6 +151,15 @@ export class OutputSpool {
     await this.#writing;
   }
 
+  /** Asks the spool to write a commit that is in memory. */
+  #offer(key: AttemptKey): void {
+    const finished = this.#inMemory.get(key);
+    if (this.#closed || finished === undefined || this.#state.entries.has(key)) return;
+    const { head, raw } = encodePendingCommit(finished.read());
+    const bytes = raw.reduce((sum, { length }) => sum + length, Buffer.byteLength(head));
+    this.#handle({ kind: 'offered', key, bytes, target: this.#findTarget(key) });
+  }
+
   #handle(event: SpoolEvent): void {
     const now = this.context.clock.monotonic();
     const { state, effects, wakeAt } = stepSpool(this.#state, event, now);
@@ -160,7 +176,7 @@ export class OutputSpool {
         this.#writing = this.#write(key);
         return;
       case 'releaseMemory':
-        this.#offers.delete(key);
+        this.#inMemory.delete(key);
         return this.#listener?.onHandedOver(key);
       case 'send':
         if (!this.#closed) void this.#send(key);
@@ -171,7 +187,7 @@ export class OutputSpool {
   }
 
   async #write(key: AttemptKey): Promise<void> {
-    const pending = this.#offers.get(key)?.();
+    const pending = this.#inMemory.get(key)?.read();
     try {
       if (pending === undefined || this.#closed) throw new Error('the output is no longer needed');
       await this.#stored.write(key, pending);
@@ -188,14 +204,13 @@ export class OutputSpool {
       await this.context.outputFiles.send(assignment);
       // The attempt may have been stopped while its files were being sent.
       if (!this.#stored.find(key)) return;
-      const read = await this.#stored.read(key);
-      if (read === undefined) return this.#onNoReply(key);
-      const { head, raw } = read;
-      const { job, part, attempt } = head.assignment;
+      const pending = await this.#stored.read(key);
+      if (pending === undefined) return this.#onNoReply(key);
+      const { job, part, attempt } = assignment;
       const attributes = { 'das.job': job, 'das.part': part, 'das.attempt': attempt };
-      const about = { traceparent: head.traceparent, attributes };
-      const result = await withSpan('commit', about, () => sendPendingCommit(this.context.store, head, raw));
-      if (result === undefined) return this.#onNoReply(key);
+      const about = { traceparent: pending.traceparent, attributes };
+      const { store } = this.context;
+      const result = await withSpan('commit', about, () => sendCommit(store.ask.bind(store), () => pending));
       this.#end(key, assignment, 'committed', toAttemptReport(result));
     } catch (error) {
       if (isTransient(error)) return this.#onNoReply(key);
@@ -222,10 +237,12 @@ export class OutputSpool {
   }
 
   #onRejected(key: AttemptKey, assignment: Assignment, error: unknown): void {
+    if (error instanceof RefusedError)
+      return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
     if (isJobEndedFault(error)) return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'jobEnded' });
     const reason = getErrorMessage(error);
     const { job, part, attempt } = assignment;
-    this.context.log.warn({ job, part, attempt }, `the attempt was returned to the leader: ${reason}`);
+    this.context.log.warn({ job, part, attempt, err: error }, `the attempt was returned to the leader: ${reason}`);
     this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'abandoned', reason });
   }
 
@@ -234,9 +251,8 @@ export class OutputSpool {
    * sent.
    */
   #end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    if (this.#closed || !this.#stored.find(key)) return;
-    this.#handle({ kind: 'committed', key });
-    this.#removeFiles(key);
+    if (this.#closed || !this.has(key)) return;
+    this.drop(key);
     this.#listener?.onEnded(key, assignment, kind, report);
   }
 }

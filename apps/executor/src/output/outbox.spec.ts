@@ -5,13 +5,12 @@ import { type AttemptKey, type AttemptReport, FolderSpool, toAttemptKey } from '
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import type { PendingCommit } from './pending-commit.js';
+import type { FinishedAttempt, PendingCommit } from './pending-commit.js';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
-import { OutputSpool } from './output-spool.js';
+import { Outbox } from './outbox.js';
 import { readTriesMax } from './stored-outputs.js';
 
 const assignment = createAssignment();
-const key = toAttemptKey(assignment);
 const held: PendingCommit = {
   assignment,
   request: {
@@ -27,6 +26,24 @@ const held: PendingCommit = {
   rows: [],
   raw: [],
 };
+
+function createFinished(attempt = 1): FinishedAttempt {
+  const one = { ...held, assignment: { ...assignment, attempt } };
+  const { signal } = new AbortController();
+  return { assignment: one.assignment, read: () => one, staging: Promise.resolve(), signal, release: quiet };
+}
+
+/** Adds a commit, and moves it to disk. */
+function secure(outbox: Outbox, attempt = 1): Promise<boolean> {
+  const finished = createFinished(attempt);
+  void outbox.add(finished);
+  return outbox.secure(toAttemptKey(finished.assignment));
+}
+
+const reply = { body: { outcome: 'committed', children: [], failed: [] } };
+const never = (): Promise<never> => new Promise(quiet);
+/** Replies only to commits from disk. */
+const store = { askUntilReply: never, ask: async () => reply } as unknown as StoreClient;
 
 /** The outputs of these tests have no files. */
 const outputFiles = {
@@ -55,20 +72,15 @@ describe('a spool whose disk cannot be read', () => {
     const files = new UnreliableSpool(folder);
     const warnings: string[] = [];
     const warningLog: Logger = { ...quietLog, warn: (_, line) => void warnings.push(line) };
-    const reply = { body: { outcome: 'committed', children: [], failed: [] } };
-    const store = { tryAsk: () => Promise.resolve(reply) } as unknown as StoreClient;
     const ended: Array<[kind: string, outcome: AttemptReport['outcome'], reason: string | undefined]> = [];
-    const spool = new OutputSpool(
-      { files, outputFiles, store, clock, log: warningLog },
-      { bytesMax: 10_000, filesMax: 10 },
-    );
+    const spool = new Outbox({ files, outputFiles, store, clock, log: warningLog }, { bytesMax: 10_000, filesMax: 10 });
     spool.start({
       onHandedOver: quiet,
       onEnded: (_key, _assignment, kind, { outcome, reason }) => void ended.push([kind, outcome, reason]),
     });
     /** Adds an output to the spool. Waits until the output is committed, or until its attempt is returned after too many failed reads. */
     const offerOutput = async () => {
-      spool.offer(key, () => held);
+      await secure(spool);
       while (ended.length === 0) await clock.advanceAsync(500);
       await spool.close();
     };
@@ -96,47 +108,56 @@ describe('a spool whose disk cannot be read', () => {
 describe('outputs whose files wait for the object storage', () => {
   it('do not delay outputs without files', async () => {
     const [clock, files] = [new FakeClock(), new FolderSpool(createTestFolder())];
-    const store = {
-      tryAsk: async () => ({ body: { outcome: 'committed', children: [], failed: [] } }),
-    } as unknown as StoreClient;
     const last = 9;
     const waiting = {
       ...outputFiles,
       has: (one: AttemptKey) => one !== toAttemptKey({ ...assignment, attempt: last }),
-      send: async ({ attempt }: Assignment) => {
+      send: async ({ attempt }: Assignment, signal?: AbortSignal) => {
+        if (signal !== undefined) await never();
         if (attempt !== last) throw new Fault('OBJECTS_UNAVAILABLE', 'the storage does not reply');
       },
     };
-    const spool = new OutputSpool(
+    const spool = new Outbox(
       { files, outputFiles: waiting, store, clock, log: quietLog },
       { bytesMax: 100_000, filesMax: 10 },
     );
     const ended: number[] = [];
     spool.start({ onHandedOver: quiet, onEnded: (_key, { attempt }) => void ended.push(attempt) });
-    for (let attempt = 1; attempt <= last; attempt += 1) {
-      const one = { ...held, assignment: { ...assignment, attempt } };
-      await spool.secure(toAttemptKey(one.assignment), () => one);
-    }
+    for (let attempt = 1; attempt <= last; attempt += 1) await secure(spool, attempt);
     while (ended.length === 0) await flushPromises();
     await spool.close();
     expect(ended).toEqual([last]);
   });
 });
 
+it.each(['memory', 'disk'])(
+  'reports both reasons if the store also rejects the report of a refusal, from %s',
+  async (place) => {
+    const reject = async (_: unknown, { fatal }: PendingCommit['request']): Promise<never> => {
+      throw new Fault('REQUEST_INVALID', fatal === undefined ? 'first' : 'second');
+    };
+    const rejecting = { ask: reject, askUntilReply: place === 'memory' ? reject : never } as unknown as StoreClient;
+    const files = new FolderSpool(createTestFolder());
+    const context = { files, outputFiles, store: rejecting, clock: new FakeClock(), log: quietLog };
+    const outbox = new Outbox(context, { bytesMax: 10_000, filesMax: 1 });
+    const ended = new Promise((resolve) => outbox.start({ onHandedOver: quiet, onEnded: (...end) => resolve(end[3]) }));
+    await (place === 'memory' ? outbox.add(createFinished()) : secure(outbox));
+    expect(await ended).toMatchObject({ outcome: 'abandoned', reason: expect.stringMatching(/^second .*: first/) });
+    await outbox.close();
+  },
+);
+
 describe('an orderly stop', () => {
   it('saves all unanswered commits on disk, not only the one that is being written', async () => {
     const [clock, folder] = [new FakeClock(), createTestFolder()];
     const files = new FolderSpool(folder);
-    const store = { tryAsk: () => Promise.resolve(undefined) } as unknown as StoreClient;
-    const spool = new OutputSpool(
-      { files, outputFiles, store, clock, log: quietLog },
+    const away = { askUntilReply: never, ask: never } as unknown as StoreClient;
+    const spool = new Outbox(
+      { files, outputFiles, store: away, clock, log: quietLog },
       { bytesMax: 10_000, filesMax: 3 },
     );
     spool.start({ onHandedOver: quiet, onEnded: quiet });
-    const secured = [1, 2, 3, 4].map((attempt) => {
-      const one = { ...held, assignment: { ...assignment, attempt } };
-      return spool.secure(toAttemptKey(one.assignment), () => one);
-    });
+    const secured = [1, 2, 3, 4].map((attempt) => secure(spool, attempt));
     // The spool accepts at most three files.
     expect(await Promise.all(secured)).toEqual([true, true, true, false]);
     await spool.close();
