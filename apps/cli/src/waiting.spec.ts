@@ -60,6 +60,11 @@ describe('a command that waits', () => {
     expect(notes).toEqual(['note: waiting: The node has no connection to the message bus.']);
   });
 
+  it('prints no note while the job has slots whose workers start', async () => {
+    const job = () => view('running', { items, waiting: { ...waiting, used: 2 } });
+    expect(await waitIn('run job.py --range 0:3', events, end, [], job)).toEqual([]);
+  });
+
   const broken = 'executor: workers do not start';
   it('reports that its node cannot start workers', async () => {
     const notes = await waitIn('run job.py --range 0:3', events, end, [broken], () => view('running', { items }));

@@ -89,8 +89,9 @@ class WaitNotes {
     const before = this.#finishedItems;
     this.#finishedItems = items.committed + items.failed;
     this.#hasCommandStarted = command?.startedAt !== undefined;
-    // A job that runs also has the field `waiting` if it could use more slots.
-    return running.length === 0 && this.#finishedItems === before ? (problem ?? waiting) : undefined;
+    if (running.length > 0 || this.#finishedItems !== before) return undefined;
+    // A job that runs also has the field `waiting` if it could use more slots. `running` is empty while its workers start.
+    return problem ?? ((waiting?.used ?? 0) > 0 ? undefined : waiting);
   }
 
   /** Asks only the current node, once. Retries would delay the note. */

@@ -52,7 +52,6 @@ export const listJobs = defineOperation(
 export const spareReasons = {
   outrun: 'another attempt committed',
   jobEnded: 'the job ended',
-  moved: 'it waited for a slot while another node had a free one',
   displaced: 'other work needed the slot of this second attempt',
 } as const;
 

@@ -14,11 +14,11 @@ describe('assigning', () => {
   it('cuts a part for every free slot, saves it with its attempt, and sends it', () => {
     const cluster = Scenario.withNode(2);
     const planned = cluster.load(createJobRecord('j', 1_000));
-    expect(planned.parts.map(({ part }) => part)).toEqual(['map:0-250', 'map:250-438']);
-    expect(planned.cuts).toEqual([{ job: 'j', generation: 1, cut: 438 }]);
+    expect(planned.parts.map(({ part }) => part)).toEqual(['map:0-1', 'map:1-3']);
+    expect(planned.cuts).toEqual([{ job: 'j', generation: 1, cut: 3 }]);
     expect(planned.attempts.map(({ part, attempt, node }) => [part, attempt, node])).toEqual([
-      ['map:0-250', 1, 'node-1'],
-      ['map:250-438', 1, 'node-1'],
+      ['map:0-1', 1, 'node-1'],
+      ['map:1-3', 1, 'node-1'],
     ]);
     expect(planned.sends[0]?.assignments).toHaveLength(2);
   });
@@ -351,7 +351,7 @@ describe('lost nodes and messages', () => {
     const next = cluster
       .wait(1_000)
       .do({ kind: 'heartbeat', heartbeat: createHeartbeat(parseNodeId('node-1'), 2, held) });
-    expect(next.parts).toMatchObject([{ part: 'map:500-502' }]);
+    expect(next.parts).toMatchObject([{ part: 'map:1-3' }]);
   });
 });
 
@@ -462,7 +462,7 @@ describe('reloading a job', () => {
     const cluster = Scenario.withNode(1);
     cluster.load(createJobRecord('j', 100));
     const planned = cluster.load(createJobRecord('j', 50, { generation: 2 }));
-    expect(planned.parts[0]).toMatchObject({ generation: 2, part: 'map:0-25' });
+    expect(planned.parts[0]).toMatchObject({ generation: 2, part: 'map:0-1' });
     expect(cluster.load(createJobRecord('j', 50, { generation: 1 })).parts).toEqual([]);
   });
 

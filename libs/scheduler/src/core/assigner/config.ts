@@ -25,7 +25,7 @@ export const defaultAssignerConfig: AssignerConfig = {
   targetMs: 1_000,
   leastMs: 80,
   firstMs: 300,
-  firstItems: 16,
+  firstItems: 32,
   growthMax: 16,
   itemsMax: 1_000_000,
   bytesMax: 512 * 1024,

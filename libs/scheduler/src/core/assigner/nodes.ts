@@ -115,6 +115,8 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
   if (live.isFetching) return;
   recordItemTime(job, live, reported.itemMs ?? 0);
+  // The rate keeps more slots busy if the items are slow.
+  if (job.record.spec.options.rate !== undefined && job.slowAttempts.has(live)) state.changed.add(reported.job);
   if (job.msPerItem !== undefined || reported.items === 0 || !reported.part.startsWith('map:')) return;
   job.msPerItem = reported.runningMs / reported.items;
   state.changed.add(reported.job);

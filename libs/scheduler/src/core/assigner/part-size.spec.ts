@@ -5,6 +5,7 @@ import { defaultAssignerConfig as config } from './config.js';
 const input = (overrides: Partial<CutInput>): CutInput => ({
   remaining: 1_000_000,
   slots: 6,
+  openParts: 0,
   msPerItem: undefined,
   measuredItems: 0,
   bytesPerItem: 0,
@@ -15,8 +16,11 @@ const input = (overrides: Partial<CutInput>): CutInput => ({
 
 describe('calculatePartItems', () => {
   it.each<[string, Partial<CutInput>, number]>([
-    ['takes half of an even share while the time per item is unknown', { remaining: 120 }, 10],
-    ['starts small if the worker cannot stop between two items', { canStop: false }, 16],
+    ['starts with one item', {}, 1],
+    ['has one item more in each further part while the time per item is unknown', { openParts: 31 }, 32],
+    ['then starts with one item again', { openParts: 32 }, 1],
+    ['then takes at most half of an even share', { openParts: 31, remaining: 120 }, 10],
+    ['starts in the same way if the worker cannot stop between two items', { canStop: false, openParts: 20 }, 21],
     ['aims at the target duration', { msPerItem: 10, measuredItems: 100 }, 100],
     ['then grows to at most 16 times the measured items', { canStop: false, msPerItem: 0.001, measuredItems: 16 }, 256],
     ['shrinks towards the end', { msPerItem: 1, measuredItems: 1_000, remaining: 1_800 }, 240],
@@ -38,6 +42,7 @@ describe('calculatePartItems', () => {
       remaining: fc.integer({ min: 1, max: 1e9 }),
       slots: fc.integer({ min: 0, max: 10_000 }),
       msPerItem: fc.option(fc.double({ min: 0, max: 1e7, noNaN: true }), { nil: undefined }),
+      openParts: fc.nat(1e5),
       measuredItems: fc.nat(1e6),
       bytesPerItem: fc.double({ min: 0, max: 1e7, noNaN: true }),
       canStop: fc.boolean(),
@@ -54,8 +59,13 @@ describe('calculatePartItems', () => {
 
 describe('updateItemCost', () => {
   it('takes the first measurement as it is, and then the mean of the old value and each new measurement', () => {
-    expect(updateItemCost(undefined, 10, 100)).toBe(10);
-    expect(updateItemCost(10, 10, 200)).toBe(15);
-    expect(updateItemCost(10, 0, 200)).toBe(10);
+    const before = { msPerItem: 10, measuredItems: 100 };
+    expect(updateItemCost({ msPerItem: undefined, measuredItems: 0 }, 10, 100)).toBe(10);
+    expect(updateItemCost(before, 10, 200)).toBe(15);
+    expect(updateItemCost(before, 0, 200)).toBe(10);
+  });
+
+  it('soon forgets a first item whose time was mostly the start of its worker', () => {
+    expect(updateItemCost({ msPerItem: 50, measuredItems: 1 }, 19, 0)).toBeCloseTo(2.5);
   });
 });

@@ -1,8 +1,7 @@
 /**
  * Computes the size of the next part. The size is based on measurements and shrinks towards the end of the job. Before the first
- * measurement, a part is large, but its time slice is short. When the slice ends, the worker stops, and the remaining items become new
- * parts. If a program cannot stop between two items, its first parts are small instead. Source: guided self-scheduling (Polychronopoulos &
- * Kuck 1987) with a target duration. libs/scheduler/README.md describes the method.
+ * measurement, parts are small, so the first results arrive early and in order. Source: guided self-scheduling (Polychronopoulos & Kuck
+ * 1987) with a target duration. libs/scheduler/README.md describes the method.
  */
 
 export interface CutConfig {
@@ -15,7 +14,7 @@ export interface CutConfig {
   readonly leastMs: number;
   /** Time slice of a part while the time per item is unknown (ms). */
   readonly firstMs: number;
-  /** Maximum number of items in the first parts of a program that cannot stop between two items. */
+  /** Maximum number of items in a part while the time per item is unknown. */
   readonly firstItems: number;
   /**
    * Limits the parts of a program that cannot stop between two items. If the largest measured part had n items, the next part has at most
@@ -30,8 +29,10 @@ export interface CutConfig {
 export interface CutInput {
   /** Number of items that do not belong to a part yet. */
   readonly remaining: number;
-  /** Number of slots of all live nodes. */
+  /** Number of slots that the job can use. */
   readonly slots: number;
+  /** Number of parts of the job that are not committed. */
+  readonly openParts: number;
   /** Measured time of one item on one slot (ms). Undefined before the first measurement. */
   readonly msPerItem: number | undefined;
   /** Number of items in the largest part that was measured. */
@@ -78,22 +79,28 @@ function estimatePartItems(input: CutInput, config: CutConfig): number {
   // first.
   const divisor = input.msPerItem === undefined ? 2 : 1.25;
   const share = Math.ceil(input.remaining / (divisor * Math.max(1, input.slots)));
-  if (input.msPerItem === undefined) return input.canStop ? share : Math.min(config.firstItems, share);
+  // First parts of equal size would end together, and their slots would wait for the leader.
+  if (input.msPerItem === undefined) return Math.min(1 + (input.openParts % config.firstItems), share);
   const perItem = Math.max(input.msPerItem, 1e-6);
   const target = calculateTargetMs(input, config) / perItem;
   const least = Math.ceil(config.leastMs / perItem);
-  const grown = input.canStop
-    ? Number.POSITIVE_INFINITY
-    : Math.max(config.firstItems, input.measuredItems) * config.growthMax;
+  const grown = input.canStop ? Number.POSITIVE_INFINITY : Math.max(1, input.measuredItems) * config.growthMax;
   return Math.min(Math.floor(Math.min(target, grown)), Math.max(share, least));
 }
 
 /** Weight of the newest measurement in the mean. With one half, the weight of an old mean drops to one eighth after three more parts. */
 const newestWeight = 0.5;
 
-/** Returns the new time per item after a part of `items` items took `busyMs`. */
-export function updateItemCost(before: number | undefined, items: number, busyMs: number): number | undefined {
-  if (items <= 0) return before;
-  const measured = busyMs / items;
-  return before === undefined ? measured : before * (1 - newestWeight) + measured * newestWeight;
+/**
+ * Returns the new time per item after a part of `items` items took `busyMs`. A part that is larger than all earlier ones has more weight,
+ * because the time of a small part can consist mostly of its start.
+ */
+export function updateItemCost(
+  { msPerItem, measuredItems }: Pick<CutInput, 'msPerItem' | 'measuredItems'>,
+  items: number,
+  busyMs: number,
+): number | undefined {
+  if (items <= 0) return msPerItem;
+  const weight = Math.max(newestWeight, items / (items + measuredItems));
+  return msPerItem === undefined ? busyMs / items : msPerItem * (1 - weight) + (busyMs / items) * weight;
 }

@@ -12,13 +12,13 @@ import {
   type TrackedJob,
   type LiveAttempt,
   type TrackedPart,
-  countSlots,
   toAttemptKey,
   trackNode,
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import type { EndCause } from './checks/incidents.js';
+import { countUsableSlots } from './capacity/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
@@ -220,7 +220,7 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
 }
 
 function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
-  job.msPerItem = updateItemCost(job.msPerItem, items, busyMs);
+  job.msPerItem = updateItemCost(job, items, busyMs);
   job.measuredItems = Math.max(job.measuredItems, items);
   job.itemTimes.add(items, busyMs, job.record.spec.options.itemsPerSlot);
 }
@@ -273,7 +273,7 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
   const { firstMs, leastMs } = config;
   const { itemsPerSlot } = job.record.spec.options;
   const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.msPerItem }, config);
-  const slots = Math.max(1, countSlots(state));
+  const slots = Math.max(1, countUsableSlots(state, job));
   const partsMax = Math.min(restPartsPerSlot * slots, Math.max(2, Math.floor(restPartsMax / job.liveAttempts)));
   // If a first part has a rest, its job is large enough for all slots.
   const partMs = job.msPerItem === undefined ? Math.max(targetMs, toBudgetMs(state, slots)) : targetMs;

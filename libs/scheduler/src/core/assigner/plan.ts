@@ -11,6 +11,7 @@ import {
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
+import { countUsableSlots } from './capacity/usable-slots.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
   type AssignerState,
@@ -35,7 +36,6 @@ import {
   findPendingFor,
   updateReady,
 } from './conditions/ready-jobs.js';
-import { countPlaces } from './conditions/room.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
@@ -257,7 +257,8 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const input = {
     remaining: record.items - record.cut,
-    slots: countPlaces(state, job),
+    slots: countUsableSlots(state, job),
+    openParts: job.parts.size,
     msPerItem: job.msPerItem,
     measuredItems: job.measuredItems,
     bytesPerItem: job.bytesPerItem,

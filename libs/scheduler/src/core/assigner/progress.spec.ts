@@ -9,7 +9,7 @@ describe('collectProgress', () => {
     const cluster = Scenario.withNode(2);
     const [attempt] = cluster.load(createJobRecord('j', 100)).attempts;
     const before = { event: 'progress', job: 'j', at, committed: 0, failed: 0, items: 100, sealed: true, running: 2 };
-    const waiting = { code: 'slots', text: 'All 2 slots are busy. This job has 2; its priority gives it 2 of 2.' };
+    const waiting = { code: 'slots', text: 'It runs in all 2 slots.', used: 2 };
     expect(collectProgress(cluster.state, at, cluster.now)).toEqual([{ ...before, waiting }]);
     expect(collectProgress(cluster.state, at, cluster.now)).toEqual([]);
     cluster.finish(attempt!, { items: 16, busyMs: 160 });

@@ -1,7 +1,7 @@
-import type { JobEvent, Waiting } from '@das/contracts';
+import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
-import { countPlaces } from './conditions/room.js';
+import { countUsableSlots } from './capacity/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
 type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
@@ -28,7 +28,7 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     if (!job.progressed) continue;
     job.progressed = false;
     context ??= createWaitingContext(state, now, at);
-    job.etaMs = estimateLeftMs(job, countPlaces(state, job));
+    job.etaMs = estimateLeftMs(job, countUsableSlots(state, job));
     events.push(toProgressEvent(job, at, explainWaiting(state, job, context)));
   }
   return events;
@@ -38,7 +38,8 @@ function estimateLeftMs(job: TrackedJob, slots: number): number | undefined {
   const { record, counts, msPerItem } = job;
   if (msPerItem === undefined || !record.sealed || slots === 0) return undefined;
   const remaining = Math.max(0, record.items - counts.committed - countFailedItems(job));
-  const etaMs = Math.round((remaining * msPerItem) / slots);
+  const { rate } = record.spec.options;
+  const etaMs = Math.round(remaining * Math.max(msPerItem / slots, rate === undefined ? 0 : calculateStartGapMs(rate)));
   const slowest = job.slowAttempts.peek();
   return slowest !== undefined && disprovesEstimate(slowest, etaMs) ? undefined : etaMs;
 }

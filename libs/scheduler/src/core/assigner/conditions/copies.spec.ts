@@ -111,7 +111,7 @@ describe('a node that needs a copy', () => {
 
   it('begins with one item, which does not change the estimate', () => {
     start({ own: 1, lab: 1 }, createRecord(1_000, { options: { ...options, itemsPerPart: undefined } }));
-    expect(listSent(waitForCopies())).toEqual(['lab map:438-439 trial']);
+    expect(listSent(waitForCopies())).toEqual(['lab map:3-4 trial']);
     reportAs('lab', { items: 1, runningMs: 20_000, itemMs: 20_000 });
     const job = cluster.state.jobs.get(createRecord().spec.job)!;
     expect(job.slowAttempts.size).toBe(0);

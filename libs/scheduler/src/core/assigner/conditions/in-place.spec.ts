@@ -50,7 +50,7 @@ describe('a job in place', () => {
     expect(cluster.wait(2 * awayMs).sendHeartbeat('lab', 1).attempts).toEqual([]);
     expect(listNotes()).toEqual(['lab cannot run this job: no proof. Use --sandbox']);
     expect(listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text).toContain(
-      'The only slot of the nodes that fit',
+      'the only slot of the nodes that fit',
     );
     expect(report('lab', { epoch: 'e2' }).attempts).toMatchObject([{ node: 'lab' }]);
   });

@@ -1,4 +1,5 @@
 import type { JobId, NodeId } from '@das/kernel';
+import { getAttemptsMax } from '../capacity/usable-slots.js';
 import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
@@ -76,12 +77,7 @@ export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | und
   return job.copying.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
 }
 
-/** Returns how many live attempts the user permits. A pause does not apply to the hook, because nobody can resume a finalizing job. */
-export function getAttemptsMax({ record: { spec, decision } }: TrackedJob): number {
-  return spec.paused === true && decision === undefined ? 0 : (spec.options.concurrency ?? Number.POSITIVE_INFINITY);
-}
-
-/** Returns whether the state of the job and its `concurrency` permit another attempt. */
+/** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
   return job.liveAttempts < getAttemptsMax(job);

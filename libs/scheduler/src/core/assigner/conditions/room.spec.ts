@@ -62,8 +62,9 @@ describe('the slots of an attempt', () => {
   });
 
   it('determine the size of the parts', () => {
-    const { attempts } = createCluster(8).load(createJob('j', 400, { cpus: 4, itemsPerPart: undefined }));
-    expect(attempts[0]?.part).toBe('map:0-100');
+    const cluster = createCluster(8);
+    const [first] = cluster.load(createJob('j', 403, { cpus: 4, itemsPerPart: undefined })).attempts;
+    expect(cluster.finish(first!).attempts[0]?.part).toBe('map:3-163');
   });
 
   it('are known to a new leader from heartbeats', () => {

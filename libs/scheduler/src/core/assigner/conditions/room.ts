@@ -1,15 +1,6 @@
-import { countNeededSlots, fitsAnySlot, isLargeEnough } from '@das/contracts';
 import { countFree } from '../queues/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
-import {
-  type AssignerState,
-  type LiveAttempt,
-  type TrackedJob,
-  type TrackedNode,
-  type TrackedPart,
-  countOnce,
-  countSlots,
-} from '../state.js';
+import type { LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /**
  * - `fits`: the attempt can start at once.
@@ -33,14 +24,3 @@ export const countFreeGpus = (node: TrackedNode): number => node.gpus - sumRunni
 
 const sumRunning = (node: TrackedNode, count: (live: LiveAttempt) => number): number =>
   [...node.live.values()].reduce((sum, live) => (live.committing ? sum : sum + count(live)), 0);
-
-/** Returns how many attempts of the job the cluster could run at the same time if it had no other jobs. */
-export function countPlaces(state: AssignerState, { record }: TrackedJob): number {
-  const { options } = record.spec;
-  if (fitsAnySlot(options)) return countSlots(state);
-  return countOnce(state, options, (node) => {
-    if (!isLargeEnough(options, node)) return 0;
-    const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
-    return Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
-  });
-}

@@ -15,7 +15,7 @@ describe('the reason why a job waits', () => {
     cluster.load(createJobRecord('first', 10, { spec: { options: { ...options, priority: 300 } } }));
     cluster.load(createJobRecord('second', 10, { spec: { options } }));
     const text = 'All 8 slots are busy. This job has 0; its priority gives it 2 of 8.';
-    expect(find(cluster)).toEqual({ code: 'slots', text });
+    expect(find(cluster)).toEqual({ code: 'slots', text, used: 0 });
   });
 
   it('counts only the slots of the nodes that fit, because other nodes may be idle', () => {
@@ -23,13 +23,17 @@ describe('the reason why a job waits', () => {
     const heartbeat = { ...createHeartbeat(parseNodeId('node-2'), 2, []), labels: { gpu: 'a100' } };
     cluster.do({ kind: 'heartbeat', heartbeat });
     cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, placement: { gpu: [] } } } }));
-    expect(find(cluster)?.text).toBe('All 2 slots of the nodes that fit are busy. This job has 2.');
+    expect(find(cluster)?.text).toBe('It runs in all 2 slots of the nodes that fit.');
   });
 
-  it('names the rate of a job, because its items wait for their start in their slots', () => {
+  it('is the rate, if further slots would only wait for their start', () => {
     const cluster = Scenario.withNode(2);
-    cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, rate: '2/s' } } }));
-    expect(find(cluster)?.text).toMatch(/2 of 2\. Its rate is 2\/s, and items wait for their start in a slot\.$/);
+    cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, rate: '1/m' } } }));
+    expect(find(cluster)).toEqual({
+      code: 'rate',
+      text: 'Its items start as fast as its rate of 1/m allows.',
+      used: 1,
+    });
   });
 
   it.each([
@@ -56,7 +60,11 @@ describe('the reason why a job waits', () => {
   it('is the concurrency of the job', () => {
     const cluster = Scenario.withNode(4);
     cluster.load(createJobRecord('j', 10, { spec: { options: { ...options, concurrency: 1 } } }));
-    expect(find(cluster)).toEqual({ code: 'concurrency', text: 'It uses the 1 slot that its concurrency allows.' });
+    expect(find(cluster)).toEqual({
+      code: 'concurrency',
+      text: 'It uses the 1 slot that its concurrency allows.',
+      used: 1,
+    });
   });
 
   it('is that its placement permits no node, until the job fails', () => {

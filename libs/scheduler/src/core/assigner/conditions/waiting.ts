@@ -12,7 +12,8 @@ import {
 } from './compatibility.js';
 import { explainMissingFiles } from './copies.js';
 import { type Room, findRoom } from './room.js';
-import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
+import { canCut, hasWork, findNextPending } from './ready-jobs.js';
+import { getAttemptsMax } from '../capacity/usable-slots.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
@@ -66,19 +67,14 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   const missing = explainMissingFiles(state, job);
   if (missing !== undefined) return missing;
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
-  if (liveAttempts >= getAttemptsMax(job))
-    return {
-      code: 'concurrency',
-      text: `It uses the ${count(job.liveSlots, 'slot')} that its concurrency allows.`,
-    };
+  if (liveAttempts >= getAttemptsMax(job)) return explainLimit(job);
   if (!hasNode(state, job, now))
     return explainDrained(state, job) ?? job.awaited ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
   const rooms = state.rooms.listBest((node) => getRoom(node) === 'fits').map(getRoom);
   if (rooms.includes('fits')) return undefined;
-  if (isAtRate(job))
-    return { code: 'rate', text: `Its items start as fast as its rate of ${record.spec.options.rate} allows.` };
+  if (isAtRate(job)) return explainLimit(job);
   const countSuitable = (node: TrackedNode): number =>
     isSuitable(job, node) && !lacksWorkspace(job.incompatible.get(node.node)?.reason) ? node.slots : 0;
   if (!rooms.includes('blocked') && !rooms.includes('full'))
@@ -86,7 +82,16 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
+    used: job.liveSlots,
   };
+}
+
+/** Explains that the concurrency or the rate of the job permits no further attempt. */
+function explainLimit({ record, liveAttempts, liveSlots: used }: TrackedJob): Waiting {
+  const { concurrency = Number.POSITIVE_INFINITY, rate } = record.spec.options;
+  return liveAttempts >= concurrency
+    ? { code: 'concurrency', text: `It uses the ${count(used, 'slot')} that its concurrency allows.`, used }
+    : { code: 'rate', text: `Its items start as fast as its rate of ${rate} allows.`, used };
 }
 
 /** A job that reaches this share of its rate would gain little from more slots. The time of an item includes its wait for the start. */
@@ -125,10 +130,12 @@ function explainSlots(
   const all = suitable === 1 ? `The only slot${where} is` : `All ${suitable} slots${where} are`;
   // Attempts that wait for their commit are live too.
   const used = Math.min(liveSlots, suitable);
-  const { rate } = record.spec.options;
-  const pace = rate === undefined ? '' : ` Its rate is ${rate}, and items wait for their start in a slot.`;
-  const text = `${all} busy. This job has ${used}${priority}.${pace}`;
-  return { code: 'slots', text };
+  const own = `It runs in ${suitable === 1 ? 'the only slot' : `all ${suitable} slots`}${where}.`;
+  return {
+    code: 'slots',
+    text: used > 0 && used === suitable ? own : `${all} busy. This job has ${used}${priority}.`,
+    used,
+  };
 }
 
 /** Explains that the next part of the job starts after a pause. Returns undefined if no part is in a pause. */

@@ -41,22 +41,23 @@ class SlowJob extends Scenario {
 }
 
 describe('a slow item', () => {
-  it('starts once more after 10 s, on another node and without a time slice', () => {
-    const job = new SlowJob();
-    expect(job.runFor(9_999).attempts).toEqual([]);
-    const { attempts, sends, notes, ended, drops } = job.runFor(10_000, {}, { slots: 4 });
+  it('starts once more after 2 s, on another node and without a time slice', () => {
+    const job = new SlowJob({}, 100);
+    expect(job.runFor(1_999).attempts).toEqual([]);
+    const { attempts, sends, notes, ended, drops } = job.runFor(2_000, {}, { slots: 4 });
     expect(attempts).toMatchObject([{ part: 'map:1-2', attempt: 2, node: 'node-2' }]);
     expect(sends[0]?.assignments).toMatchObject([{ second: true }]);
     expect(sends[0]?.assignments[0]?.timeSlice).toBeUndefined();
-    expect(notes[0]?.message).toMatch(/^item 1 has run for 10 s on node-1, so it also starts on node-2/);
+    expect(notes[0]?.message).toMatch(/^item 1 has run for 2 s on node-1, so it also starts on node-2/);
     expect([ended, drops]).toEqual([[], []]);
     expect(job.runFor(99_000, { itemMs: 99_000 }, { slots: 4 }).attempts).toEqual([]);
   });
 
-  it('starts on its own node if no other node has a free slot', () => {
+  it('starts on its own node after 10 s if no other node has a free slot', () => {
     const job = new SlowJob();
     expect(job.report(node1, { itemMs: 10_000 }).attempts).toEqual([]);
-    expect(job.report(node1, { itemMs: 11_000 }, { slots: 2 }).attempts).toMatchObject([{ node: 'node-1' }]);
+    expect(job.report(node1, { itemMs: 9_999 }, { slots: 2 }).attempts).toEqual([]);
+    expect(job.report(node1, { itemMs: 10_000 }, { slots: 2 }).attempts).toMatchObject([{ node: 'node-1' }]);
   });
 
   it('gets the only free slot before a younger one', () => {

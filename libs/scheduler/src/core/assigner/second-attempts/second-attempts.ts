@@ -14,8 +14,10 @@ import type { AssignerState, ItemProgress, LiveAttempt, TrackedJob, TrackedNode,
  */
 
 /** An item is slow if it has run for this time (ms), and for {@link slowFactor} times the median of its job. */
-const slowMs = 10_000;
+const slowMs = 2_000;
 const slowFactor = 3;
+/** An item starts again on its own node only after this time (ms). That helps only if its worker is stuck, not if the node is slow. */
+const sameNodeMs = 10_000;
 
 /** A live attempt with its job, its part and its node. */
 export interface Located {
@@ -60,7 +62,8 @@ export function planSecondAttempts(
     if (live.isSecond) yieldSlot(state, nodes, found, now);
     else if (needsSecond(state, found, reported.itemMs, now)) {
       const node = findSpareNode(state, nodes, found, now);
-      if (node !== undefined) assign(startSecond(state, found, node, reported, now));
+      if (node === undefined || (node === found.node && reported.itemMs < sameNodeMs)) continue;
+      assign(startSecond(state, found, node, reported, now));
     }
   }
 }

@@ -1,0 +1,44 @@
+import { calculateStartGapMs, countNeededSlots, fitsAnySlot } from '@das/contracts';
+import { isFinal, isSuitable } from '../conditions/compatibility.js';
+import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
+
+/**
+ * Returns how many attempts of the job could run at the same time if the cluster had no other jobs. A wide attempt counts once. The sizes
+ * of parts and rests and the estimate of the remaining time all use this number.
+ */
+export const countUsableSlots = (state: AssignerState, job: TrackedJob): number =>
+  Math.min(countRoom(state, job), getAttemptsMax(job));
+
+/** Returns how many live attempts the user permits. A pause does not apply to the hook, because nobody can resume a finalizing job. */
+export function getAttemptsMax(job: TrackedJob): number {
+  const { spec, decision } = job.record;
+  if (spec.paused === true && decision === undefined) return 0;
+  return Math.min(spec.options.concurrency ?? Number.POSITIVE_INFINITY, countRateSlots(job));
+}
+
+/** A job with a rate has enough slots for items of this duration (ms). Longer items are known from heartbeats before they end. */
+const rateItemMs = 5_000;
+/** The time of an item includes its wait for the start. Without this margin, each slot that waits would justify a further one. */
+const rateMargin = 0.95;
+
+/** Returns how many slots the rate of the job can keep busy (Little's law). Further slots would only wait for their start times. */
+function countRateSlots({ record: { spec, state }, msPerItem = 0, slowAttempts }: TrackedJob): number {
+  const { rate, itemsPerSlot = 1 } = spec.options;
+  if (rate === undefined || (state !== 'running' && state !== 'splitting')) return Number.POSITIVE_INFINITY;
+  const slotMs = Math.max(msPerItem, (slowAttempts.peek()?.itemMs ?? rateItemMs) / itemsPerSlot);
+  return Math.ceil((rateMargin * slotMs) / calculateStartGapMs(rate)) + (state === 'splitting' ? 1 : 0);
+}
+
+/** Returns how many attempts fit on the nodes that may run the job. */
+function countRoom(state: AssignerState, job: TrackedJob): number {
+  const { options } = job.record.spec;
+  const countOn = (node: TrackedNode | undefined): number => {
+    if (node === undefined || node.draining || node.drained || !isSuitable(job, node)) return 0;
+    const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
+    return node.slots && Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
+  };
+  const isPlain = fitsAnySlot(options) && options.placement === undefined;
+  let room = isPlain ? countSlots(state) : countOnce(state, options, countOn);
+  for (const [name, refusal] of job.incompatible) if (isFinal(refusal)) room -= countOn(state.nodes.get(name));
+  return room;
+}
