@@ -15,8 +15,8 @@ const options = readOptions(defaults);
 const large = { nodes: 50, scale: 4, slots: 64, itemMs: 2_000, seconds: 150 };
 /** `seconds` is the work for each slot. `slowness` multiplies the costs. */
 const cases = {
-  small: { nodes: 2, slots: 2, itemMs: 10, seconds: 30, min: { busy: 0.98 }, max: { firstTenthS: 13 } },
-  large: { ...large, min: { busy: 0.75 } },
+  small: { nodes: 2, slots: 2, itemMs: 10, seconds: 30, min: { busy: 0.98 }, max: { firstTenthS: 3.5 } },
+  large: { ...large, min: { busy: 0.78 } },
   uneven: { ...large, uneven: true, min: { busy: 0.69 } },
   slow: { ...large, slowness: 3, min: { busy: 0.55 } },
 };

@@ -1,4 +1,4 @@
-import { countPlaces } from '../conditions/room.js';
+import { countUsableSlots } from '../capacity/usable-slots.js';
 import { countOpen } from '../queues/tracked-node.js';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countSlots, toAttemptKey } from '../state.js';
 
@@ -38,7 +38,7 @@ function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJ
     [`liveSlots of ${id}`, job.liveSlots, live.reduce((sum, { slots }) => sum + slots, 0)],
     [`retrying of ${id}`, job.retrying, parts.filter(({ kind, tries }) => kind === 'map' && tries > 0).length],
     [`pending of ${id}`, job.pending.size, parts.filter((part) => part.live.size === 0).length],
-    [`places of ${id}`, countPlaces(state, job), countPlaces(uncached, job)],
+    [`places of ${id}`, countUsableSlots(state, job), countUsableSlots(uncached, job)],
   ];
 }
 
