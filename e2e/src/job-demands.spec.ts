@@ -34,7 +34,7 @@ describe('limits of a job', () => {
       '__import__("time").sleep(600)',
       'item 7: ran for more than 2 s (limit of the job; raise --max-time)',
     ],
-    [{ partOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: the results of the part have more than 4.9 KiB'],
+    [{ itemOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: returned a result of more than 4.9 KiB'],
     [
       { scratchBytes: mib },
       'open("x", "wb").write(bytes(2 << 20)); __import__("time").sleep(600)',

@@ -130,7 +130,8 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const sample = smallSamples[flag] ?? samples[unit];
   const [text, value] = choice === undefined ? sample : [choice, choice];
   const given = ['switch', 'toggle'].includes(unit) && placeholder === undefined ? [flag] : [flag, text];
-  const refusals = { python: commands, command: scripts, lines: scripts, reduce: ['script', ...commands] };
+  const mapsOnly = ['script', ...commands];
+  const refusals = { python: commands, command: scripts, lines: scripts, reduce: mapsOnly, steps: mapsOnly };
   return {
     words: needs === 'storedFiles' ? [...given, '--output-dir', 'out'] : given,
     check: (stored) => expect(getOption(stored, path)).toEqual(value),

@@ -2,7 +2,7 @@
 import { optionFields } from '../../libs/contracts/dist/index.js';
 
 /** Calls are Python, and are never reduced. */
-const needsOfOthers = new Set(['command', 'lines', 'reduce']);
+const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
 /** The client decides these options itself, because they concern the job as a whole, or its results as JSON. */
 const withoutKeyword = new Set(['python', 'outputFiles', 'strictJson', 'resume', 'tolerate', 'halt', 'deadlineMs']);
 /** These keywords are parameters of their own, because their position or meaning differs among the classes. */

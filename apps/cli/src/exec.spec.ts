@@ -22,7 +22,7 @@ describe('das exec', () => {
     const problem = {
       status: 400,
       code: 'REQUEST_INVALID',
-      field: 'limits.partOutputBytes',
+      field: 'limits.stepOutputBytes',
       detail: 'too small',
       title: 'Invalid',
       type: 'about:blank',

@@ -145,7 +145,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'text',
     placeholder: 'when',
     group: 'failures',
-    help: 'stop when more items failed than tolerated: soon (running parts end normally) or now',
+    help: 'stop when more items failed than tolerated: soon (running work ends normally) or now',
     fallback: 'all items run',
     needs: 'items',
   }),

@@ -25,3 +25,12 @@ export function parsePartId(id: string): PartName | undefined {
   const [, kind, from, to, tries] = match;
   return { kind: kind as PartKind, from: Number(from), to: Number(to), tries: Number(tries ?? 0) };
 }
+
+/** Names the work of a part for people: `item 5`, `items 0-15` (both included), `reduce 3` (a bucket) or a step such as `gather`. */
+export function describePart(id: string): string {
+  const name = parsePartId(id);
+  if (name === undefined) return id;
+  const { kind, from, to } = name;
+  if (kind === 'map') return to - from === 1 ? `item ${from}` : `items ${from}-${to - 1}`;
+  return kind === 'reduce' ? `reduce ${from}` : kind;
+}

@@ -146,7 +146,7 @@ export const shareKinds = {
   fetch: 'reading input',
   commit: 'storing output',
   idle: 'the slot was free or ran another job',
-  tail: 'the slot had no more work while the last parts ran',
+  tail: 'the slot had no more work while the last items ran',
 } as const;
 export type ShareKind = keyof typeof shareKinds;
 

@@ -40,7 +40,7 @@ export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOp
 
 const ownFields = [
   { path: 'command.graceMs', flag: '--grace', unit: 'duration' },
-  { path: 'limits.partOutputBytes', flag: '--output-size', unit: 'size' },
+  { path: 'limits.stepOutputBytes', flag: '--output-size', unit: 'size' },
 ] as const;
 
 /** Maximum number of commands that `--each` runs at the same time. */

@@ -41,8 +41,8 @@ export function parseJobOptions(
   return buildOptions(values);
 }
 
-/** Flags that `das exec` does not offer: it returns no files, and `--output-size` and `--max-time` replace the other two. */
-const omittedByExec = ['--output-dir', '--part-output', '--timeout'];
+/** Flags that `das exec` does not offer: it returns no files, and `--max-time` replaces the other one. */
+const omittedByExec = ['--output-dir', '--timeout'];
 /** The options of a job that apply to a command that runs once. */
 export const execFields = optionFields.filter(
   ({ flag, needs }) => (needs === undefined || needs === 'native') && !omittedByExec.includes(flag),

@@ -224,7 +224,7 @@ describe('an attempt with limits', () => {
       return end;
     };
     worker.runtime.readPosition = () => ({ item: 3, counter: 0 });
-    expect(await runWithLimits(worker, { partOutputBytes: 7 }, new FakeClock())).toMatchObject({
+    expect(await runWithLimits(worker, { stepOutputBytes: 7 }, new FakeClock())).toMatchObject({
       done: [{ from: 0, to: 2 }],
       failures: [{ code: 'ITEM_LIMIT', item: 2, message: expect.stringContaining('more than 7 bytes') }],
       unfinished: [{ from: 3, to: 4 }],

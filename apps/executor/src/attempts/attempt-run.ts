@@ -64,7 +64,7 @@ export class AttemptRun {
     const { node, store, ledger, createId } = context;
     this.#command =
       spec.command?.once === true && assignment.kind === 'main'
-        ? new CommandRun(context, assignment, spec.options.limits?.partOutputBytes)
+        ? new CommandRun(context, assignment, spec.options.limits?.stepOutputBytes)
         : undefined;
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;

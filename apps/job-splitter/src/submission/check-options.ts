@@ -32,6 +32,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     items: functions.map,
     singleItems: functions.map && language !== 'wasm',
     reduce: functions.reduce,
+    steps: !functions.map || functions.reduce || functions.gather,
     python: language === 'python',
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),

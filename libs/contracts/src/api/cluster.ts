@@ -23,7 +23,7 @@ export const listNodes = defineApiOperation('nodes.list', {
 
 export const drainNode = defineApiOperation('nodes.drain', {
   summary:
-    'Stop new work on a node. It finishes its running parts, and stays drained after a restart. Commands that run once ' +
+    'Stop new work on a node. It finishes its running work, and stays drained after a restart. Commands that run once ' +
     'and name the node still run there. The request can be repeated.',
   http: 'POST /v1/nodes/{node}/drain',
   scope: 'operate',

@@ -64,7 +64,7 @@ export const joinServer = defineRoute({
 
 export const removeNode = defineRoute({
   summary:
-    'Remove a node that has joined: revoke its credential, and replace the keys that it knows. Other nodes run its parts. ' +
+    'Remove a node that has joined: revoke its credential, and replace the keys that it knows. Other nodes run its items. ' +
     'The request can be repeated. A node with the authority must be absent, and only leaves the list.',
   http: 'DELETE /v1/nodes/{node}',
   scope: 'admin',

@@ -23,14 +23,14 @@ export const resourceLimitsSchema = z
     cpuMs: defineLimit(1_000, 24 * hourMs, {
       flag: '--cpu-time',
       unit: 'duration',
-      help: 'CPU time limit for each process of a part, rounded to seconds',
+      help: 'CPU time limit for one item or step, rounded to seconds',
       fallback: 'none',
       needs: 'processLimits',
     }),
     wallMs: defineLimit(100, 24 * hourMs, {
       flag: '--max-time',
       unit: 'duration',
-      help: 'time limit for one attempt of a part',
+      help: 'time limit for one item or step',
       fallback: 'none',
     }),
     processes: defineLimit(1, 32_768, {
@@ -59,11 +59,12 @@ export const resourceLimitsSchema = z
       fallback: '16M',
       needs: 'repeatable',
     }),
-    partOutputBytes: defineLimit(1, 1024 * gib, {
-      flag: '--part-output',
+    stepOutputBytes: defineLimit(1, 1024 * gib, {
+      flag: '--step-output',
       unit: 'size',
-      help: 'size limit for the results of one part',
+      help: 'size limit for the result of one step, such as gather or one bucket of reduce',
       fallback: 'none',
+      needs: 'steps',
     }),
     outputFileBytes: defineLimit(1, 1024 * gib, {
       flag: '--output-size',

@@ -21,6 +21,6 @@ describe('the limits of a job on a node', () => {
   it('are the limits of the node if the job has none', () => {
     const bounds = combineLimits({}, testNodeLimits);
     expect(bounds).toMatchObject({ ...testNodeLimits, itemOutputBytes: 16 * mib, logBytes: 1_000_000 });
-    expect([bounds.cpuMs, bounds.wallMs, bounds.partOutputBytes]).toEqual([undefined, undefined, undefined]);
+    expect([bounds.cpuMs, bounds.wallMs, bounds.stepOutputBytes]).toEqual([undefined, undefined, undefined]);
   });
 });

@@ -8,7 +8,7 @@ export interface EffectiveLimits extends NodeLimits {
   readonly cpuMs: number | undefined;
   readonly wallMs: number | undefined;
   readonly itemOutputBytes: number;
-  readonly partOutputBytes: number | undefined;
+  readonly stepOutputBytes: number | undefined;
   readonly outputFileBytes: number;
   readonly logBytes: number;
   readonly logLinesPerSecond: number;
@@ -24,7 +24,7 @@ export type LimitKind =
   | 'scratch'
   | 'disk'
   | 'itemOutput'
-  | 'partOutput'
+  | 'stepOutput'
   | 'outputFiles';
 export interface LimitMessage {
   readonly message: string;
@@ -42,7 +42,7 @@ export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): E
     cpuMs: wanted.cpuMs,
     wallMs: wanted.wallMs,
     itemOutputBytes: wanted.itemOutputBytes ?? limits.resultBytesMax,
-    partOutputBytes: wanted.partOutputBytes,
+    stepOutputBytes: wanted.stepOutputBytes,
     outputFileBytes: wanted.outputFileBytes ?? limits.filesPerItemBytes,
     logBytes: wanted.logBytes ?? logLimits.charsPerAttemptMax,
     logLinesPerSecond: wanted.logLinesPerSecond ?? logLimits.linesPerSecondMax,
@@ -92,8 +92,8 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
       message: `returned a result of more than ${formatBytes(at.itemOutputBytes)} (${describeJobLimit(wanted.itemOutputBytes, '--item-output')})`,
       hint: 'return less per item',
     },
-    partOutput: {
-      message: `the results of the part have more than ${formatBytes(at.partOutputBytes ?? 0)} (${describeJobLimit(at.partOutputBytes, '--part-output')})`,
+    stepOutput: {
+      message: `the results of the part have more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--step-output')})`,
       hint: 'return less, raise the limit, or use fewer items per part',
     },
   };

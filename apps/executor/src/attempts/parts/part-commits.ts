@@ -59,7 +59,7 @@ export abstract class PartCommits {
     protected readonly context: PartContext,
   ) {
     this.next = part.from;
-    this.limit = new OutputLimit(context.bounds.partOutputBytes, () => context.onLimitReached('partOutput'));
+    this.limit = new OutputLimit(context.bounds.stepOutputBytes, () => context.onLimitReached('stepOutput'));
   }
 
   /** Returns the commit for the result of a run. @throws RefusedError; StoppedError; Fault of the store. */
@@ -155,7 +155,7 @@ export abstract class PartCommits {
     if (shared !== undefined) return this.#commit(shared, busyMs);
     // If the output exceeded the limit, the first item with incomplete output is the cause. The worker may already process a later item, so
     // its position does not show the cause.
-    const item = reason === 'partOutput' ? undefined : about.item;
+    const item = reason === 'stepOutput' ? undefined : about.item;
     // The files of an item can exceed a limit although its result has been received.
     const first = reason === 'outputFiles' ? from : this.next;
     const at = item !== undefined && item >= first && item < to ? item : this.next;
@@ -180,7 +180,7 @@ export abstract class PartCommits {
   /** Returns the outcome of a crash that each of several running items can have caused. Returns undefined for any other crash. */
   #toSharedOutcome({ startedUpTo = 0, reason }: RunDetails): PartOutcome | undefined {
     const { itemsPerSlot = 1 } = this.spec.options;
-    if (itemsPerSlot === 1 || reason === 'partOutput' || reason === 'outputFiles') return undefined;
+    if (itemsPerSlot === 1 || reason === 'stepOutput' || reason === 'outputFiles') return undefined;
     const range = { from: this.part.from, to: this.part.to };
     const running = { from: this.next, to: Math.min(startedUpTo, range.to, this.next + startedItemsMax) };
     if (running.to - running.from < 2) return undefined;
