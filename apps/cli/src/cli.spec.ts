@@ -108,7 +108,7 @@ describe('das', () => {
     const { code, out, err } = await das(['run', 'job.py', '--range', '0:3']);
     expect([code, out]).toEqual([1, '']);
     expect(err).toContain(
-      'error: job j-1 failed in 1.2 s\n  boom\n  at: item 4711, map:0-9, on node-2\n  item: "x"\n    Traceback\n',
+      'error: job j-1 failed in 1.2 s\n  boom\n  at: item 4711, on node-2\n  item: "x"\n    Traceback\n',
     );
   });
 
@@ -174,10 +174,10 @@ describe('das', () => {
   });
 
   it('prints logs as text, or as one object per line with --json', async () => {
-    routes['GET /v1/jobs/j-1/logs'] = (_, response) => response.end('[node-1 map:0-3] [x] y\n[node-1 map:0-3] \n');
-    expect((await das(['logs', 'j-1'])).out).toBe('[node-1 map:0-3] [x] y\n[node-1 map:0-3] \n');
+    routes['GET /v1/jobs/j-1/logs'] = (_, response) => response.end('[node-1 items 0-2] [x] y\n[node-1 items 0-2] \n');
+    expect((await das(['logs', 'j-1'])).out).toBe('[node-1 items 0-2] [x] y\n[node-1 items 0-2] \n');
     expect((await das(['logs', 'j-1', '--json'])).out).toBe(
-      '{"node":"node-1","part":"map:0-3","line":"[x] y"}\n{"node":"node-1","part":"map:0-3","line":""}\n',
+      '{"node":"node-1","source":"items 0-2","line":"[x] y"}\n{"node":"node-1","source":"items 0-2","line":""}\n',
     );
   });
 

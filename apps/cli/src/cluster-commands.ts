@@ -179,7 +179,7 @@ function addNodeCommands(program: Command, bound: Bind): void {
     .addOption(
       new Option(
         '--role <role>',
-        'a worker only runs parts; control also accepts jobs and can lead; server is for `das join --server` (default: worker; control with MQTT)',
+        'a worker only runs items; control also accepts jobs and can lead; server is for `das join --server` (default: worker; control with MQTT)',
       ).choices(['worker', 'control', 'server']),
     )
     .option('--uses <n>', 'number of machines that can join, or any (default: 1)')

@@ -32,7 +32,7 @@ const suggestRestart = (home: Home): string =>
 /** Neither the options, the environment nor the home contain the address of a cluster. */
 export function createClusterUnknownError(home: Home | undefined): NoClusterError {
   if (home?.isWorker === true)
-    return new NoClusterError('this machine is a worker, which only runs parts and has no API', {
+    return new NoClusterError('this machine is a worker, which only runs items and has no API', {
       hint: 'run `das token create USER` on the first machine, and the printed `das login` here',
     });
   if (home?.startedBy === 'join')

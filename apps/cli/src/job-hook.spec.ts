@@ -10,7 +10,7 @@ const hookFailure = {
   part: 'hook:0-1~2',
   node: 'node-2',
 };
-const sink = "  on_success failed: KeyError: 'sink'\n  at: hook:0-1~2, on node-2\n";
+const sink = "  on_success failed: KeyError: 'sink'\n  at: hook, on node-2\n";
 
 describe('the output for a job with a hook', () => {
   const stub = StubCluster.forTests();

@@ -137,6 +137,6 @@ describe('the result of a job', () => {
     expect((await stub.das(['job', 'j-1'])).out).not.toContain('items');
     const split = { failure: { ...failure, item: 0, part: 'split:0-1' } };
     serveJob('failed', split);
-    expect((await stub.das(['job', 'j-1'])).out).toContain('  at: split:0-1, on node-2\n');
+    expect((await stub.das(['job', 'j-1'])).out).toContain('  at: split, on node-2\n');
   });
 });

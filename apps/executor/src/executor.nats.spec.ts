@@ -393,7 +393,7 @@ describe('the executor over NATS', () => {
       const commit = await run('def map(item): return "x" * 1000\n', { to: 3_000 });
       const fatal = {
         code: 'PAYLOAD_TOO_LARGE',
-        message: 'part map:0-3000: it has too many rows',
+        message: 'items 0-2999: it has too many rows',
         hint: 'return less',
         part: 'map:0-3000',
         node,
@@ -408,7 +408,7 @@ describe('the executor over NATS', () => {
       expect((await waitForCommit(spec.job)).fatal).toMatchObject({
         code: 'NOT_FOUND',
         hint,
-        message: 'part map:0-1: the store does not have the code aaaaaaaaaaaa…',
+        message: 'item 0: the store does not have the code aaaaaaaaaaaa…',
       });
     });
 

@@ -56,7 +56,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
       'true item 0 failed: ReferenceError: outer is not defined',
       hint,
       hint,
-      expect.stringMatching(/^\[node-\d map:0-1\] printed 7$/),
+      expect.stringMatching(/^\[node-\d item 0\] printed 7$/),
       "[ 'fulfilled', 'rejected' ]",
       '0',
       expect.stringMatching(/^ItemError: item 1 failed: .*odd/),

@@ -100,7 +100,7 @@ export interface Progress {
 export interface WaitOptions {
   /** Called while the job runs, and once more when it has ended. */
   readonly onProgress?: (progress: Progress) => void;
-  /** Called for each line that the code prints. It begins with the node and the part, such as `[node-1 map:0-16]`. */
+  /** Called for each line that the code prints. It begins with the node and the items, such as `[node-1 items 0-15]`. */
   readonly onLog?: (line: string) => void;
   readonly signal?: AbortSignal | undefined;
 }

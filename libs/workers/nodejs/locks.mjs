@@ -70,9 +70,9 @@ export class Locks {
     if (!this.running)
       throw new LockError('das.lock works only while a function of the script runs, not while the script is imported');
     if (this.isShared)
-      throw new LockError('a lock belongs to all items of a part, so das.lock in map needs --items-per-slot 1');
-    if (this.held.has(name)) throw new LockError(`this part already holds the lock ${name}`);
-    if (this.held.size >= heldMax) throw new LockError(`a part can hold at most ${heldMax} locks at a time`);
+      throw new LockError('a lock belongs to the whole worker, so das.lock in map needs --items-per-slot 1');
+    if (this.held.has(name)) throw new LockError(`this worker already holds the lock ${name}`);
+    if (this.held.size >= heldMax) throw new LockError(`a worker can hold at most ${heldMax} locks at a time`);
     signal?.throwIfAborted();
     const lock = new Lock(this, name, question.ttlMs);
     // The lock is registered before the reply arrives, so that the part cannot request the same lock twice.

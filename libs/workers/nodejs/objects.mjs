@@ -37,7 +37,7 @@ export function makeObjects(state) {
         locks.channel.send('U', page);
         state.advance();
       }
-      return ask('das.put', { op: 'store' }, 'sha256');
+      return ask('das.put', { op: 'store', item: state.findActiveItem() }, 'sha256');
     },
   };
 }

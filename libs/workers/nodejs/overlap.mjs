@@ -32,7 +32,8 @@ export class Overlap {
     this.items = items;
     this.most = head.overlap;
     this.timeoutMs = head.overlap.timeoutMs ?? Number.POSITIVE_INFINITY;
-    this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4);
+    this.wallMs = head.overlap.wallMs ?? Number.POSITIVE_INFINITY;
+    this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4, this.wallMs / 10);
     this.next = head.from;
     this.to = head.to;
     this.arrived = head.base === undefined ? head.from : head.to;
@@ -141,7 +142,7 @@ export class Overlap {
   }
 
   #start() {
-    const item = { ...this.items.prepare(this.next), number: this.next, since: performance.now(), idleMs: 0 };
+    const item = { ...this.items.prepare(this.next), number: this.next, since: performance.now(), ranMs: 0, idleMs: 0 };
     this.next += 1;
     this.state.startedUpTo(this.next);
     this.#unreported.push(item);
@@ -166,14 +167,23 @@ export class Overlap {
     this.#end(item, send, true);
   }
 
+  #describeExcess(number) {
+    const { message, hint } = this.state.limitMessages.wall;
+    return { code: 'ITEM_LIMIT', message: `item ${number}: ${message}`, hint };
+  }
+
   #checkTimeouts() {
     const now = performance.now();
     // A longer time means that the whole worker stood still, which is not the fault of each item.
     const passedMs = Math.min(now - this.#checkedAt, 2 * this.tickMs);
     this.#checkedAt = now;
-    for (const item of this.#running)
-      if ((item.idleMs += passedMs) >= this.timeoutMs + 2 * this.tickMs)
+    for (const item of this.#running) {
+      item.idleMs += passedMs;
+      item.ranMs += Math.min(passedMs, now - item.since);
+      if (item.idleMs >= this.timeoutMs + 2 * this.tickMs)
         this.#giveUp(item, () => item.fail({ code: 'ITEM_TIMEOUT', message: 'no progress' }));
+      else if (item.ranMs >= this.wallMs) this.#giveUp(item, () => item.fail(this.#describeExcess(item.number)));
+    }
     // The executor stops the worker only if this timer no longer fires.
     this.state.count();
     this.#wake();

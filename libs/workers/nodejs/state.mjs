@@ -26,6 +26,8 @@ export class State {
   locks;
   /** Set while several items run at once. It receives the progress and the uncaught errors of the script. */
   overlap;
+  /** The message and the hint for each limit of the job. */
+  limitMessages;
   /** The current item, or the oldest one if several run at once. */
   item;
   #item = new Uint32Array(2);
@@ -48,7 +50,7 @@ export class State {
     return this.overlap === undefined ? this.item : this.overlap.findActive()?.number;
   }
 
-  /** Records the end of the items that have started, if several run at once. */
+  /** Records the end of the items that have started, if several run at once or a module reads them in advance. */
   startedUpTo(item) {
     this.at(item, startedAt);
   }

@@ -35,6 +35,8 @@ export class WasmRun {
 
   /** Runs the module until it exits. If some items then have no result, reports a failure for the first of them. */
   attempt(start) {
+    this.state.at(this.at);
+    this.state.startedUpTo(this.at);
     this.#next = this.at - this.from;
     this.#offset = 0;
     this.#line = [];
@@ -102,6 +104,7 @@ export class WasmRun {
     this.#offset += copied;
     if (this.#offset === item.length) {
       this.#next += 1;
+      this.state.startedUpTo(this.from + this.#next);
       this.#offset = 0;
     }
     return copied;

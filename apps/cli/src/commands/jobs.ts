@@ -84,7 +84,7 @@ export async function printStack(context: Context, id: string, [, given]: readon
 export async function setOptions(context: Context, id: string, all: readonly string[]): Promise<void> {
   const changes = parseChanges(id, all.slice(1));
   const view = await (await context.createClient()).call(api.setJobOptions, { job: id, ...changes });
-  const pause = view.waiting?.code === 'paused' ? `\n${view.waiting.text} Its assigned parts still finish.` : '';
+  const pause = view.waiting?.code === 'paused' ? `\n${view.waiting.text} Its running work still finishes.` : '';
   await context.print(view, `job ${view.id}: ${formatChangeable(view) ?? view.state}${pause}`);
 }
 

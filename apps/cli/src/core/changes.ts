@@ -67,6 +67,6 @@ Names:
 ${changeableFields.map((field) => `  ${getOptionName(field).padEnd(12)} ${field.help}`).join('\n')}
 
 The value none removes a limit. concurrency=0 pauses the job, and every other concurrency, such as all, resumes it.
-Parts that are already assigned to a node finish with the old options.
+Work that a node has already received finishes with the old options.
 
 Example: das set last priority=200 concurrency=8 rate=50/s`;

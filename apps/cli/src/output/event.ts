@@ -40,8 +40,8 @@ export function describeState({ state, failure, outcome, hookFailure }: Extract<
   return [[state, failure?.message].filter(Boolean).join(': '), hook].filter(Boolean).join('; ');
 }
 
-/** Parses a line of a log, which has the form `[node part] text`. */
-export function parseLogLine(line: string): { node?: string; part?: string; line: string } {
-  const [, node, part, text] = /^\[(\S+) (\S+)\] (.*)$/s.exec(line) ?? [];
-  return node === undefined || part === undefined || text === undefined ? { line } : { node, part, line: text };
+/** Parses a line of a log, which has the form `[node source] text`. The source names items or a step. */
+export function parseLogLine(line: string): { node?: string; source?: string; line: string } {
+  const [, node, source, text] = /^\[(\S+) ([^\]]+)\] (.*)$/s.exec(line) ?? [];
+  return node === undefined || source === undefined || text === undefined ? { line } : { node, source, line: text };
 }

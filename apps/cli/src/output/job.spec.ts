@@ -44,7 +44,7 @@ describe('das job', () => {
     for (const state of ['succeeded', 'failed'] as const) {
       const [warning] = formatOutcome({ ...job, state, sandboxes: ['landlock', 'none'] }).slice(-1);
       const weaker = 'a weaker sandbox (landlock; docs/reference/security.md)';
-      expect(warning).toBe(`warning: some parts of the job ran with ${weaker}, and with ${none}`);
+      expect(warning).toBe(`warning: some work of the job ran with ${weaker}, and with ${none}`);
       expect(formatOutcome({ ...job, state }).join()).not.toContain('sandbox');
     }
   });

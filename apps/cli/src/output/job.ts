@@ -3,6 +3,7 @@ import {
   type JobView,
   type Participant,
   type Submission,
+  describePart,
   getOption,
   optionFields,
   optionUnits,
@@ -47,7 +48,7 @@ export function formatNextSteps({ id, items, outputFiles }: JobView, outputDir =
 /** Returns a warning if some parts ran without the full sandbox. */
 function formatSandboxWarning({ sandboxes }: JobView): string[] {
   const text = describeSandboxes(sandboxes);
-  return text === undefined ? [] : [`warning: some parts of the job ran with ${text}`];
+  return text === undefined ? [] : [`warning: some work of the job ran with ${text}`];
 }
 
 function describeSandboxes(sandboxes: JobView['sandboxes'] = []): string | undefined {
@@ -77,8 +78,7 @@ function formatFailure(failure: Failure | undefined): string[] {
   // Only parts of `map` process items. For a step, `item` is not the number of an item, so it is not shown.
   const ofItem = part === undefined || part.startsWith('map:');
   const where = [
-    item === undefined || !ofItem ? '' : `item ${item}`,
-    part ?? '',
+    item !== undefined && ofItem ? `item ${item}` : describePart(part ?? ''),
     node === undefined ? '' : `on ${node}`,
   ].filter((text) => text !== '');
   return [

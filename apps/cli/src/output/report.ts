@@ -9,7 +9,7 @@ const shareNames: Readonly<Record<ShareKind, string>> = {
   fetch: 'reading input',
   commit: 'storing output',
   idle: 'not used by this job',
-  tail: 'waiting for the last parts',
+  tail: 'waiting for the last items',
 };
 
 function formatItemTime(ms: number): string {

@@ -34,7 +34,7 @@ describe('the standard error of a running job', () => {
   ])('cannot control or fill the terminal: case %#', (line, text) => {
     const { add, read } = start();
     add([line]);
-    expect(read()).toEqual([`[n map:0-9] ${text}`]);
+    expect(read()).toEqual([`[n items 0-8] ${text}`]);
   });
 
   it('is limited for an item, which leaves room for the others', () => {

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { JobEvent } from '@das/contracts';
+import { type JobEvent, describePart } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { toTerminalText } from '../core/terminal-text.js';
 
@@ -27,9 +27,9 @@ interface Group {
 /** Returns the label with which a worker begins the lines of a command that runs for one item, such as `item 4`. */
 const findItem = (line: string): string | undefined => /^item \d+(?=: | \()/.exec(line)?.[0];
 
-/** Returns the lines of an event. Each begins with its item or its part, so that none looks like a message of `das`. */
+/** Returns the lines of an event. Each begins with its item or its source, so that none looks like a message of `das`. */
 export const formatLogLines = ({ node, part, lines }: LogEvent): string =>
-  lines.map((line) => (findItem(line) === undefined ? `[${node} ${part}] ${line}` : line)).join('\n');
+  lines.map((line) => (findItem(line) === undefined ? `[${node} ${describePart(part)}] ${line}` : line)).join('\n');
 
 /** Groups the standard error of a job by item, limits it, and makes it safe for a terminal. */
 export class StderrGroups {
@@ -75,7 +75,7 @@ export class StderrGroups {
       group.cancel ??= this.clock.callAfter(stderrLimits.holdMs, () => this.#release(group));
     } else if (group.count === stderrLimits.linesPerItemMax + 1) {
       this.#release(group);
-      this.#noteRest(source, item ?? source.part);
+      this.#noteRest(source, item ?? describePart(source.part));
     }
   }
 

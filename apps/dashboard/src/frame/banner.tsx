@@ -16,7 +16,7 @@ export function Banner() {
   if (cluster?.isStoreAway !== true) return null;
   return (
     <p className={styles.banner} role="status">
-      <b>The database does not respond.</b> Running parts continue, and results stay on disk until the database
+      <b>The database does not respond.</b> Running items continue, and results stay on disk until the database
       responds.
     </p>
   );
@@ -38,7 +38,7 @@ function LostBanner({ connection: { at, isBusAway = false } }: { readonly connec
         <b>
           {own ?? 'The node'} {isBusAway ? 'cannot reach the message bus' : 'does not respond'}.
         </b>
-        {isBusAway && ' Running parts continue.'}
+        {isBusAway && ' Running items continue.'}
       </span>{' '}
       {cluster !== undefined && `The data on this page is ${formatAge(now - at)} old.`}{' '}
       {!isBusAway && (

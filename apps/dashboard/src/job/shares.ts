@@ -11,7 +11,7 @@ export const shareTexts: Readonly<
   fetch: { name: 'Reading input', note: '', colour: 'job-0' },
   commit: { name: 'Storing output', note: '', colour: 'job-4' },
   idle: { name: 'Not used by this job', note: '', colour: 'other' },
-  tail: { name: 'Waiting for the last parts', note: '', colour: 'spare' },
+  tail: { name: 'Waiting for the last items', note: '', colour: 'spare' },
 };
 
 const units = [

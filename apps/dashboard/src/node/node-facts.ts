@@ -41,7 +41,7 @@ export function listDetails(
     ['Python', python ?? 'unknown'],
     ['Sandbox', sandbox ?? 'unknown'],
     ['Version', version],
-    role === 'worker' ? ['Role', 'worker: it only runs parts, and has no API'] : ['Address', restUrl ?? 'unknown'],
+    role === 'worker' ? ['Role', 'worker: it only runs items, and has no API'] : ['Address', restUrl ?? 'unknown'],
     ['Gossip', state],
     ['Route', route?.join(' > ') ?? 'direct'],
     ['Started', formatKnown(startedAt, (at) => `${formatAge(now - at)} ago`)],

@@ -189,10 +189,10 @@ describe('the timing of an attempt', () => {
 });
 
 describe('an attempt with limits', () => {
-  async function runWithLimits(worker: PooledWorker, resources: object, clock: FakeClock): Promise<unknown> {
+  async function runWithLimits(worker: PooledWorker, resources: object, clock: FakeClock, part = toAssignment('map', 4)): Promise<unknown> {
     const spec = { ...createSpec(3_600_000), input: { kind: 'range', from: 0, to: 4 } } as JobSpec;
     const limited = { ...spec, options: { ...spec.options, limits: resources } };
-    const run = new AttemptRun(toolsWith(clock, worker), limited, toAssignment('map', 4));
+    const run = new AttemptRun(toolsWith(clock, worker), limited, part);
     const ran = run.run();
     await flushPromises();
     await clock.advanceAsync(60_000);
@@ -214,20 +214,32 @@ describe('an attempt with limits', () => {
     expect(killedMs - beganMs).toBe(5_000);
   });
 
-  it('keeps the output up to the limit, and drops the rest', async () => {
+  it.each([
+    ['each item has its own time', (ms: number) => ({ item: Math.min(3, Math.floor(ms / 4_000)) }), 17_000, [3]],
+    ['items that were read in advance share their time, and then run alone', () => ({ item: 1, startedUpTo: 4 }), 15_000, []],
+  ])('is stopped late, because %s', async (_, toPosition, expectedMs, items) => {
+    const clock = new FakeClock();
+    const beganMs = clock.monotonic();
+    let killedMs: number | undefined;
+    const worker = silent(() => (killedMs ??= clock.monotonic() - beganMs));
+    worker.runtime.readPosition = () => ({ ...toPosition(clock.monotonic() - beganMs), counter: 0 });
+    const failures = items.map((item) => ({ item }));
+    expect(await runWithLimits(worker, { wallMs: 5_000 }, clock)).toMatchObject({ failures });
+    expect(killedMs).toBe(expectedMs);
+  });
+
+  it('fails a step whose output exceeds the limit', async () => {
     let killed = 0;
     const worker = silent(() => (killed += 1));
     const { run } = worker.runtime;
     worker.runtime.run = async (work, sink) => {
       const end = run(work, sink);
-      for (const line of ['11\n', '22\n', '333\n', '4\n']) await sink.addResults(1, Buffer.from(line));
+      for (const line of ['11\n', '22\n', '333\n']) await sink.addLines(Buffer.from(line));
       return end;
     };
-    worker.runtime.readPosition = () => ({ item: 3, counter: 0 });
-    expect(await runWithLimits(worker, { stepOutputBytes: 7 }, new FakeClock())).toMatchObject({
-      done: [{ from: 0, to: 2 }],
-      failures: [{ code: 'ITEM_LIMIT', item: 2, message: expect.stringContaining('more than 7 bytes') }],
-      unfinished: [{ from: 3, to: 4 }],
+    expect(await runWithLimits(worker, { stepOutputBytes: 7 }, new FakeClock(), toAssignment('main'))).toMatchObject({
+      done: [],
+      failures: [{ code: 'ITEM_LIMIT', message: expect.stringContaining('main: returned more than 7 bytes') }],
     });
     expect(killed).toBeGreaterThan(0);
   });

@@ -74,7 +74,7 @@ export class AttemptRun {
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
     const open = (sha256: string): Promise<OpenedObject> => this.#openObject(sha256);
     const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal, {
-      items: assignment.kind === 'map' ? assignment.to - assignment.from : 1,
+      items: assignment.kind === 'map' ? assignment : { from: assignment.from, to: assignment.from + 1 },
       bytesPerItem: this.#bounds.outputFileBytes,
     });
     const attempt = new PartAttempt(context, spec, assignment, {
@@ -252,7 +252,7 @@ export class AttemptRun {
     const busyMs = this.context.clock.monotonic() - this.#attempt.beganMs;
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
     const { startedUpTo, ...position } = worker.runtime.readPosition();
-    const item = worker.exceeded?.item ?? position.item;
+    const item = this.#stopper.item ?? position.item;
     if (end.kind === 'ended' && end.isSpent === true) worker.loaded = false;
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
@@ -310,7 +310,7 @@ export class AttemptRun {
       traceparent: createAttemptTraceparent(this.spec.traceparent, this.assignment),
       stdin: stdin === undefined ? undefined : createObjectPages(this.context.objects.read(stdin)),
     });
-    const cancel = this.#stopper.watchRun(worker);
+    const cancel = this.#stopper.watchRun(worker, work);
     this.#attempt.enter('run');
     try {
       const run = (): Promise<RunResult> => this.#recall.run(worker, work, this.#onDivided);

@@ -91,11 +91,11 @@ const startsAheadMs = 100;
 const countStartsAhead = (rate: string | undefined): number | undefined =>
   rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
 
-function toOverlap({ itemsPerSlot = 1, timeoutMs }: JobSpec['options']): Overlap | undefined {
+function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['options']): Overlap | undefined {
   if (itemsPerSlot === 1) return undefined;
   // Results wait in the worker until all earlier items have ended, so their number is limited.
   const startedMax = Math.min(startedItemsMax, 8 * itemsPerSlot);
-  return { runningMax: itemsPerSlot, startedMax, failuresMax: limits.failuresPerCommitMax, timeoutMs };
+  return { runningMax: itemsPerSlot, startedMax, failuresMax: limits.failuresPerCommitMax, timeoutMs, wallMs: own?.wallMs };
 }
 
 type Hook = Pick<Extract<Work, { kind: 'hook' }>, 'decisionId' | 'leaseMs' | 'about'>;

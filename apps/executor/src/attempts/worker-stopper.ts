@@ -1,5 +1,6 @@
-import type { LimitKind, PooledWorker } from '@das/workers';
+import type { LimitKind, PooledWorker, Work } from '@das/workers';
 import type { Cancel, Clock } from '@das/kernel';
+import { watchItemTime } from './item-time-watch.js';
 import { importing, watchProgress } from './progress-watch.js';
 
 /** The reason why the executor stopped a worker. */
@@ -11,6 +12,7 @@ const importMsMin = 60_000;
 /** Stops the worker of one attempt when it reaches a time limit, and stores the reason. */
 export class WorkerStopper {
   #reason: StopReason | undefined;
+  #item: number | undefined;
   #worker: PooledWorker | undefined;
 
   constructor(
@@ -26,13 +28,19 @@ export class WorkerStopper {
     return this.#reason ?? this.#worker?.exceeded?.limit;
   }
 
+  /** The item that has exceeded a limit, if it is known. The worker can be at a later item when it ends. */
+  get item(): number | undefined {
+    return this.#item ?? this.#worker?.exceeded?.item;
+  }
+
   /** Sets the worker that runs the attempt. */
   setWorker(worker: PooledWorker | undefined): void {
     this.#worker = worker;
   }
 
   /** Kills the worker immediately, and stores the reason. Further calls do not change the reason. */
-  stop(reason: StopReason): void {
+  stop(reason: StopReason, item?: number): void {
+    if (this.#reason === undefined) this.#item = item;
     this.#reason ??= reason;
     this.#worker?.kill();
   }
@@ -47,14 +55,22 @@ export class WorkerStopper {
     return watchProgress(importing, this.clock, this.importMs, () => this.stop('importing'), this.isWaiting);
   }
 
-  /** Limits the time without progress, and the total time of the part. */
-  watchRun(worker: PooledWorker): Cancel {
+  /** Limits the time without progress, and the time of each item or of the step. */
+  watchRun(worker: PooledWorker, work: Work): Cancel {
     const { timeoutMs, wallMs } = this;
     const cancels: Cancel[] = [];
     if (timeoutMs !== undefined)
       cancels.push(watchProgress(worker.runtime, this.clock, timeoutMs, () => this.stop('stuck'), this.isWaiting));
-    if (wallMs !== undefined) cancels.push(this.clock.callAfter(wallMs, () => this.stop('wall')));
+    if (wallMs !== undefined) cancels.push(this.#watchTime(worker, work, wallMs));
     return () => cancels.forEach((cancel) => cancel());
+  }
+
+  #watchTime({ runtime }: PooledWorker, work: Work, wallMs: number): Cancel {
+    const stop = (item?: number): void => this.stop('wall', item);
+    if (work.kind !== 'map') return this.clock.callAfter(wallMs, stop);
+    // A worker measures the items that run at once itself. It cannot do so while one of them blocks its event loop.
+    const watch = work.overlap === undefined ? watchItemTime : watchProgress;
+    return watch(runtime, this.clock, wallMs, stop, this.isWaiting);
   }
 
   /** Returns which cgroup limits the worker has hit since the last call. */

@@ -26,7 +26,7 @@ function setUp(items = 2) {
     if (sha256 === 'late' && failures-- > 0) throw new NodeIncompatibleError('OBJECTS_UNAVAILABLE', 'away', 'wait');
     return { path: `/files/${sha256}`, remove: async () => void removed.push(sha256) };
   };
-  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal, { items, bytesPerItem: 5 });
+  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal, { items: { from: 0, to: items }, bytesPerItem: 5 });
   const add = (text: string): Promise<void> => objects.add(Buffer.from(text));
   return { objects, add, stored, removed, stop, clock, countTries: () => tries };
 }
@@ -54,13 +54,18 @@ describe('the objects of a script', () => {
     expect(await objects.ask({ op: 'open', sha256: 'missing' })).toMatchObject({ refusal: 'object' });
   });
 
-  it('are refused completely if they exceed the size for all items of the attempt', async () => {
+  it('are refused completely if they exceed the size for their item, whatever other items store', async () => {
     const { objects, add, stored } = setUp();
-    await add('12345678');
-    await objects.ask({ op: 'store' });
-    for (const text of ['90', '1']) await add(text);
-    expect(await objects.ask({ op: 'store' })).toMatchObject({ reason: expect.stringContaining('--output-size') });
-    expect(stored).toEqual(['12345678']);
+    const put = async (item: number, ...pieces: string[]) => {
+      for (const text of pieces) await add(text);
+      return objects.ask({ op: 'store', item });
+    };
+    const refused = { reason: expect.stringContaining('--output-size') };
+    await put(0, '123');
+    expect(await put(0, '45', '6')).toMatchObject(refused);
+    await put(1, 'abcde');
+    expect(await put(99, 'f')).toMatchObject(refused);
+    expect(stored).toEqual(['123', 'abcde']);
   });
 
   it('are limited in number', async () => {

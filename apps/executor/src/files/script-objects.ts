@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { Fault, limits } from '@das/contracts';
+import { Fault, type Range, limits } from '@das/contracts';
 import { type Clock, type JobId, formatBytes } from '@das/kernel';
 import { retry } from '@das/store-client';
 import type { ScriptObjectReply, ScriptObjectRequest } from '@das/workers';
@@ -12,9 +12,9 @@ export interface OpenedObject {
   readonly remove: () => Promise<void>;
 }
 
-/** The limit of an attempt. Its items share their amounts, because the executor does not know which item stores an object. */
+/** The limit for each of the items of an attempt. A step counts as one item. */
 interface ObjectAllowance {
-  readonly items: number;
+  readonly items: Range;
   readonly bytesPerItem: number;
 }
 
@@ -22,8 +22,12 @@ interface ObjectAllowance {
 export class ScriptObjects {
   readonly #opened = new Map<string, Promise<OpenedObject>>();
   #upload: Upload | undefined;
-  /** Includes refused objects, because their pages stay in the storage for some time. */
-  readonly #used = { bytes: 0, objects: 0 };
+  /** The size of the current object. Its item is known only when it is complete. */
+  #uploadBytes = 0;
+  /** The amounts by item. They include refused objects, because their pages stay in the storage for some time. */
+  readonly #used = new Map<number, { readonly bytes: number; readonly objects: number }>();
+  /** The bytes that the storage has received. */
+  #writtenBytes = 0;
 
   /** `open`: copies an object to the folder of the worker. `stop` is aborted when the worker no longer waits for replies. */
   constructor(
@@ -39,15 +43,17 @@ export class ScriptObjects {
 
   /** Receives the next bytes of an object. Resolves when more bytes can be sent. */
   add(bytes: Uint8Array): Promise<void> {
-    this.#used.bytes += bytes.length;
-    if (this.#findExcess() !== undefined) return Promise.resolve();
+    this.#uploadBytes += bytes.length;
+    if (this.#uploadBytes > this.allowance.bytesPerItem) return Promise.resolve();
+    this.#writtenBytes += bytes.length;
+    if (this.#isFlooded) return Promise.resolve();
     return (this.#upload ??= new Upload(this.storage, this.job)).write(bytes);
   }
 
   /** Opens an object, or stores the bytes that were added. Resolves with a refusal if the object cannot be opened or stored. */
   async ask(call: ScriptObjectRequest): Promise<ScriptObjectReply> {
     try {
-      if (call.op === 'store') return { sha256: await this.#store() };
+      if (call.op === 'store') return { sha256: await this.#store(call.item) };
       const opened = this.#opened.get(call.sha256) ?? this.#open(call.sha256);
       this.#opened.set(call.sha256, opened);
       return { path: (await opened).path };
@@ -66,22 +72,30 @@ export class ScriptObjects {
     return retry(this.clock, { signal: this.stop }, () => this.open(sha256).catch(throwObjectFault));
   }
 
-  #store(): Promise<string> {
-    const [upload, excess] = [this.#upload, this.#findExcess()];
-    this.#upload = undefined;
-    this.#used.objects += 1;
+  /** An item writes less than twice its limit until its first refusal. Only a script that ignores refusals writes more. */
+  get #isFlooded(): boolean {
+    const { items, bytesPerItem } = this.allowance;
+    return this.#writtenBytes > 2 * (items.to - items.from) * bytesPerItem;
+  }
+
+  #store(claimed = 0): Promise<string> {
+    const { from, to } = this.allowance.items;
+    const item = Math.min(Math.max(claimed, from), to - 1);
+    const before = this.#used.get(item) ?? { bytes: 0, objects: 0 };
+    const used = { bytes: before.bytes + this.#uploadBytes, objects: before.objects + 1 };
+    const [upload, excess] = [this.#upload, this.#findExcess(used.bytes, used.objects)];
+    this.#used.set(item, used);
+    [this.#upload, this.#uploadBytes] = [undefined, 0];
     if (excess === undefined) return (upload ?? new Upload(this.storage, this.job)).end();
     upload?.cancel();
     throw new Fault('PAYLOAD_TOO_LARGE', `das.put cannot store more than ${excess}`);
   }
 
-  /** Describes the limit that the current object exceeds. */
-  #findExcess(): string | undefined {
-    const { items, bytesPerItem } = this.allowance;
-    if (this.#used.bytes > items * bytesPerItem) return `${formatBytes(bytesPerItem)} per item; raise --output-size`;
-    if (this.#used.objects >= items * limits.filesPerItemMax)
-      return `${limits.filesPerItemMax} objects per item; combine them`;
-    return undefined;
+  /** Describes the limit that an item with these amounts exceeds. */
+  #findExcess(bytes: number, objects: number): string | undefined {
+    const { bytesPerItem } = this.allowance;
+    if (bytes > bytesPerItem || this.#isFlooded) return `${formatBytes(bytesPerItem)} per item; raise --output-size`;
+    return objects > limits.filesPerItemMax ? `${limits.filesPerItemMax} objects per item; combine them` : undefined;
   }
 
   async #close(): Promise<void> {

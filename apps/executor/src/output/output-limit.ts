@@ -1,11 +1,4 @@
-/** The number and total size of the output lines that fit into the limit. */
-export interface FittingRows {
-  readonly items: number;
-  readonly bytes: number;
-}
-const nothing: FittingRows = { items: 0, bytes: 0 };
-
-/** Limits the size of a part's output. After the first line that does not fit, all output is dropped. */
+/** Limits the size of a step's output. After the first piece that does not fit, all output is dropped. */
 export class OutputLimit {
   #bytes = 0;
   #over = false;
@@ -20,14 +13,7 @@ export class OutputLimit {
     return this.#over;
   }
 
-  /** Accepts as many of the lines as fit. `items` is the number of lines. Returns the number of accepted lines and their size. */
-  acceptLines(items: number, lines: Uint8Array): FittingRows {
-    const wasOver = this.#over;
-    if (this.accept(lines.length)) return { items, bytes: lines.length };
-    return wasOver ? nothing : countFittingLines(lines, (this.bytesMax ?? 0) - this.#bytes);
-  }
-
-  /** Returns whether all `bytes` are accepted. Use this for output that must be accepted or dropped as a whole. */
+  /** Returns whether all `bytes` are accepted. */
   accept(bytes: number): boolean {
     if (this.bytesMax === undefined) return true;
     if (this.#over) return false;
@@ -39,11 +25,4 @@ export class OutputLimit {
     this.onReached();
     return false;
   }
-}
-
-function countFittingLines(lines: Uint8Array, remaining: number): FittingRows {
-  let fitting = nothing;
-  for (let end = lines.indexOf(10) + 1; end > 0 && end <= remaining; end = lines.indexOf(10, end) + 1)
-    fitting = { items: fitting.items + 1, bytes: end };
-  return fitting;
 }

@@ -1,4 +1,4 @@
-import { type AttemptFinished, type ErrorCode, type Failure, Fault, limits } from '@das/contracts';
+import { type AttemptFinished, type ErrorCode, type Failure, Fault, describePart, limits } from '@das/contracts';
 import { NodeIncompatibleError } from '@das/workers';
 
 /**
@@ -34,7 +34,7 @@ export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incomp
 /** Converts a permanent refusal by the store to the failure of the part. The job then fails too. */
 export const createRefusalFailure = (part: string, { code, message, hint }: Fault): Failure => ({
   code,
-  message: `part ${part}: ${message}`.slice(0, limits.messageChars),
+  message: `${describePart(part)}: ${message}`.slice(0, limits.messageChars),
   hint: hint ?? (code === 'PAYLOAD_TOO_LARGE' ? smaller : lookAtLogs),
 });
 const smaller = 'return less per item, or lower --items-per-part';

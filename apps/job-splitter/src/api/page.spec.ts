@@ -125,7 +125,7 @@ describe('the requests of the web page', () => {
       name: 'job.py',
       state: 'waiting',
       items: 8,
-      summary: 'Its next part starts soon',
+      summary: 'Its next items start soon',
     });
     expect((await get('/v1/jobs?view=row&state=odd')).body).toMatchObject({ code: 'REQUEST_INVALID', field: 'state' });
     expect((await get('/v1/jobs/summary?hours=24')).body.counts).toMatchObject({ running: 0, succeeded: 0 });

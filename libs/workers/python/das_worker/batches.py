@@ -68,12 +68,12 @@ class Batches:
         failure = batch.run()
         if failure is None:
             self._alone = False
-        elif batch.size == 1 or not mapper.command.has_time_left:
+        elif batch.size == 1:
             mapper.fail(failure)
             self._alone, self._most = False, mapper.to
         else:
             self._alone, self._most = True, max(1, min(self._most, batch.end - mapper.at) // 2)
-        mapper.return_rest_without_time()
+        mapper.return_rest_after_slice()
 
 
 class Batch:
@@ -99,7 +99,7 @@ class Batch:
         """Runs the process. Returns the failure, or None if every item has its result. Raises Hopeless."""
         mapper = self._mapper
         try:
-            run = mapper.command.start(self._source, self._on_output)
+            run = mapper.command.start(self._source, self._on_output, items=self._limit - self._first)
             run.tick, run.tick_ms = mapper.tick, TICK_MS
             mapper.command.finish(run)
             if run.exit != 0:

@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from .state import State
 
 NOT_EXECUTABLE = 126
+# The kernel converts the limit of CPU time to nanoseconds, in 64 bits.
+CPU_S_MAX = 2**31
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file', 128 + signal.SIGXFSZ: 'file'}
 
 
@@ -58,7 +60,7 @@ class Command:
     def begin(self, head: JsonObject) -> None:
         self.has_input = head.get('hasInput', False)
         cpu_ms = head['cpuMs']
-        self.cpu_s = self.cpu_left = None if cpu_ms is None else cpu_ms / 1000
+        self.cpu_s = None if cpu_ms is None else cpu_ms / 1000
         self.env = {**self._env, **part_environment(head)}
 
     def start(
@@ -68,15 +70,17 @@ class Command:
         item: bytes | None = None,
         number: int | None = None,
         path: str | None = None,
+        items: int = 1,
     ) -> Run:
-        """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
-        started."""
+        """Starts the command and returns the started `Run`. `items`: the number of items that it can receive. Raises
+        BadItem, or Hopeless if the command cannot be started."""
         argv, variables = self.program.prepare(item or b'', number or 0, path)
         env = self.env if number is None else {**self.env, **variables}
         log = create_logger(number, item or b'')
         env = {**env, **self.temp_folders.take()}
+        cpu_s = self.cpu_s and min(self.cpu_s * items, CPU_S_MAX)
         try:
-            return Run(self.program, argv, env, self.state, source, on_output, log, self.cpu_left)
+            return Run(self.program, argv, env, self.state, source, on_output, log, cpu_s)
         except (OSError, ValueError) as fault:
             reason = fault.strerror if isinstance(fault, OSError) else fault
             shown = failures.short(str(argv[0]), 200)
@@ -84,18 +88,11 @@ class Command:
             raise Hopeless('%s cannot be started on %s: %s' % (shown, self.node, reason), *hints) from None
 
     def finish(self, run: Run) -> None:
-        """Waits until a run has ended. Subtracts its CPU time from the remaining CPU time of the part, because all runs
-        of a part share one limit. A run that is killed because of invalid output also counts."""
+        """Waits until a run has ended, and deletes its temporary files."""
         try:
             run.finish(self.is_in_place)
         finally:
             self.temp_folders.release(run.env)
-            if self.cpu_left is not None:
-                self.cpu_left -= run.usage.ru_utime + run.usage.ru_stime
-
-    @property
-    def has_time_left(self) -> bool:
-        return self.cpu_left is None or self.cpu_left > 0
 
     def failure_of(self, run: Run) -> JsonObject:
         """Returns the failure of a run, with a message for the user."""

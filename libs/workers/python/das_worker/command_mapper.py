@@ -134,10 +134,9 @@ class CommandMapper:
     def has_slice_ended(self) -> bool:
         return monotonic() >= self._slice_end
 
-    def return_rest_without_time(self) -> None:
-        """If the CPU time or the time slice of this part is used up, returns the remaining items to the leader, which
-        creates new parts for them. Each new part has its own limits."""
-        if (self.has_slice_ended or not self.command.has_time_left) and self.at < self.to:
+    def return_rest_after_slice(self) -> None:
+        """After the time slice of this part, returns the remaining items to the leader."""
+        if self.has_slice_ended and self.at < self.to:
             self.flush()
             raise Full
 
@@ -170,7 +169,7 @@ class CommandMapper:
         if self.command.files is not None and self.command.files.is_provided:
             # The executor removes an input file only after it has received the result.
             self.flush()
-        self.return_rest_without_time()
+        self.return_rest_after_slice()
 
     def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, Whole]:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file

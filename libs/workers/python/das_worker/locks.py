@@ -97,12 +97,12 @@ class Lock:
     def __enter__(self) -> Lock:
         locks = self._locks
         if locks.is_shared:
-            raise LockError('a lock belongs to all items of a part, so das.lock in map needs --items-per-slot 1')
+            raise LockError('a lock belongs to the whole worker, so das.lock in map needs --items-per-slot 1')
         locks.check()
         if self.name in locks.held:
-            raise LockError('this part already holds the lock %s' % self.name)
+            raise LockError('this worker already holds the lock %s' % self.name)
         if len(locks.held) >= HELD_MAX:
-            raise LockError('a part can hold at most %d locks at a time' % HELD_MAX)
+            raise LockError('a worker can hold at most %d locks at a time' % HELD_MAX)
         question = {'op': 'acquire', 'name': self.name, 'ttlMs': self._ttl, 'waitMs': self._wait}
         try:
             answer = locks.channel.ask(question)

@@ -92,8 +92,11 @@ class Worker:
     def run(self, head: JsonObject) -> None:
         script, left_files = self.script, self.left_files
         assert script and left_files, 'the executor has sent a part before the script was loaded'
-        script.begin({**head, 'cpuMs': self.cpu_ms})
-        limits.allow_cpu(self.cpu_ms)
+        head['cpuMs'] = self.cpu_ms
+        script.begin(head)
+        # The limit of a command applies to its own processes, and not to the worker that starts them.
+        if not isinstance(script, Command):
+            limits.allow_cpu(self.cpu_ms)
         self.state.locks.begin('overlap' in head)
         self.state.view[0] = head['from']
         self.state.view[4] = 0

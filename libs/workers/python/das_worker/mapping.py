@@ -7,6 +7,8 @@ import threading
 import types
 from time import monotonic
 
+from das_sandbox.limits import allow_cpu
+
 from . import failures
 from .channel import U32, Channel, Closed
 from .encode import (
@@ -62,6 +64,9 @@ class Mapper:
         self.failed = 0
         self.failures_max = FAILURES_MAX
         self.call = script.caller('map', 1)
+        self.cpu_ms = head.get('cpuMs')
+        if self.cpu_ms is not None:
+            self.call = self._limited(self.call)
         if head.get('startsAhead'):
             self.call = self._permitted(self.call)
         if state.output:
@@ -78,6 +83,13 @@ class Mapper:
         self.slice_end = begin_slice(head, state)
         self.due_at = min(monotonic() + self.flush_s, self.slice_end)
         state.send_finished = self._send_lines
+
+    def _limited(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
+        def renew_and_call(item: object) -> Any:
+            allow_cpu(self.cpu_ms)
+            return call(item)
+
+        return renew_and_call
 
     def _permitted(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
         def wait_and_call(item: object) -> Any:

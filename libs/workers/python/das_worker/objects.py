@@ -7,6 +7,8 @@ import re
 import threading
 from functools import wraps
 
+from .started import current
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -74,6 +76,7 @@ def teach(das: Any, state: State) -> None:
         for page in pages:
             channel.send('U', page)
             state.advance()
-        return answer({'op': 'store'}, 'sha256')
+        started = current.get()
+        return answer({'op': 'store', 'item': started.number if started else state.view[0]}, 'sha256')
 
     das.ObjectError, das.object, das.put = ObjectError, open_object, put

@@ -28,7 +28,7 @@ def run_once(command: Command, channel: Channel) -> JsonObject:
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
     try:
         env = {**command.env, **command.temp_folders.take()}
-        pid = command.program.start(argv, [stdin, 1, 2], env, command.cpu_left)
+        pid = command.program.start(argv, [stdin, 1, 2], env, command.cpu_s)
     except (OSError, ValueError) as fault:
         reason = fault.strerror if isinstance(fault, OSError) else str(fault)
         os.write(2, ('das: %s cannot be started on %s: %s\n' % (argv[0], command.node, reason)).encode())

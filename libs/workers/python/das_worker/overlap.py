@@ -6,13 +6,13 @@ from __future__ import annotations
 import asyncio
 import json
 from collections import deque
-from contextvars import ContextVar
 from time import monotonic
 from typing import Protocol
 
+from . import failures
 from .channel import FD, U32, Channel, Closed, is_valid
 from .mapping import FAILURES_MAX, Full
-from .started import Outcome, Started
+from .started import Outcome, Started, current
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -32,10 +32,7 @@ class Runner(Protocol):
     def start(self, number: int) -> asyncio.Future[Outcome]: ...
     def fail_next(self, failure: JsonObject) -> None: ...
     def flush(self) -> None: ...
-    def can_start(self) -> bool: ...
-
-
-current: ContextVar[Started | None] = ContextVar('das_item', default=None)
+    def allow_cpu(self, items: int) -> None: ...
 
 
 class Overlap:
@@ -47,7 +44,8 @@ class Overlap:
         self._channel, self._state, self._loop, self._runner = channel, state, loop, runner
         self._most = head['overlap']
         self._timeout_s = self._most.get('timeoutMs', float('inf')) / 1000
-        self._tick_s = min(TICK_S, self._timeout_s / 4)
+        self._wall_s = self._most.get('wallMs', float('inf')) / 1000
+        self._tick_s = min(TICK_S, self._timeout_s / 4, self._wall_s / 10)
         self._next, self._to = head['from'], head['to']
         self._arrived = self._next if head.get('base') is None else self._to
         self._unreported: deque[Started] = deque()
@@ -91,7 +89,7 @@ class Overlap:
         return bool(self._unreported) or self._wants_more() or (self._asked > 0 and not self._is_halted())
 
     def _is_halted(self) -> bool:
-        return self._has_given_up or self._failed >= FAILURES_MAX or not self._runner.can_start()
+        return self._has_given_up or self._failed >= FAILURES_MAX
 
     def _wants_more(self) -> bool:
         # Until the first item ends, the part lasts anyway. So further items start even after the time slice.
@@ -117,6 +115,7 @@ class Overlap:
     def _start(self) -> None:
         item = Started(self._next)
         self._state.view[4] = self._next + 1
+        self._runner.allow_cpu(len(self._running) + 1)
         token = current.set(item)
         self._running[item] = future = self._runner.start(self._next)
         current.reset(token)
@@ -125,21 +124,26 @@ class Overlap:
         self._next += 1
 
     def _collect(self) -> None:
-        """Records the items that have ended, and gives up those that have exceeded the timeout."""
+        """Records the items that have ended, and gives up those that have exceeded a time limit."""
         now = monotonic()
         # A longer time means that the whole worker stood still, which is not the fault of each item.
         passed_s, self._checked_at = min(now - self._checked_at, 2 * self._tick_s), now
         for item, future in list(self._running.items()):
             item.idle_s += passed_s
+            item.ran_s += min(passed_s, now - item.since)
             if future.done():
                 self._end(item, future.result())
             elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
-                future.cancel()
-                self._has_given_up = True
-                timeout = {'code': 'ITEM_TIMEOUT', 'message': 'no progress'}
-                self._end(item, Outcome(lambda failure=timeout: self._runner.fail_next(failure), True))
+                self._give_up(item, {'code': 'ITEM_TIMEOUT', 'message': 'no progress'})
+            elif item.ran_s >= self._wall_s:
+                self._give_up(item, failures.by_limit('wall') or {})
         # The executor stops the worker only if this loop no longer runs.
         self._state.view[1] += 1
+
+    def _give_up(self, item: Started, failure: JsonObject) -> None:
+        self._running[item].cancel()
+        self._has_given_up = True
+        self._end(item, Outcome(lambda: self._runner.fail_next(failure), True))
 
     def _end(self, item: Started, outcome: Outcome) -> None:
         del self._running[item]

@@ -12,6 +12,8 @@ from contextvars import copy_context
 from functools import cache, partial
 from threading import get_ident
 
+from das_sandbox.limits import allow_cpu
+
 from . import failures
 from .command import Command, Hopeless, failed
 from .command_mapper import ITEM_ERRORS, CommandMapper, Whole
@@ -19,9 +21,9 @@ from .encode import decode_lines
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
 from .output_folder import item_folder
-from .overlap import Overlap, current
+from .overlap import Overlap
 from .script import is_async, wants_params
-from .started import Outcome
+from .started import Outcome, current
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -111,8 +113,9 @@ class ScriptItems(Mapper):
     def add_page(self, count: int, block: bytes) -> None:
         self._waiting.extend(block[:-1].split(b'\n') if count else ())
 
-    def can_start(self) -> bool:
-        return True
+    def allow_cpu(self, items: int) -> None:
+        """The items share one process. If it exceeds the sum of their limits, the executor runs each of them alone."""
+        allow_cpu(self.cpu_ms and self.cpu_ms * items)
 
     def start(self, number: int) -> asyncio.Future[Outcome]:
         line = self._waiting.popleft() if self._base is None else b'%d' % (self._base + number)
@@ -171,8 +174,8 @@ class CommandItems(CommandMapper):
     def add_page(self, count: int, block: bytes) -> None:
         self.items.add_page(count, block)
 
-    def can_start(self) -> bool:
-        return self.command.has_time_left
+    def allow_cpu(self, items: int) -> None:
+        """Each command has its own limit."""
 
     def start(self, number: int) -> asyncio.Future[Outcome]:
         """Starts the process in this thread, because the process inherits the working directory of its item."""

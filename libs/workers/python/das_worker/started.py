@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextvars import ContextVar
 from time import monotonic
 from typing import NamedTuple
 
@@ -18,9 +19,13 @@ class Outcome(NamedTuple):
 
 
 class Started:
-    """An item that has started. `idle_s`: the time since its last progress. `thread`: the thread that runs it."""
+    """An item that has started. `ran_s`, `idle_s`: the time since its start and since its last progress. `thread`: the
+    thread that runs it."""
 
     def __init__(self, number: int) -> None:
         self.number, self.since, self.thread = number, monotonic(), 0
-        self.idle_s = 0.0
+        self.ran_s = self.idle_s = 0.0
         self.outcome: Outcome | None = None
+
+
+current: ContextVar[Started | None] = ContextVar('das_item', default=None)

@@ -62,11 +62,11 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
     },
     cpu: {
       message: `needed more than ${formatSeconds(at.cpuMs)} of CPU time (${describeJobLimit(at.cpuMs, '--cpu-time')})`,
-      hint: 'the limit applies to the whole part: raise it, or use fewer items per part',
+      hint: 'compute less per item, or raise the limit',
     },
     wall: {
       message: `ran for more than ${formatSeconds(at.wallMs)} (${describeJobLimit(at.wallMs, '--max-time')})`,
-      hint: 'the limit applies to the whole part: raise it, or use fewer items per part',
+      hint: 'do less per item, or raise the limit',
     },
     processes: {
       message: `needed more than ${at.processes} processes and threads (${describeLimit('processes', at, wanted)})`,
@@ -93,8 +93,8 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
       hint: 'return less per item',
     },
     stepOutput: {
-      message: `the results of the part have more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--step-output')})`,
-      hint: 'return less, raise the limit, or use fewer items per part',
+      message: `returned more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--step-output')})`,
+      hint: 'return less, or raise the limit',
     },
   };
 }

@@ -20,22 +20,23 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     expect(jobs.last.runtime.readPosition().item).toBe(3);
   }, 60_000);
 
-  it('applies to each part separately', async () => {
-    const burn = `import time\ndef map(item):\n    until = time.process_time() + 0.13\n    while time.process_time() < until: pass\n    return item\n`;
-    // Each part needs less CPU time than the limit, but both parts together need more. Both must succeed, because the limit applies to each
-    // part separately.
-    for (const heard of [await jobs.ran(burn, second), await runPart(jobs.last.runtime, mapRange(6, 12))])
-      expect([heard.end.kind, heard.lines.length]).toEqual(['ended', 6]);
-    expect((await runPart(jobs.last.runtime, mapRange(12, 36))).end.kind).toBe('gone');
+  const burn = 'import time\nuntil = time.process_time() + 0.4\nwhile time.process_time() < until: pass';
+  it.each<[string, string, CommandSpec?]>([
+    ['a script', `def map(item):\n    exec(${JSON.stringify(burn)}, {})\n    return item\n`],
+    ['a command', `python3 -c '${burn}'`, { ...plainCommand, perItem: true }],
+    ['a command that reads many lines', `python3 -c '${burn.replace('0.4', '1.5')}'; cat`, plainCommand],
+  ])('applies to each item of %s', async (_, text, command) => {
+    const { end, lines, failures } = await jobs.ran(text, second, command);
+    expect([end.kind, lines.length, failures]).toEqual(['ended', 6, []]);
   }, 60_000);
 
-  it('stops a command that exceeds it, reports the item, and returns the items that have no time left', async () => {
-    const { lines, failures, end } = await jobs.ran(shellAt3('while :; do :; done'), second, plainCommand);
+  it('stops a command that exceeds it, and continues with the other items', async () => {
+    const { lines, failures, end } = await jobs.ran(shellAt3('while :; do :; done'), second, { ...plainCommand, perItem: true });
     const message = expect.stringMatching(
       /^item 3: needed more than 1 s of CPU time \(limit of the job; raise --cpu-time\): /,
     );
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
-    expect(lines.slice(0, 3)).toEqual(['"0"', '"1"', '"2"']);
+    expect(lines).toEqual(['"0"', '"1"', '"2"', '"4"', '"5"']);
     expect(end.kind).toBe('ended');
   }, 60_000);
 
@@ -61,23 +62,4 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     const { end } = await jobs.ran('shown', second, { ...plainCommand, run: 'words', words: [name] });
     expect(end).toMatchObject({ kind: 'fatal', failure: { message: `${name} cannot be started on n: ${reason}` } });
   });
-
-  it.each([true, false])(
-    'includes the runs of a command that are killed for their output (per item: %s)',
-    async (perItem) => {
-      const burn =
-        'import time\nwhile time.process_time() < 0.6: pass\nprint("x" * 100, end="", flush=True)\nwhile True: time.sleep(9)';
-      const { failures, received, end } = await jobs.ran(
-        `exec python3 -c '${burn}'`,
-        { ...second, itemOutputBytes: 10 },
-        { ...plainCommand, perItem },
-      );
-      expect(failures.map(({ item, code }) => [item, code])).toEqual([
-        [0, 'ITEM_LIMIT'],
-        [1, 'ITEM_LIMIT'],
-      ]);
-      expect([received, end.kind]).toEqual([2, 'ended']);
-    },
-    60_000,
-  );
 });

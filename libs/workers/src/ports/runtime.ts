@@ -48,7 +48,7 @@ export interface WorkerPosition {
   readonly item: number | undefined;
   /** Increases whenever the script makes progress without starting a new item. */
   readonly counter: number;
-  /** Set if the worker runs several items at once: the end of the items that it has started. `item` is then the oldest one. */
+  /** Set if the worker runs several items at once, or if its code reads items in advance: the end of the items that it has started. `item` is then the oldest one. */
   readonly startedUpTo?: number | undefined;
 }
 
@@ -155,6 +155,8 @@ export interface Overlap {
   readonly failuresMax: number;
   /** Time without progress after which one item fails with ITEM_TIMEOUT (ms). The executor cannot see the progress of each item. */
   readonly timeoutMs?: number | undefined;
+  /** Run time after which one item fails with ITEM_LIMIT (ms). */
+  readonly wallMs?: number | undefined;
 }
 
 interface WorkBase {
@@ -218,8 +220,8 @@ export type ScriptLockReply =
   | { readonly refusal: 'timeout' | 'lost' | 'over'; readonly reason: string }
   | { readonly released: true };
 
-/** A request of a script for an object: `open` copies it to a file, `store` stores the bytes that the script has sent before. */
-export type ScriptObjectRequest = { readonly op: 'open'; readonly sha256: string } | { readonly op: 'store' };
+/** A request of a script for an object: `open` copies it to a file, `store` stores the bytes that `item` has sent before. */
+export type ScriptObjectRequest = { readonly op: 'open'; readonly sha256: string } | { readonly op: 'store'; readonly item?: number | undefined };
 
 export type ScriptObjectReply =
   | { readonly path: string }

@@ -54,7 +54,7 @@ const lockCallSchema = z.discriminatedUnion('op', [
 ]);
 const objectCallSchema = z.discriminatedUnion('op', [
   z.object({ op: z.literal('open'), id: count, sha256: digestSchema }),
-  z.object({ op: z.literal('store'), id: count }),
+  z.object({ op: z.literal('store'), id: count, item: count.optional() }),
 ]);
 const startCallSchema = z.object({ op: z.literal('start'), id: count });
 /** A request of the worker: for a lock, an object, or the start of an item. */

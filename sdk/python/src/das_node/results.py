@@ -20,7 +20,7 @@ from .tally import Outcome
 
 T = TypeVar('T')
 
-LOG_LINE = re.compile(r'\[\S+ map:(\d+)-(\d+)')
+LOG_LINE = re.compile(r'\[\S+ items? (\d+)(?:-(\d+))?\]')
 
 
 @publish
@@ -154,7 +154,7 @@ class Results(Iterator[T]):
             warnings.warn(message, RuntimeWarning, stacklevel=2)
 
     def logs(self) -> str:
-        """Returns what the calls have printed, as lines `[node part] text`."""
+        """Returns what the calls have printed, as lines `[node items] text`."""
         lines = []
         for job, items in list(self._tally.items.items()):
             try:
@@ -168,8 +168,8 @@ class Results(Iterator[T]):
                 text = ''
             # The job can also have run the calls of an earlier or a later `map`.
             for line in text.splitlines(True):
-                part = LOG_LINE.match(line)
-                if part is None or (int(part[1]) < items.stop and int(part[2]) > items.start):
+                source = LOG_LINE.match(line)
+                if source is None or (int(source[1]) < items.stop and int(source[2] or source[1]) >= items.start):
                     lines.append(line)
         return ''.join(lines)
 

@@ -51,6 +51,7 @@ export abstract class PartCommits {
   protected next: number;
   /** True while an item before `next` has failed, but is not in `failures` yet. */
   protected isExplaining = false;
+  /** Limits the output of a step. The worker limits the result of each item. */
   protected readonly limit: OutputLimit;
 
   constructor(
@@ -96,7 +97,7 @@ export abstract class PartCommits {
   toRecallCommit(begunUpTo: number, busyMs: number, ranMs: number): Commit | undefined {
     const { timeSlice } = this.part;
     const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
-    if (outcome === undefined || timeSlice === undefined || this.limit.over || this.isExplaining) return undefined;
+    if (outcome === undefined || timeSlice === undefined || this.isExplaining) return undefined;
     return this.#commit(divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot), busyMs);
   }
 
@@ -150,14 +151,11 @@ export abstract class PartCommits {
 
   #toExitCommit(exit: Exit, about: RunDetails): Commit {
     const { from, to, kind } = this.part;
-    const { reason, memory, busyMs } = about;
+    const { item, reason, memory, busyMs } = about;
     const shared = this.#toSharedOutcome(about);
     if (shared !== undefined) return this.#commit(shared, busyMs);
-    // If the output exceeded the limit, the first item with incomplete output is the cause. The worker may already process a later item, so
-    // its position does not show the cause.
-    const item = reason === 'stepOutput' ? undefined : about.item;
-    // The files of an item can exceed a limit although its result has been received.
-    const first = reason === 'outputFiles' ? from : this.next;
+    // An item can exceed these limits although its result has been received.
+    const first = reason === 'outputFiles' || reason === 'wall' ? from : this.next;
     const at = item !== undefined && item >= first && item < to ? item : this.next;
     const because = {
       ended: reason === 'importing' ? undefined : reason,
@@ -168,7 +166,8 @@ export abstract class PartCommits {
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.#holdsFiles) return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
+    if (this.#holdsFiles || at < this.next)
+      return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 
@@ -177,12 +176,12 @@ export abstract class PartCommits {
     return this.spec.options.outputFiles === true || this.part.copy !== undefined;
   }
 
-  /** Returns the outcome of a crash that each of several running items can have caused. Returns undefined for any other crash. */
-  #toSharedOutcome({ startedUpTo = 0, reason }: RunDetails): PartOutcome | undefined {
-    const { itemsPerSlot = 1 } = this.spec.options;
-    if (itemsPerSlot === 1 || reason === 'stepOutput' || reason === 'outputFiles') return undefined;
+  /** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */
+  #toSharedOutcome({ item = 0, startedUpTo = 0, reason }: RunDetails): PartOutcome | undefined {
+    if (reason === 'outputFiles') return undefined;
     const range = { from: this.part.from, to: this.part.to };
-    const running = { from: this.next, to: Math.min(startedUpTo, range.to, this.next + startedItemsMax) };
+    const oldest = Math.max(this.next, item);
+    const running = { from: oldest, to: Math.min(startedUpTo, range.to, oldest + startedItemsMax) };
     if (running.to - running.from < 2) return undefined;
     if (this.#holdsFiles) return toSharedCrashOutcome(range, range.from, running, []);
     return toSharedCrashOutcome(range, this.next, running, this.failures);

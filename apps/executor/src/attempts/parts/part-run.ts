@@ -31,17 +31,15 @@ export class PartRun extends PartCommits implements WorkSink {
   addResults(items: number, lines: Uint8Array): void | Promise<void> {
     if (!(this.#rows instanceof MapRows)) throw new TypeError('results of a part that has none');
     if (this.next + items > this.part.to) return rejectSurplus();
-    const accepted = this.limit.acceptLines(items, lines);
-    if (accepted.items === 0) return;
-    this.#rows.add(accepted.items, lines.subarray(0, accepted.bytes));
-    this.#advance(this.next + accepted.items);
+    if (items === 0) return;
+    this.#rows.add(items, lines);
+    this.#advance(this.next + items);
     return this.output.takeRows();
   }
 
   addPairs(items: number, buckets: ReadonlyArray<{ bucket: number; lines: Uint8Array }>): void | Promise<void> {
     if (!(this.#rows instanceof PairRows)) throw new TypeError('pairs of a part that has none');
     if (this.next + items > this.part.to) return rejectSurplus();
-    if (!this.limit.accept(buckets.reduce((sum, { lines }) => sum + lines.length, 0))) return;
     this.#rows.add(items, buckets);
     this.#advance(this.next + items);
     return this.output.takeRows();
@@ -50,7 +48,6 @@ export class PartRun extends PartCommits implements WorkSink {
   addFailure(item: number, failure: ScriptFailure): void | Promise<void> {
     if (this.#rows instanceof StepRows) throw new TypeError('a failed item of a part that has none');
     if (item >= this.part.to) return rejectSurplus();
-    if (this.limit.over) return;
     this.#rows.skip();
     this.#advance(item + 1);
     if (failure.unexplained === true) return this.#addExplained(item, failure);

@@ -5,6 +5,7 @@ import {
   type RequestOf,
   api,
   clusterEvents,
+  describePart,
   eventsPerMessageMax,
   isJobEnded,
   readEvents,
@@ -121,5 +122,5 @@ function formatEvent({ seq, event }: LoggedEvent): string {
 /** Formats the lines of a log event. Each line starts with its node and part. */
 function formatLog({ event }: LoggedEvent): string {
   if (event.event !== 'log') return '';
-  return event.lines.map((line) => `[${event.node} ${event.part}] ${line}\n`).join('');
+  return event.lines.map((line) => `[${event.node} ${describePart(event.part)}] ${line}\n`).join('');
 }

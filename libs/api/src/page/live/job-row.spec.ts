@@ -46,11 +46,11 @@ describe('toRow', () => {
   it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([
     ['25 items/s, 30 s left', {}, {}],
     ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, {}],
-    ['The first part runs', { committed: 0 }, {}],
+    ['The first items run', { committed: 0 }, {}],
     ['All items are done. The last steps combine the results', { state: 'gathering' }, {}],
     ['The hook of the script runs', { state: 'finalizing' }, {}],
     ['All slots are busy', {}, { slots: 0 }],
-    ['Its next part starts soon', {}, { slots: 0, freeSlots: 1 }],
+    ['Its next items start soon', {}, { slots: 0, freeSlots: 1 }],
     ['Its input is being uploaded', { state: 'submitted' }, { slots: 0 }],
     ['ValueError: bad luck, item 1,124 and 2 more', { state: 'failed', failed: 3, failure }, {}],
     ['The job failed', { state: 'failed' }, {}],

@@ -79,7 +79,7 @@ function describeProgress({ state, failed }: StoredRow, { rate, leftMs }: Omit<J
     ...(leftMs === undefined ? [] : [`${formatEstimate(leftMs)} left`]),
     ...(failed === 0 ? [] : [`${formatCount(failed)} ${failed === 1 ? 'item' : 'items'} failed`]),
   ];
-  return facts.length === 0 ? 'The first part runs' : facts.join(', ');
+  return facts.length === 0 ? 'The first items run' : facts.join(', ');
 }
 
 function describeWaiting(
@@ -89,7 +89,7 @@ function describeWaiting(
   if (waiting !== undefined) return waiting.text;
   if (state === 'submitted') return 'Its input is being uploaded';
   if (state === 'running' && !sealed && committed + failed >= items) return 'Open for more items';
-  return freeSlots === 0 ? 'All slots are busy' : 'Its next part starts soon';
+  return freeSlots === 0 ? 'All slots are busy' : 'Its next items start soon';
 }
 
 function describeFailure({ failure, failed }: StoredRow): string {

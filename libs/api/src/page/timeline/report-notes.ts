@@ -151,7 +151,7 @@ function describeTail({ endedAt }: StoredTimeline, { shares, slots, slotMs, wall
   const ms = shares.find(({ kind }) => kind === 'tail')?.ms ?? 0;
   if (endedAt === undefined || slots < 2 || ms < costShare * slotMs) return [];
   const aloneMs = Math.min(wallMs, ms / (slots - 1));
-  const text = `The last parts ran alone for ${formatDuration(aloneMs)}. Put long items first, or divide them into smaller ones.`;
+  const text = `The last items ran alone for ${formatDuration(aloneMs)}. Put long items first, or divide them into smaller ones.`;
   return [{ text, from: endedAt - aloneMs, to: endedAt }];
 }
 

@@ -133,7 +133,7 @@ describe('the notes of a report', () => {
     );
     expect(toTexts(createJobReport(9_000, parts))).toEqual([
       'Item 7 takes 90.0 times as long as the median. The job ends sooner if such items are first in the input.',
-      expect.stringMatching(/^The last parts ran alone/),
+      expect.stringMatching(/^The last items ran alone/),
     ]);
   });
 
@@ -158,9 +158,9 @@ describe('the notes of a report', () => {
     }
   });
 
-  it('state how long the last parts ran alone', () => {
+  it('state how long the last items ran alone', () => {
     const report = createJobReport(2_000, [ran('node-1', 0, 0, 1_000), ran('node-1', 1, 0, 2_000)]);
-    expect(toTexts(report)[0]).toMatch(/^The last parts ran alone for 1\.0 s\./);
+    expect(toTexts(report)[0]).toMatch(/^The last items ran alone for 1\.0 s\./);
   });
 
   it('state the share of the time that started workers', () => {
