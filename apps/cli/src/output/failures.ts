@@ -13,7 +13,8 @@ export function formatFailures(job: JobView, { groups, more }: FailuresView): st
 function formatGroup({ items, numbers, message, first, traceback, hint }: FailureGroup): string {
   const further = items > numbers.length ? ', …' : '';
   const place = first.node === undefined ? '' : ` (${numbers.length > 1 ? 'the first ' : ''}on ${first.node})`;
-  const where = numbers.length === 0 ? describePart(first.part) : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.join(', ')}`;
+  const where =
+    numbers.length === 0 ? describePart(first.part) : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.join(', ')}`;
   return [
     items === 0 ? message : `${formatNumber(items)} ${items === 1 ? 'item' : 'items'}: ${message}`,
     `  at: ${where}${further}${place}`,

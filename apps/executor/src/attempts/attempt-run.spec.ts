@@ -189,7 +189,12 @@ describe('the timing of an attempt', () => {
 });
 
 describe('an attempt with limits', () => {
-  async function runWithLimits(worker: PooledWorker, resources: object, clock: FakeClock, part = toAssignment('map', 4)): Promise<unknown> {
+  async function runWithLimits(
+    worker: PooledWorker,
+    resources: object,
+    clock: FakeClock,
+    part = toAssignment('map', 4),
+  ): Promise<unknown> {
     const spec = { ...createSpec(3_600_000), input: { kind: 'range', from: 0, to: 4 } } as JobSpec;
     const limited = { ...spec, options: { ...spec.options, limits: resources } };
     const run = new AttemptRun(toolsWith(clock, worker), limited, part);
@@ -216,7 +221,12 @@ describe('an attempt with limits', () => {
 
   it.each([
     ['each item has its own time', (ms: number) => ({ item: Math.min(3, Math.floor(ms / 4_000)) }), 17_000, [3]],
-    ['items that were read in advance share their time, and then run alone', () => ({ item: 1, startedUpTo: 4 }), 15_000, []],
+    [
+      'items that were read in advance share their time, and then run alone',
+      () => ({ item: 1, startedUpTo: 4 }),
+      15_000,
+      [],
+    ],
   ])('is stopped late, because %s', async (_, toPosition, expectedMs, items) => {
     const clock = new FakeClock();
     const beganMs = clock.monotonic();

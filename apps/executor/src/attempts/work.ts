@@ -95,7 +95,13 @@ function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['option
   if (itemsPerSlot === 1) return undefined;
   // Results wait in the worker until all earlier items have ended, so their number is limited.
   const startedMax = Math.min(startedItemsMax, 8 * itemsPerSlot);
-  return { runningMax: itemsPerSlot, startedMax, failuresMax: limits.failuresPerCommitMax, timeoutMs, wallMs: own?.wallMs };
+  return {
+    runningMax: itemsPerSlot,
+    startedMax,
+    failuresMax: limits.failuresPerCommitMax,
+    timeoutMs,
+    wallMs: own?.wallMs,
+  };
 }
 
 type Hook = Pick<Extract<Work, { kind: 'hook' }>, 'decisionId' | 'leaseMs' | 'about'>;

@@ -26,7 +26,10 @@ function setUp(items = 2) {
     if (sha256 === 'late' && failures-- > 0) throw new NodeIncompatibleError('OBJECTS_UNAVAILABLE', 'away', 'wait');
     return { path: `/files/${sha256}`, remove: async () => void removed.push(sha256) };
   };
-  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal, { items: { from: 0, to: items }, bytesPerItem: 5 });
+  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal, {
+    items: { from: 0, to: items },
+    bytesPerItem: 5,
+  });
   const add = (text: string): Promise<void> => objects.add(Buffer.from(text));
   return { objects, add, stored, removed, stop, clock, countTries: () => tries };
 }

@@ -149,7 +149,8 @@ export const listEvents = defineApiOperation('jobs.events', {
 });
 
 export const getLogs = defineRoute({
-  summary: 'Get the output that the script printed, as lines of the form `[node items] line`, such as `[node-1 items 0-15] text`.',
+  summary:
+    'Get the output that the script printed, as lines of the form `[node items] line`, such as `[node-1 items 0-15] text`.',
   http: 'GET /v1/jobs/{id}/logs',
   scope: 'read',
   request: ofJob.extend({ follow }),

@@ -25,13 +25,20 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     ['a script', `def map(item):\n    exec(${JSON.stringify(burn)}, {})\n    return item\n`],
     ['a command', `python3 -c '${burn}'`, { ...plainCommand, perItem: true }],
     ['a command that reads many lines', `python3 -c '${burn.replace('0.4', '1.5')}'; cat`, plainCommand],
-  ])('applies to each item of %s', async (_, text, command) => {
-    const { end, lines, failures } = await jobs.ran(text, second, command);
-    expect([end.kind, lines.length, failures]).toEqual(['ended', 6, []]);
-  }, 60_000);
+  ])(
+    'applies to each item of %s',
+    async (_, text, command) => {
+      const { end, lines, failures } = await jobs.ran(text, second, command);
+      expect([end.kind, lines.length, failures]).toEqual(['ended', 6, []]);
+    },
+    60_000,
+  );
 
   it('stops a command that exceeds it, and continues with the other items', async () => {
-    const { lines, failures, end } = await jobs.ran(shellAt3('while :; do :; done'), second, { ...plainCommand, perItem: true });
+    const { lines, failures, end } = await jobs.ran(shellAt3('while :; do :; done'), second, {
+      ...plainCommand,
+      perItem: true,
+    });
     const message = expect.stringMatching(
       /^item 3: needed more than 1 s of CPU time \(limit of the job; raise --cpu-time\): /,
     );

@@ -221,7 +221,9 @@ export type ScriptLockReply =
   | { readonly released: true };
 
 /** A request of a script for an object: `open` copies it to a file, `store` stores the bytes that `item` has sent before. */
-export type ScriptObjectRequest = { readonly op: 'open'; readonly sha256: string } | { readonly op: 'store'; readonly item?: number | undefined };
+export type ScriptObjectRequest =
+  | { readonly op: 'open'; readonly sha256: string }
+  | { readonly op: 'store'; readonly item?: number | undefined };
 
 export type ScriptObjectReply =
   | { readonly path: string }

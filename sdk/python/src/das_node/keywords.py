@@ -50,8 +50,8 @@ class Options(TypedDict, total=False):
         items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
         memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
             its node (bytes, or a size such as '4G'; 32M to 1T; default: the node's limit).
-        cpu_time: CPU time limit for each process of a part, rounded to seconds (seconds; 1s to 1d; default: none).
-        max_time: Time limit for one attempt of a part (seconds; 100ms to 1d; default: none).
+        cpu_time: CPU time limit for one call or step, rounded to seconds (seconds; 1s to 1d; default: none).
+        max_time: Time limit for one call or step (seconds; 100ms to 1d; default: none).
         processes: Maximum number of processes and threads of a worker at the same time (1 to 32768; default: the
             node's limit).
         file_size: Size limit for each written file (bytes, or a size such as '4G'; 1K to 1T; default: the node's
@@ -60,7 +60,6 @@ class Options(TypedDict, total=False):
             such as '4G'; 1M to 1T; default: the node's limit).
         item_output: Size limit for the result of one call, or one line of a step, as JSON (bytes, or a size such as
             '4G'; 1 to 16M; default: 16M).
-        part_output: Size limit for the results of one part (bytes, or a size such as '4G'; 1 to 1T; default: none).
         output_size: Size limit for the files that one call returns, and for its objects of das.put (bytes, or a
             size such as '4G'; 1 to 1T; default: 10G).
         log_size: Size limit for the printed output of one attempt (bytes, or a size such as '4G'; 0 to 64M;
@@ -94,7 +93,6 @@ class Options(TypedDict, total=False):
     file_size: int | str | None
     scratch: int | str | None
     item_output: int | str | None
-    part_output: int | str | None
     output_size: int | str | None
     log_size: int | str | None
     log_rate: int | None
@@ -127,7 +125,6 @@ FIELDS = {
     'file_size': ('limits.fileBytes', 'size'),
     'scratch': ('limits.scratchBytes', 'size'),
     'item_output': ('limits.itemOutputBytes', 'size'),
-    'part_output': ('limits.partOutputBytes', 'size'),
     'output_size': ('limits.outputFileBytes', 'size'),
     'log_size': ('limits.logBytes', 'size'),
     'log_rate': ('limits.logLinesPerSecond', 'count'),

@@ -1,0 +1,92 @@
+// @tier always
+// The outcome of a job must not depend on how its items are cut into parts.
+import loadWabt from 'wabt';
+import { clusterForTests, parseLines, shared } from './harness.js';
+
+const running = clusterForTests(shared.twoNodes);
+
+/** Each item takes 0.1 s, so a single part exceeds the limits as a whole. The last item exceeds them alone. */
+const count = 22;
+const last = count - 1;
+const wall = { limits: { wallMs: 1_500 } };
+const cpu = { limits: { cpuMs: 1_000 } };
+
+const sleeper = `import time\ndef map(n):\n    time.sleep(600 if n == ${last} else 0.1)\n    return n`;
+const burner = `import time
+def map(n):
+    until = time.thread_time() + (600 if n == ${last} else 0.1)
+    while time.thread_time() < until: pass
+    return n`;
+const waiter = `export const map = (n) => new Promise((done) => setTimeout(done, n === ${last} ? 600_000 : 100, n));`;
+const pause = (item: string): string => `if [ ${item} = ${last} ]; then sleep 600; else sleep 0.1; fi; echo ${item}`;
+const toCommand = (text: string) => ({ code: { language: 'command', text }, command: { results: 'json' } });
+
+/** Copies each line after a pause. Loops forever at the line `21`. */
+const module = `(module
+  (import "wasi_snapshot_preview1" "fd_read" (func $read (param i32 i32 i32 i32) (result i32)))
+  (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
+  (import "wasi_snapshot_preview1" "poll_oneoff" (func $poll (param i32 i32 i32 i32) (result i32)))
+  (memory (export "memory") 1)
+  (func (export "_start")
+    (i32.store (i32.const 0) (i32.const 512))
+    (i64.store (i32.const 88) (i64.const 100_000_000))
+    (loop $next
+      (i32.store (i32.const 4) (i32.const 64))
+      (drop (call $read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 4)))
+      (if (i32.eqz (i32.load (i32.const 4))) (then return))
+      (loop $pause
+        (drop (call $poll (i32.const 64) (i32.const 128) (i32.const 1) (i32.const 8)))
+        (br_if $pause (i32.eq (i32.load16_u (i32.const 512)) (i32.const 0x3132))))
+      (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))
+      (br $next))))`;
+
+/** Runs a job with the smallest parts and with one part. In both, only the last item must fail, with a message that contains `reason`. */
+async function compareCuts(job: object, reason: string, smallest = 1): Promise<void> {
+  const run = async (itemsPerPart: number): Promise<unknown[]> => {
+    const { id } = await running.runJob({
+      ...job,
+      input: { range: [0, count] },
+      itemsPerPart,
+      retries: 0,
+      tolerate: count,
+    });
+    return parseLines(await running.node(1).results(id));
+  };
+  const failed = { $error: expect.objectContaining({ item: last, message: expect.stringContaining(reason) }) };
+  const expected = [...Array(last).keys(), failed];
+  expect(await Promise.all([run(1_000), run(smallest)])).toEqual([expected, expected]);
+}
+
+const python = (text: string) => ({ code: { language: 'python', text } });
+const javascript = { code: { language: 'javascript', text: waiter } };
+const lines = `while read n; do ${pause('$n')}; done`;
+const exceeded = `item ${last}: ran for more than 1.5 s`;
+
+describe('a limit fails the same item with small and with large parts', () => {
+  it.each<[string, object, number?]>([
+    ['Python', python(sleeper)],
+    ['JavaScript', javascript],
+    ['a command', toCommand(pause('{}'))],
+    ['a command that reads many lines', toCommand(lines)],
+    ['Python with several items at once', { ...python(sleeper), itemsPerSlot: 2 }, 2],
+    ['JavaScript with several items at once', { ...javascript, itemsPerSlot: 2 }, 2],
+    ['several commands at once', { ...toCommand(pause('{}')), itemsPerSlot: 2 }, 2],
+  ])('--max-time for %s', (...[, job, smallest]) => compareCuts({ ...job, ...wall }, exceeded, smallest));
+
+  it('--max-time for WebAssembly', async () => {
+    const { buffer } = (await loadWabt()).parseWat('module.wat', module).toBinary({});
+    await compareCuts({ code: { language: 'wasm', text: Buffer.from(buffer).toString('base64') }, ...wall }, exceeded);
+  });
+
+  it.each([1, 2])('--cpu-time with %i items at once', (itemsPerSlot) =>
+    compareCuts({ ...python(burner), ...cpu, itemsPerSlot }, 'needed more than 1 s of CPU time', itemsPerSlot),
+  );
+
+  it('--timeout for a command that prints its lines at the end', () =>
+    compareCuts({ ...toCommand(`${lines} | tac | tac`), timeoutMs: 1_500 }, 'no progress for 1.5 s'));
+
+  it('--output-size for objects', () => {
+    const text = `import das\ndef map(n):\n    for _ in range(3 if n == ${last} else 2): das.put(b'12345')\n    return n`;
+    return compareCuts({ ...python(text), limits: { outputFileBytes: 10 } }, 'raise --output-size');
+  });
+});
