@@ -22,7 +22,7 @@ const pause = (item: string): string => `if [ ${item} = ${last} ]; then sleep 60
 const toCommand = (text: string) => ({ code: { language: 'command', text }, command: { results: 'json' } });
 
 /** Copies each line after a pause. Loops forever at the line `21`. */
-const module = `(module
+const wat = `(module
   (import "wasi_snapshot_preview1" "fd_read" (func $read (param i32 i32 i32 i32) (result i32)))
   (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
   (import "wasi_snapshot_preview1" "poll_oneoff" (func $poll (param i32 i32 i32 i32) (result i32)))
@@ -74,7 +74,7 @@ describe('a limit fails the same item with small and with large parts', () => {
   ])('--max-time for %s', (...[, job, smallest]) => compareCuts({ ...job, ...wall }, exceeded, smallest));
 
   it('--max-time for WebAssembly', async () => {
-    const { buffer } = (await loadWabt()).parseWat('module.wat', module).toBinary({});
+    const { buffer } = (await loadWabt()).parseWat('module.wat', wat).toBinary({});
     await compareCuts({ code: { language: 'wasm', text: Buffer.from(buffer).toString('base64') }, ...wall }, exceeded);
   });
 

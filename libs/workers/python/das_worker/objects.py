@@ -7,7 +7,7 @@ import re
 import threading
 from functools import wraps
 
-from .started import current
+from .state import current
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -12,7 +12,8 @@ from typing import Protocol
 from . import failures
 from .channel import FD, U32, Channel, Closed, is_valid
 from .mapping import FAILURES_MAX, Full
-from .started import Outcome, Started, current
+from .started import Outcome, Started
+from .state import current
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False

@@ -23,7 +23,8 @@ from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
 from .output_folder import item_folder
 from .overlap import Overlap
 from .script import is_async, wants_params
-from .started import Outcome, current
+from .started import Outcome
+from .state import current
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

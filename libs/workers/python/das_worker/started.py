@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextvars import ContextVar
 from time import monotonic
 from typing import NamedTuple
 
@@ -26,6 +25,3 @@ class Started:
         self.number, self.since, self.thread = number, monotonic(), 0
         self.ran_s = self.idle_s = 0.0
         self.outcome: Outcome | None = None
-
-
-current: ContextVar[Started | None] = ContextVar('das_item', default=None)

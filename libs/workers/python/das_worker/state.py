@@ -7,6 +7,7 @@ import contextlib
 import mmap
 import os
 import signal
+from contextvars import ContextVar
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
+# The item to which the running code belongs, while several items run at once.
+current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 
 class State:

@@ -10,6 +10,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 /** The modules of `das_worker`. Each comes after the modules that it imports. */
 const modules = [
   'channel',
+  'state',
   'in_place',
   'convert_tables',
   'convert',
@@ -50,7 +51,6 @@ const modules = [
   'started',
   'overlap',
   'overlap_items',
-  'state',
   'stacks',
   'main',
 ];
