@@ -1,4 +1,4 @@
-// @tier always
+// @tier slice
 // The outcome of a job must not depend on how its items are cut into parts.
 import loadWabt from 'wabt';
 import { clusterForTests, parseLines, shared } from './harness.js';
@@ -41,7 +41,8 @@ const wat = `(module
       (br $next))))`;
 
 /** Runs a job with the smallest parts and with one part. In both, only the last item must fail, with a message that contains `reason`. */
-async function compareCuts(job: object, reason: string, smallest = 1): Promise<void> {
+async function compareCuts(name: string, job: object, reason: string): Promise<void> {
+  const smallest = 'itemsPerSlot' in job ? Number(job.itemsPerSlot) : 1;
   const run = async (itemsPerPart: number): Promise<unknown[]> => {
     const { id } = await running.runJob({
       ...job,
@@ -54,39 +55,45 @@ async function compareCuts(job: object, reason: string, smallest = 1): Promise<v
   };
   const failed = { $error: expect.objectContaining({ item: last, message: expect.stringContaining(reason) }) };
   const expected = [...Array(last).keys(), failed];
-  expect(await Promise.all([run(1_000), run(smallest)])).toEqual([expected, expected]);
+  expect([name, ...(await Promise.all([run(1_000), run(smallest)]))]).toEqual([name, expected, expected]);
 }
 
 const python = (text: string) => ({ code: { language: 'python', text } });
 const javascript = { code: { language: 'javascript', text: waiter } };
 const lines = `while read n; do ${pause('$n')}; done`;
-const exceeded = `item ${last}: ran for more than 1.5 s`;
+
+/** The jobs mostly sleep, so they run at the same time. */
+const compareAll = (jobs: Record<string, object>, options: object, reason: string): Promise<unknown> =>
+  Promise.all(Object.entries(jobs).map(([name, job]) => compareCuts(name, { ...job, ...options }, reason)));
 
 describe('a limit fails the same item with small and with large parts', () => {
-  it.each<[string, object, number?]>([
-    ['Python', python(sleeper)],
-    ['JavaScript', javascript],
-    ['a command', toCommand(pause('{}'))],
-    ['a command that reads many lines', toCommand(lines)],
-    ['Python with several items at once', { ...python(sleeper), itemsPerSlot: 2 }, 2],
-    ['JavaScript with several items at once', { ...javascript, itemsPerSlot: 2 }, 2],
-    ['several commands at once', { ...toCommand(pause('{}')), itemsPerSlot: 2 }, 2],
-  ])('--max-time for %s', (...[, job, smallest]) => compareCuts({ ...job, ...wall }, exceeded, smallest));
-
-  it('--max-time for WebAssembly', async () => {
+  it('--max-time', async () => {
     const { buffer } = (await loadWabt()).parseWat('module.wat', wat).toBinary({});
-    await compareCuts({ code: { language: 'wasm', text: Buffer.from(buffer).toString('base64') }, ...wall }, exceeded);
+    const jobs = {
+      Python: python(sleeper),
+      JavaScript: javascript,
+      WebAssembly: { code: { language: 'wasm', text: Buffer.from(buffer).toString('base64') } },
+      'a command': toCommand(pause('{}')),
+      'a command that reads many lines': toCommand(lines),
+      'Python with several items at once': { ...python(sleeper), itemsPerSlot: 2 },
+      'JavaScript with several items at once': { ...javascript, itemsPerSlot: 2 },
+      'several commands at once': { ...toCommand(pause('{}')), itemsPerSlot: 2 },
+    };
+    await compareAll(jobs, wall, `item ${last}: ran for more than 1.5 s`);
   });
 
-  it.each([1, 2])('--cpu-time with %i items at once', (itemsPerSlot) =>
-    compareCuts({ ...python(burner), ...cpu, itemsPerSlot }, 'needed more than 1 s of CPU time', itemsPerSlot),
-  );
+  it('--cpu-time', async () => {
+    const jobs = { alone: python(burner), 'several items at once': { ...python(burner), itemsPerSlot: 2 } };
+    await compareAll(jobs, cpu, 'needed more than 1 s of CPU time');
+  });
 
-  it('--timeout for a command that prints its lines at the end', () =>
-    compareCuts({ ...toCommand(`${lines} | tac | tac`), timeoutMs: 1_500 }, 'no progress for 1.5 s'));
+  it('--timeout', async () => {
+    const job = { ...toCommand(`${lines} | tac | tac`), timeoutMs: 1_500 };
+    await compareCuts('a command that prints its lines at the end', job, 'no progress for 1.5 s');
+  });
 
-  it('--output-size for objects', () => {
+  it('--output-size', async () => {
     const text = `import das\ndef map(n):\n    for _ in range(3 if n == ${last} else 2): das.put(b'12345')\n    return n`;
-    return compareCuts({ ...python(text), limits: { outputFileBytes: 10 } }, 'raise --output-size');
+    await compareCuts('objects', { ...python(text), limits: { outputFileBytes: 10 } }, 'raise --output-size');
   });
 });
