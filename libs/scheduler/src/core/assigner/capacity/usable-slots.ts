@@ -9,7 +9,7 @@ import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, count
 export const countUsableSlots = (state: AssignerState, job: TrackedJob): number =>
   Math.min(countRoom(state, job), getAttemptsMax(job));
 
-/** Returns how many live attempts the user permits. A pause does not apply to the hook, because nobody can resume a finalizing job. */
+/** Returns how many live attempts the user permits. A pause does not apply to the hook, because a finalizing job cannot be resumed. */
 export function getAttemptsMax(job: TrackedJob): number {
   const { spec, decision } = job.record;
   if (spec.paused === true && decision === undefined) return 0;
