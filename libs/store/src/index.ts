@@ -61,8 +61,8 @@ export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } f
 export { toCommandRun } from './core/command-run.js';
 export { compareKey, type StoredKey, type KeyQuery } from './core/submission-key.js';
 export { toJobGroup } from './core/job-groups.js';
-export { getDefinedHooks, calculateHookCooldown } from './core/outcome.js';
-export { decideSave, type SaveDecision } from './core/save-plan.js';
+export { getDefinedHooks } from './core/outcome.js';
+export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {
   toStoreFault,
   createBundleNotFoundFault,

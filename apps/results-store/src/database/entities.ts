@@ -18,6 +18,7 @@ export class JobEntity {
   @Column('bigint') items!: number;
   @Column('bigint') cut!: number;
   @Column('int') retries!: number;
+  @Column('int', { nullable: true }) retry_delay_ms!: number | null;
   @Column('boolean') reduces!: boolean;
   @Column('text') code!: string;
   @Column('text') spec!: string;
@@ -98,6 +99,11 @@ export abstract class PartKeyEntity extends GenerationEntity {
 export class OpenPartEntity extends PartKeyEntity {
   @Column('boolean') staged!: boolean;
   @Column('text') avoid!: string;
+  /** End of the pause before a retry (ms since 1970); 0 without a pause. */
+  @Column('bigint') not_before!: number;
+  @Column('int') returns!: number;
+  @Column('boolean') needs_memory!: boolean;
+  @Column('boolean') had_second!: boolean;
 }
 
 /** A part that has ended. */

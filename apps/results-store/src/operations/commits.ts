@@ -115,7 +115,7 @@ async function checkCommit(
     accepted.push({ task, job, found, decision });
     return {
       outcome: 'committed',
-      children: decision.children.map((child) => toOpenPart(child)),
+      children: decision.children.map((child) => toOpenPart(child, job.now)),
       failed: [...decision.failed],
     };
   } catch (thrown) {
@@ -144,7 +144,7 @@ async function repeatReply(
   return {
     outcome: 'alreadyCommitted',
     ...(isSameCommit(named, open) && { isSame: true }),
-    children: open.map(({ part }) => toOpenPart(part)),
+    children: open.map(({ part }) => toOpenPart(part, job.now)),
     failed: named.failed.flatMap((part) => ended.get(part)?.failure ?? []),
     ...(hasEndedJob(request, job) && { ended: true }),
   };

@@ -51,9 +51,9 @@ function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number):
   const { onSuccess, onFailure } = getDefinedHooks(spec);
   return sql`
     insert into jobs (id, name, code, spec, state, sealed, items, cut,
-      retries, reduces, gathers, on_success, on_failure, command, is_sample, open_input, is_kept, owner)
+      retries, retry_delay_ms, reduces, gathers, on_success, on_failure, command, is_sample, open_input, is_kept, owner)
     select ${job}, ${toColumnText(name)}, ${code}, ${JSON.stringify(spec)}, ${state}, ${sealed}, ${items}, ${cut},
-      ${options.retries}, ${functions.reduce}, ${functions.gather}, ${onSuccess}, ${onFailure},
+      ${options.retries}, ${options.retryDelayMs ?? null}, ${functions.reduce}, ${functions.gather}, ${onSuccess}, ${onFailure},
       ${command?.once === true ? '{}' : null}, ${options.sample !== undefined},
       ${open ? JSON.stringify(open) : null}, ${options.keep !== false}, ${getOwner(spec)}`;
 }

@@ -188,6 +188,17 @@ describe('the retention of the store', () => {
     expect(await findLeft()).toEqual([]);
   });
 
+  it('deletes the reused results of an abandoned upload', async () => {
+    const job = await s.create(createJobSpec({ input: { kind: 'blocks' } }));
+    const rows = [{ kind: 'map' as const, bucket: 0, from: 0, to: 1, seq: 0, bytes: 2 }];
+    await store.keepResults({ job, rows, gaps: [{ from: 1, to: 3 }] }, encodeText('0\n'));
+    const countRows = () =>
+      sql('select ((select count(*) from outputs) + (select count(*) from open_parts))::int as n');
+    expect(await countRows()).toEqual([{ n: 2 }]);
+    await store.abandonJob({ job, reason: 'enough' });
+    expect(await countRows()).toEqual([{ n: 0 }]);
+  });
+
   it('keeps the objects of an upload, and continues an interrupted deletion of an object', async () => {
     const lines = createLines(0, 3);
     const job = await s.create(createJobSpec({ input: { kind: 'blocks' } }));

@@ -5,7 +5,6 @@ import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNu
 import type { Database, Query } from '../database/database.js';
 import {
   BlobEntity,
-  BlockEntity,
   DeletedJobEntity,
   JobEntity,
   JobObjectEntity,
@@ -211,7 +210,7 @@ function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<b
   return db.changeEntities(async (entities) => {
     const job = await entities.findOne(JobEntity, { where, lock: { mode: 'pessimistic_write' } });
     if (job === null) return false;
-    for (const table of [BlockEntity, JobObjectEntity]) await entities.delete(table, { job_no: job.no });
+    for (const table of jobTables) await entities.delete(table, { job_no: job.no });
     await entities.delete(JobEntity, { no: job.no });
     await entities.delete(SubmissionKeyEntity, { job: job.id });
     return true;

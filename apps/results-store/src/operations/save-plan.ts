@@ -1,4 +1,12 @@
-import { type SaveDecision, type StoredPart, cancelFailure, decideAdvance, decideCancel, decideSave } from '@das/store';
+import {
+  type SaveDecision,
+  type StoredPart,
+  cancelFailure,
+  decideAdvance,
+  decideCancel,
+  decideSave,
+  listOmitted,
+} from '@das/store';
 import { parsePartId } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';
@@ -39,7 +47,7 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
     });
     const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
     writeActs(writeAtCommit, writing);
-    return { outcome: 'saved', term, stale: decided.filter(({ decision }) => decision.stale).map(({ id }) => id) };
+    return { outcome: 'saved', term, ...listOmitted(decided) };
   });
 
 /**

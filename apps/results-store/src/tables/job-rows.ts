@@ -43,7 +43,7 @@ export interface FactsRow extends JobFacts {
 }
 const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers, on_success as "onSuccess", on_failure as "onFailure",
   decision, finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now,
-  open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt"`;
+  open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
 
 export type RecordRow = FactsRow &
   Pick<
@@ -175,6 +175,13 @@ export const countsJoin = sql`${sumsJoin}
   cross join lateral (select ${selectFirstFailure(sql`state = ${failed} and not fatal`)} as first_failure, ${selectFirstFailure(sql`fatal`)} as fatal) f`;
 export const countsColumns = sql`${sumsColumns}, f.first_failure, f.fatal`;
 
+/** Join that counts the ended parts of a job `j` that match `where`. It reads all of them, so `where` must select a small range. */
+export const createEndedCountsJoin = (where: Sql): Sql => sql`
+  cross join lateral (select ${sumItems(sql`state = ${inline(encodeEndedState('committed'))}`)} as committed, ${failedItems} as failed,
+      ${selectFirstFailure(sql`${where} and state = ${failed} and not fatal`)} as first_failure,
+      ${selectFirstFailure(sql`${where} and fatal`)} as fatal
+    from parts where job_no = j.no and generation = j.generation and ${where}) e`;
+
 export interface SumsRow {
   readonly cut: number;
   readonly open: number;
@@ -191,9 +198,10 @@ export function toJobSums({ cut, open, open_items, failed, cancelled }: SumsRow)
   return { committed: cut - open_items - failed - cancelled, failed, open };
 }
 
-export function toJobCounts(row: CountsRow): JobCounts {
+export const toJobCounts = (row: CountsRow): JobCounts => ({ ...toJobSums(row), ...toFailures(row) });
+
+export function toFailures(row: Omit<CountsRow, keyof SumsRow>): Pick<JobCounts, 'firstFailure' | 'fatal'> {
   return {
-    ...toJobSums(row),
     ...(row.first_failure !== null && { firstFailure: JSON.parse(row.first_failure) as Failure }),
     ...(row.fatal !== null && { fatal: JSON.parse(row.fatal) as Failure }),
   };

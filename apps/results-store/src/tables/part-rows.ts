@@ -57,7 +57,9 @@ export interface FoundPart {
 export function openPart(row: OpenPartEntity): StoredPart {
   const attempts = parseAttempts(row.attempts);
   const state = attempts.some((a) => a.state === 'live') ? 'assigned' : 'pending';
-  return { ...toBarePart(row), state, attempts, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
+  const { not_before: notBefore, returns, needs_memory: needsMemory, had_second: hadSecond } = row;
+  const kept = { notBefore, returns, needsMemory, hadSecond };
+  return { ...toBarePart(row), state, attempts, ...kept, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
 }
 
 export function toEndedPart(row: PartEntity): StoredPart {
@@ -141,6 +143,10 @@ export const openJson = (key: PartKey, part: StoredPart) => ({
   ...key,
   a: formatAttempts(part.attempts),
   v: part.avoid ?? '',
+  n: part.notBefore ?? 0,
+  u: part.returns ?? 0,
+  m: part.needsMemory ?? false,
+  s: part.hadSecond ?? false,
 });
 export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
   ...key,
@@ -171,17 +177,17 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 }
 
 type OpenRows = readonly ReturnType<typeof openJson>[];
-const openRecord = `${keyRecord}, a text, v text`;
+const openRecord = `${keyRecord}, a text, v text, n bigint, u int, m boolean, s boolean`;
 const endedRecord = `${keyRecord}, a text, s smallint, b real, z boolean, w text, l smallint, q smallint, i smallint, h smallint, n bigint, d int`;
 
 /* The following statements write parts. They also work as common table expressions. */
 
 export const createOpenInsert = (rows: OpenRows): Sql => sql`
-  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-  select j, g, k, f, t, r, a, v from ${toTable(rows, openRecord)} on conflict do nothing`;
+  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_second)
+  select j, g, k, f, t, r, a, v, n, u, m, s from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
-  sql`update open_parts p set attempts = x.a from ${toTable(rows, openRecord)} where ${keyMatch}`;
+  sql`update open_parts p set attempts = x.a, returns = x.u, had_second = x.s from ${toTable(rows, openRecord)} where ${keyMatch}`;
 
 export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
   sql`delete from open_parts p using ${toTable(keys, keyRecord)} where ${keyMatch}`;

@@ -1,4 +1,4 @@
-import type { AttemptFinished, CommitReply, CommitRequest, Failure, ItemFailure, OpenPart } from '@das/contracts';
+import type { AttemptFinished, CommitReply, CommitRequest, Failure } from '@das/contracts';
 
 /** A commit without its output. */
 export interface Commit {
@@ -32,12 +32,12 @@ export type AttemptReport = Omit<AttemptFinished, 'attempt' | 'kind' | 'node'>;
 export const emptyReport = { items: 0, busyMs: 0, children: [], failed: [] };
 
 export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport {
-  const { fatal, failures, sealed, busyMs, timing } = commit.request;
+  const { fatal, sealed, busyMs, timing } = commit.request;
   return {
     outcome: reply.isSame === true ? 'committed' : reply.outcome,
     items: commit.items,
     busyMs,
-    children: reply.children.map((child) => withRetryWish(child, failures)),
+    children: reply.children,
     failed: reply.failed,
     // If the reply of the store contains no failure, another run of the same attempt has committed first. The result of that run counts, so
     // the failure of this run is not reported.
@@ -46,11 +46,4 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     ...(timing?.fetchedBytes !== undefined && { isOnCopy: true }),
     ...(reply.ended === true ? { ended: true } : {}),
   };
-}
-
-/** Adds the pause that the script has chosen for the retry of an item (`das.Retry`), or that the item needs more memory. */
-function withRetryWish(child: OpenPart, failures: readonly ItemFailure[]): OpenPart {
-  const retry = failures.find(({ item }) => child.tries > 0 && item === child.from)?.retry;
-  if (retry === 'memory') return { ...child, needsMemory: true };
-  return typeof retry === 'number' ? { ...child, cooldownMs: retry } : child;
 }

@@ -18,19 +18,6 @@ describe('the messages of an executor', () => {
     expect(report({ fatal, sealed: { items: 1 } }, {})).not.toHaveProperty('fatal');
   });
 
-  it('contain how the script wants an item to be retried', () => {
-    const failures = [
-      { item: 0, retry: 'memory' },
-      { item: 1, retry: 500 },
-    ];
-    const children = [0, 1, 2].map((from) => ({ from, tries: 1 }));
-    expect(report({ failures }, { children }).children).toEqual([
-      { from: 0, tries: 1, needsMemory: true },
-      { from: 1, tries: 1, cooldownMs: 500 },
-      { from: 2, tries: 1 },
-    ]);
-  });
-
   it('repeat the report of a known attempt, and limit its reason', () => {
     const published: AttemptFinished[] = [];
     const reporter = new AttemptReporter(parseNodeId('a'), (finished) => void published.push(finished));

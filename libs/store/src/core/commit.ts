@@ -18,6 +18,7 @@ import {
   outrunReason,
   withAttempts,
 } from './parts.js';
+import { getRetryDelayMs } from './retries/retry-delay.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -64,7 +65,7 @@ export interface RepeatedCommit {
 
 /**
  * Returns whether a repeated commit certainly had the effect of the first one. If all its children are open, only the other items can have
- * results. Without this proof, the leader must read all open parts of the job, and a slow store causes many repetitions.
+ * results. Without this proof, the leader must read the range of the part, and a slow store causes many repetitions.
  */
 export const isSameCommit = ({ children, hasSameCount }: RepeatedCommit, open: readonly unknown[]): boolean =>
   hasSameCount && open.length === children.length;
@@ -89,16 +90,16 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const { generation, attempt: number } = request.attempt;
   const attempt = generation === job.generation ? part?.attempts.find((a) => a.attempt === number) : undefined;
   if (attempt !== undefined && attempt.node !== request.node) throw new ForeignAttemptError(request);
-  if (part && attempt?.state === 'committed') return decideRepeat(job, part, request);
+  if (part && attempt?.state === 'committed') return decideRepeat(job, part, request, now);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
   // The locks of an attempt end with it. So its script has run without a lock, or has failed only because it could not get one.
   if (request.usesLocks === true && attempt.state !== 'live') return { outcome: 'staleAttempt' };
   checkCommit(part, request);
-  if (attempt.state === 'live' && mustGiveWay(part, request)) return { outcome: 'staleAttempt' };
+  if (mustGiveWay(part, request)) return { outcome: 'staleAttempt' };
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
   const endedAt = findEnd(attempt, request, now);
-  const committed = settle(job, part, endAttempts(part, number, endedAt, now), request);
+  const committed = settle(job, part, endAttempts(part, number, endedAt, now), request, now);
   if (request.kept === undefined) return committed;
   const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: endedAt } as const;
   const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
@@ -119,14 +120,14 @@ function mustGiveWay({ attempts }: StoredPart, { attempt, fatal, failures, unfin
  * Handles a repeated commit. Returns the IDs of the parts that this request would have created.
  * If the attempt ran twice, the two runs can have sent different requests. So the caller must check which of these parts are stored.
  */
-function decideRepeat(job: JobFacts, part: StoredPart, request: CommitRequest): RepeatedCommit {
+function decideRepeat(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): RepeatedCommit {
   if (request.fatal || part.fatal)
     return { outcome: 'alreadyCommitted', children: [], failed: [part.part], hasSameCount: false };
   const items = countItems(request.done);
   const kept = request.kept ? [formatPartId(part.kind, request.kept.from, request.kept.to, part.tries)] : [];
   return {
     outcome: 'alreadyCommitted',
-    children: [...kept, ...createChildren(job, part, request).map((child) => child.part)],
+    children: [...kept, ...createChildren(job, part, request, now).map((child) => child.part)],
     failed: listFinalFailures(job, part, request).map(({ item }) =>
       formatPartId(part.kind, item, item + 1, part.tries),
     ),
@@ -171,6 +172,7 @@ function settle(
   part: StoredPart,
   attempts: readonly StoredAttempt[],
   request: CommitRequest,
+  now: number,
 ): Committed {
   const busyMs = request.timing?.phases[3] ?? request.busyMs;
   const ended = { ...part, attempts, avoid: undefined, busyMs, timing: request.timing };
@@ -194,7 +196,7 @@ function settle(
   return {
     outcome: 'committed',
     settled,
-    children: createChildren(job, part, request),
+    children: createChildren(job, part, request, now),
     failed,
     errorLines: hasResults ? failed.map(toErrorLine) : [],
     sealed: request.sealed?.items,
@@ -266,10 +268,19 @@ function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitReque
   return final.map(({ retry: _, ...failure }) => ({ ...failure, part: part.part, node: request.node }));
 }
 
-function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest): StoredPart[] {
+function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
   const again = request.failures.filter((failure) => isRetried(job, part, failure));
   return [
-    ...again.map(({ item }) => createPart(part.kind, item, item + 1, part.tries + 1, request.node)),
+    ...again.map(({ item, retry }) => {
+      const child = createPart(part.kind, item, item + 1, part.tries + 1, request.node);
+      const pauseMs =
+        typeof retry === 'number' ? retry : getRetryDelayMs(job.retryDelayMs ?? undefined, child.tries, child.part);
+      return {
+        ...child,
+        ...(pauseMs > 0 && { notBefore: now + pauseMs }),
+        ...(retry === 'memory' && { needsMemory: true }),
+      };
+    }),
     ...request.unfinished.map(({ from, to }) => createPart(part.kind, from, to, part.tries)),
   ];
 }

@@ -2,9 +2,16 @@ import { type Failure, type JobState, limits, formatPartId } from '@das/contract
 import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
 import { type AdvanceRequest, type PartTally } from './advance-decision.js';
 import { decideAdvance, decideCancel } from './advance.js';
-import { createHookPart, mayStart, calculateHookCooldown } from './outcome.js';
+import { createHookPart, mayStart } from './outcome.js';
 import { decideSave } from './save-plan.js';
-import { type JobFacts, type StoredAttempt, type StoredPart, createPart, withAttempts } from './parts.js';
+import {
+  type JobFacts,
+  type StoredAttempt,
+  type StoredPart,
+  createPart,
+  withAttempts,
+  calculateHookCooldown,
+} from './parts.js';
 
 const job = parseJobId('job-1');
 const node = parseNodeId('node-1');
@@ -139,10 +146,13 @@ describe('the plan of a leader for a finalizing job', () => {
   it('never contains a second live attempt of the hook, nor an attempt during its cooldown', () => {
     const one: StoredAttempt = { attempt: 1, node, term: 1, state: 'live', startedAt: now - 10 };
     const live = withAttempts(hook, [one]);
-    expect(save([live], { attempts: [attempt(2)] })).toMatchObject({ updated: [], stale: true });
+    expect(save([live], { attempts: [attempt(2)] })).toMatchObject({ updated: [], refused: [live.part] });
     const createEndedHook = (at: number) =>
       withAttempts(hook, [{ ...one, state: 'ended', endedAt: at, reason: 'lost' }]);
-    expect(save([createEndedHook(now - 100)], { attempts: [attempt(2)] })).toMatchObject({ updated: [], stale: true });
+    expect(save([createEndedHook(now - 100)], { attempts: [attempt(2)] })).toMatchObject({
+      updated: [],
+      refused: [live.part],
+    });
     expect(save([createEndedHook(now - limits.hookCooldownMs)], { attempts: [attempt(2)] })).toMatchObject({
       stale: false,
     });

@@ -1,15 +1,7 @@
-import {
-  type Decision,
-  type Failure,
-  type JobSpec,
-  type JobState,
-  type Outcome,
-  limits,
-  parsePartId,
-} from '@das/contracts';
+import { type Decision, type Failure, type JobSpec, type JobState, type Outcome, parsePartId } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { AdvanceDecision, AdvanceRequest, PartTally } from './advance-decision.js';
-import { type JobFacts, type StoredPart, createPart } from './parts.js';
+import { type JobFacts, type StoredPart, calculateHookCooldown, createPart } from './parts.js';
 
 /** Returns which hooks a script defines. */
 export const getDefinedHooks = ({
@@ -59,17 +51,6 @@ export function decideEnd(decision: Decision, { open, hook }: PartTally, request
  */
 const isHookFailure = (failure: Failure | undefined): boolean =>
   failure?.part !== undefined && parsePartId(failure.part)?.kind === 'hook';
-
-/**
- * Returns the time until another attempt of this part may start (ms). Only hooks have this cooldown. It begins when an attempt ends. During
- * the cooldown, the lease of that attempt expires, and its node stops the worker. So two runs of a hook never overlap. Runs of other parts
- * can overlap.
- */
-export function calculateHookCooldown({ kind, attempts }: StoredPart, now: number): number {
-  if (kind !== 'hook') return 0;
-  const ends = attempts.flatMap(({ state, endedAt }) => (state === 'ended' && endedAt !== undefined ? [endedAt] : []));
-  return ends.length === 0 ? 0 : Math.max(0, Math.ceil(Math.max(...ends) + limits.hookCooldownMs - now));
-}
 
 /** Returns whether another attempt of the part may start. A hook has at most one live attempt, and none starts during its cooldown. */
 export const mayStart = (part: StoredPart, now: number): boolean =>

@@ -11,6 +11,7 @@ import {
   type PartKind,
   type PartState,
   formatPartId,
+  limits,
   mayOverlap,
   spareReasons,
   type JobSpec,
@@ -57,6 +58,11 @@ export interface StoredPart {
   readonly to: number;
   readonly tries: number;
   readonly avoid?: NodeId | undefined;
+  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next three. */
+  readonly notBefore?: number | undefined;
+  readonly needsMemory?: boolean | undefined;
+  readonly returns?: number | undefined;
+  readonly hadSecond?: boolean | undefined;
   readonly state: PartState | 'replaced';
   readonly attempts: readonly StoredAttempt[];
   readonly busyMs?: number | undefined;
@@ -91,6 +97,7 @@ export interface JobFacts {
   readonly items: number;
   readonly cut: number;
   readonly retries: number;
+  readonly retryDelayMs?: number | null | undefined;
   /** True if the script defines `reduce`. `map` then produces keys and values, so a failed item gets no error line in the output. */
   readonly reduces: boolean;
   /** True if the script defines the hook `on_success`. */
@@ -139,12 +146,29 @@ export function withAttempts(part: StoredPart, attempts: readonly StoredAttempt[
   return { ...part, attempts: kept, state: live ? 'assigned' : 'pending' };
 }
 
-/** Converts an open part to the form that the leader loads. `cooldownMs` is the time until the part can be assigned. */
-export function toOpenPart(part: StoredPart, cooldownMs = 0): OpenPart {
+/**
+ * Returns the time until another attempt of this part may start (ms). Only hooks have this cooldown. It begins when an attempt ends. During
+ * the cooldown, the lease of that attempt expires, and its node stops the worker. So two runs of a hook never overlap. Runs of other parts
+ * can overlap.
+ */
+export function calculateHookCooldown({ kind, attempts }: StoredPart, now: number): number {
+  if (kind !== 'hook') return 0;
+  const ends = attempts.flatMap(({ state, endedAt }) => (state === 'ended' && endedAt !== undefined ? [endedAt] : []));
+  return ends.length === 0 ? 0 : Math.max(0, Math.ceil(Math.max(...ends) + limits.hookCooldownMs - now));
+}
+
+/** Converts an open part to the form that the leader loads. `now` is the time of the store. A part that cannot have a pause needs none. */
+export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): OpenPart {
   const live = part.attempts.filter(({ state }) => state === 'live').map(({ attempt, node }) => ({ attempt, node }));
-  const { kind, from, to, tries, avoid } = part;
+  const { kind, from, to, tries, avoid, notBefore = 0, needsMemory, returns = 0, hadSecond } = part;
   const state = live.length > 0 ? ('assigned' as const) : ('pending' as const);
-  const rest = cooldownMs > 0 ? { cooldownMs } : {};
+  const cooldownMs = Math.max(calculateHookCooldown(part, now), Math.ceil(notBefore - now));
+  const rest = {
+    ...(cooldownMs > 0 && { cooldownMs }),
+    ...(needsMemory === true && { needsMemory }),
+    ...(returns > 0 && { returns }),
+    ...(hadSecond === true && { hadSecond }),
+  };
   return { part: part.part, kind, from, to, tries, avoid, state, lastAttempt: getLastAttempt(part), live, ...rest };
 }
 

@@ -316,7 +316,7 @@ describe('a plan of the leader', () => {
         request: { leaderRef, parts: [], cuts: [], attempts: [], ended: [] },
         now: 1,
       }),
-    ).toEqual({ inserted: [], updated: [], cut: 0, stale: false });
+    ).toEqual({ inserted: [], updated: [], cut: 0, stale: false, refused: [] });
   });
 
   it('can end an attempt that starts in the same plan', () => {
@@ -339,7 +339,7 @@ describe('a plan of the leader', () => {
       ],
       ended: [],
     };
-    expect(save('running', [part], twice)).toMatchObject({ inserted: [{ state: 'assigned' }], stale: true });
+    expect(save('running', [part], twice)).toMatchObject({ inserted: [{ state: 'assigned' }], refused: [part.part] });
   });
 });
 

@@ -1,4 +1,4 @@
-import { type NewPart, type RequestOf, type savePlan, isJobEnded } from '@das/contracts';
+import { type NewPart, type ReplyOf, type RequestOf, type savePlan, isJobEnded, spareReasons } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type JobFacts, type StoredPart, toStoredPart, getLastAttempt, isPartOpen, withAttempts } from './parts.js';
 
@@ -21,8 +21,10 @@ export interface SaveDecision {
   readonly inserted: readonly StoredPart[];
   readonly updated: readonly StoredPart[];
   readonly cut: number;
-  /** True if some changes no longer apply and were omitted. The leader then reads the job again. */
+  /** True if the generation, the state or the cut of the job differs from the request. The leader then reads the job again. */
   readonly stale: boolean;
+  /** The parts for which an attempt could not start or end. Empty if the job is stale. */
+  readonly refused: readonly PartId[];
 }
 
 /**
@@ -35,7 +37,7 @@ export function decideSave(input: SaveInput): SaveDecision {
     acts.filter((act) => act.job === id && act.generation === job?.generation);
   const named = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended].filter((a) => a.job === id);
   if (!job || isJobEnded(job.state) || job.state === 'submitted')
-    return { inserted: [], updated: [], cut: job?.cut ?? 0, stale: named.length > 0 };
+    return { inserted: [], updated: [], cut: job?.cut ?? 0, stale: named.length > 0, refused: [] };
   const made = acceptParts(
     input,
     job,
@@ -45,21 +47,27 @@ export function decideSave(input: SaveInput): SaveDecision {
   const parts = new Map(made.parts.map((part) => [part.part, part]));
   const findPart = (part: PartId): StoredPart | undefined => parts.get(part) ?? input.parts.get(part);
   const touched = new Set<PartId>();
-  const otherLife = named.some(({ generation }) => generation !== job.generation);
-  let stale = made.stale || otherLife;
-  const step = (part: StoredPart | 'stale' | 'same') => {
-    if (part === 'stale') stale = true;
+  const stale = made.stale || named.some(({ generation }) => generation !== job.generation);
+  const refused = new Set<PartId>();
+  const step = (name: PartId, part: StoredPart | 'stale' | 'same') => {
+    if (part === 'stale' && !stale) refused.add(name);
     if (typeof part === 'string') return;
     parts.set(part.part, part);
     touched.add(part.part);
   };
   for (const act of filterActs(request.attempts))
-    step(startAttempt(findPart(act.part), act, request.leaderRef.term, input.now));
-  for (const act of filterActs(request.ended)) step(endAttempt(findPart(act.part), act, input.now));
+    step(act.part, startAttempt(findPart(act.part), act, request.leaderRef.term, input.now));
+  for (const act of filterActs(request.ended)) step(act.part, endAttempt(findPart(act.part), act, input.now));
   const fresh = new Set(made.parts.map(({ part }) => part));
   const inserted = [...fresh].map((part) => parts.get(part)).filter((part) => part !== undefined);
   const updated = [...touched].filter((part) => !fresh.has(part)).map((part) => parts.get(part));
-  return { inserted, updated: updated.filter((part) => part !== undefined), cut: made.cut, stale };
+  return {
+    inserted,
+    updated: updated.filter((part) => part !== undefined),
+    cut: made.cut,
+    stale,
+    refused: [...refused],
+  };
 }
 
 /** Accepts new `map` parts only if they continue after the last existing part, without gaps, up to the item `cut`. */
@@ -106,7 +114,7 @@ function startAttempt(
   if (known) return known.state === 'live' && known.node === act.node ? 'same' : 'stale';
   if (act.attempt <= getLastAttempt(part) || !mayStart(part, now)) return 'stale';
   const attempt = { attempt: act.attempt, node: act.node, term, state: 'live' as const, startedAt: now };
-  return withAttempts(part, [...part.attempts, attempt]);
+  return withAttempts(act.isSecond === true ? { ...part, hadSecond: true } : part, [...part.attempts, attempt]);
 }
 
 function endAttempt(
@@ -119,8 +127,20 @@ function endAttempt(
   if (!part || !isPartOpen(part) || !known) return 'stale';
   const { reason, slot, end } = act;
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
+  const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
+  // A second attempt that gave its slot to other work can be repeated.
+  const hadSecond = part.hadSecond === true && reason !== spareReasons.displaced;
   return withAttempts(
-    part,
+    { ...part, returns, hadSecond },
     part.attempts.map((a) => (a === known ? ended : a)),
   );
+}
+
+/** Returns what the reply to a save says about the omitted changes. */
+export function listOmitted(
+  decided: readonly { readonly id: JobId; readonly decision: SaveDecision }[],
+): Pick<ReplyOf<typeof savePlan>, 'stale' | 'refused'> {
+  const stale = decided.filter(({ decision }) => decision.stale).map(({ id }) => id);
+  const refused = decided.flatMap(({ id, decision }) => decision.refused.map((part) => ({ job: id, part })));
+  return { stale, ...(refused.length > 0 && { refused }) };
 }

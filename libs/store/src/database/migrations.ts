@@ -23,7 +23,7 @@ const up = [
     next_start_at double precision not null default 0, rate_revision integer not null default 0,
     is_sample boolean not null default false, is_paused boolean not null default false,
     open_input json, added_at bigint not null default ${now}, is_kept boolean not null default true,
-    owner text not null default 'admin', rejected bigint not null default 0
+    owner text not null default 'admin', rejected bigint not null default 0, retry_delay_ms integer
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,
@@ -52,8 +52,9 @@ const up = [
   `create index blocks_items on blocks (job_no, generation, to_item)`,
 
   `create table open_parts (
-    from_item bigint not null, to_item bigint not null, job_no integer not null,
-    generation smallint not null, kind smallint not null, tries smallint not null, staged boolean not null default false,
+    from_item bigint not null, to_item bigint not null, not_before bigint not null default 0, job_no integer not null,
+    returns integer not null default 0, generation smallint not null, kind smallint not null, tries smallint not null,
+    staged boolean not null default false, needs_memory boolean not null default false, had_second boolean not null default false,
     avoid text not null default '', attempts text not null,
     primary key (job_no, generation, kind, from_item, to_item, tries)
   ) with (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 2000)`,

@@ -164,8 +164,8 @@ export function requireJob({ data }: MemoryContext, id: JobId): MemoryJob {
 
 export function toJobFacts(job: MemoryJob): JobFacts {
   const { state, generation, sealed, items, cut, spec, decision } = job;
-  const { retries } = spec.options;
-  const facts = { state, generation, sealed, items, cut, retries, reduces: spec.functions.reduce };
+  const { retries, retryDelayMs } = spec.options;
+  const facts = { state, generation, sealed, items, cut, retries, retryDelayMs, reduces: spec.functions.reduce };
   return { ...facts, ...getDefinedHooks(spec), decision, openInput: getOpenFacts(spec) };
 }
 
@@ -193,13 +193,15 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
   };
 }
 
-export function toJobCounts(job: MemoryJob): JobCounts {
-  const parts = [...job.parts.values()];
+export const toJobCounts = (job: MemoryJob): JobCounts => countParts([...job.parts.values()], job.kept);
+
+/** Returns the counts of these parts. `kept` is the number of further items that have a result. */
+export function countParts(parts: readonly StoredPart[], kept = 0): JobCounts {
   const countItems = (chosen: readonly StoredPart[]) =>
     chosen.filter(({ kind }) => kind === 'map').reduce((sum, { from, to }) => sum + to - from, 0);
   const failed = parts.filter(({ state }) => state === 'failed').sort(comparePosition);
   return {
-    committed: job.kept + countItems(parts.filter(({ state }) => state === 'committed')),
+    committed: kept + countItems(parts.filter(({ state }) => state === 'committed')),
     failed: countItems(failed),
     open: parts.filter(isPartOpen).length,
     firstFailure: failed.find(({ fatal }) => !fatal)?.failure,

@@ -11,10 +11,17 @@ import {
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../core/pages.js';
 import { listParticipants } from '../ports/participants.js';
-import { calculateHookCooldown } from '../core/outcome.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../ports/reply-pages.js';
-import { type MemoryOperation, type MemoryJob, comparePosition, toJobCounts, requireJob, toJobRecord } from './data.js';
+import {
+  type MemoryOperation,
+  type MemoryJob,
+  comparePosition,
+  countParts,
+  toJobCounts,
+  requireJob,
+  toJobRecord,
+} from './data.js';
 
 const sortByCreation = (jobs: Iterable<MemoryJob>): MemoryJob[] =>
   [...jobs].sort((a, b) => a.createdAt - b.createdAt || (a.spec.job < b.spec.job ? -1 : 1));
@@ -35,12 +42,21 @@ export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job }) =
 export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {
   const job = requireJob(context, request.job);
   if (request.generation !== job.generation) return { parts: [], more: false };
-  const { page, more } = listPartsAfter(job, isPartOpen, request.after, pages.openPartsMax);
+  const { range } = request;
+  const isInside = ({ kind, from, to }: StoredPart): boolean =>
+    range === undefined || (kind === range.kind && from >= range.from && to <= range.to);
+  const { page, more } = listPartsAfter(
+    job,
+    (part) => isPartOpen(part) && isInside(part),
+    request.after,
+    pages.openPartsMax,
+  );
   const parts = takeFittingParts(
-    page.map((part): OpenPart => toOpenPart(part, calculateHookCooldown(part, context.clock.now()))),
+    page.map((part): OpenPart => toOpenPart(part, context.clock.now())),
     limits.pageBytesMax,
   );
-  return { parts, more: more || parts.length < page.length };
+  const counts = range && { counts: countParts([...job.parts.values()].filter(isInside)) };
+  return { parts, more: more || parts.length < page.length, ...counts };
 };
 
 export const listParts: MemoryOperation<'listParts'> = (context, request) => {

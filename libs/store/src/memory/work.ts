@@ -1,12 +1,12 @@
 import { type OutputRow, type PartKind, type RequestOf, isWeak, isJobEnded } from '@das/contracts';
 import type * as contracts from '@das/contracts';
-import type { JobId, PartId } from '@das/kernel';
+import type { PartId } from '@das/kernel';
 import { type Committed, decideCommit, isSameCommit } from '../core/commit.js';
 import { checkRows, isRowInside } from '../core/commit-check.js';
 import type { PartTally } from '../core/advance-decision.js';
 import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../core/advance.js';
 import { addNodeWork } from '../ports/participants.js';
-import { decideSave } from '../core/save-plan.js';
+import { decideSave, listOmitted } from '../core/save-plan.js';
 import { checkKeptResults } from '../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';
 import { cancelFailure, pages, createStagedRowsFault } from '../ports/reply-pages.js';
@@ -31,16 +31,15 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
   const { term } = data;
   if (request.leaderRef.term !== term) return { outcome: 'staleTerm', term, stale: [] };
   const acts = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended];
-  const stale: JobId[] = [];
-  for (const id of new Set(acts.map((act) => act.job))) {
+  const decided = [...new Set(acts.map((act) => act.job))].map((id) => {
     const job = data.jobs.get(id);
     const now = clock.now();
     const decision = decideSave({ id, job: job && toJobFacts(job), parts: job?.parts ?? new Map(), request, now });
     for (const part of [...decision.inserted, ...decision.updated]) job?.parts.set(part.part, part);
     if (job) job.cut = decision.cut;
-    if (decision.stale) stale.push(id);
-  }
-  return { outcome: 'saved', term, stale };
+    return { id, decision };
+  });
+  return { outcome: 'saved', term, ...listOmitted(decided) };
 };
 
 export const advanceJob: MemoryOperation<'advanceJob'> = (context, request) => {
@@ -113,7 +112,8 @@ export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw)
   const job = requireJob(context, request.attempt.job);
   const rows = toMemoryRows(request.rows, raw);
   const part = job.parts.get(request.attempt.part);
-  const decision = decideCommit({ job: toJobFacts(job), part, request, now: context.clock.now() });
+  const now = context.clock.now();
+  const decision = decideCommit({ job: toJobFacts(job), part, request, now });
   if (decision.outcome === 'itemsDiffer') {
     restartSplit(context, { attempt: request.attempt, reason: decision.reason });
     return { outcome: 'staleAttempt', children: [], failed: [] };
@@ -124,7 +124,7 @@ export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw)
     return {
       outcome: 'alreadyCommitted',
       ...(isSameCommit(decision, open) && { isSame: true }),
-      children: open.map((child) => toOpenPart(child)),
+      children: open.map((child) => toOpenPart(child, now)),
       failed: findParts(decision.failed).flatMap((failed) => failed.failure ?? []),
       ...(hasEndedJob(request, toJobFacts(job)) && { ended: true }),
     };
@@ -134,7 +134,7 @@ export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw)
     apply(context, job, request, rows, decision);
     const hasOtherRows = staged || decision.errorLines.length > 0;
     const told = {
-      children: decision.children.map((child) => toOpenPart(child)),
+      children: decision.children.map((child) => toOpenPart(child, now)),
       failed: [...decision.failed],
       ...(decision.hasResults && { commit: job.lastCommit, hasOtherRows }),
     };

@@ -25,7 +25,7 @@ function takeFitting<T>(values: readonly T[], bytesOf: (value: T) => number, byt
 }
 
 /** Maximum size of a part as JSON (bytes). Excludes its ID, the node in `avoid` and its live attempts, which are counted separately. */
-const openPartBytes = 200;
+const openPartBytes = 260;
 const liveAttemptBytes = 40;
 
 /**

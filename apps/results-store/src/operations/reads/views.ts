@@ -1,19 +1,19 @@
-import { type OpenPart, formatJobCursor, limits, parseJobCursor, parsePartId } from '@das/contracts';
 import {
-  type StoredPart,
-  takeFittingJson,
-  takeFittingParts,
-  toOpenPart,
-  pages,
-  toPartView,
-  calculateHookCooldown,
-} from '@das/store';
+  type OpenPart,
+  type PartKind,
+  type Range,
+  formatJobCursor,
+  limits,
+  parseJobCursor,
+  parsePartId,
+} from '@das/contracts';
+import { type StoredPart, takeFittingJson, takeFittingParts, toOpenPart, pages, toPartView } from '@das/store';
 import type { PartId } from '@das/kernel';
 import { type EntityManager, type EntityTarget, Not } from 'typeorm';
 import { encodePartKind, encodeEndedState } from '../../tables/codes.js';
 import type { Database } from '../../database/database.js';
 import { JobEntity, OpenPartEntity, PartEntity, type PartKeyEntity } from '../../database/entities.js';
-import { empty, nowMs, sql, toSubquery } from '../../database/sql.js';
+import { type Sql, empty, nowMs, sql, toSubquery } from '../../database/sql.js';
 import {
   type CountsRow,
   type FactsRow,
@@ -21,6 +21,8 @@ import {
   type SumsRow,
   countsColumns,
   countsJoin,
+  createEndedCountsJoin,
+  toFailures,
   toJobCounts,
   findJob,
   recordColumns,
@@ -93,22 +95,54 @@ function toSortKey(after: PartId | undefined): number[] {
  * Finds the job and its open parts in one statement. This saves time when a new leader starts, because the leader loads the jobs one after
  * the other.
  */
-export const loadParts: StoreOperation<'loadParts'> = async (db, { job: id, generation, after }) => {
-  const [kind, from, to, tries] = toSortKey(after);
+export const loadParts: StoreOperation<'loadParts'> = async (db, request) => {
+  const { job: id, generation, range } = request;
+  if (range !== undefined) return loadRange(db, request, range);
   const rows = await db.query<OpenPartEntity & { readonly now: number }>(
     sql`select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = ${id}) and generation = ${generation}
-     and (kind, from_item, to_item, tries) > (${kind}, ${from}, ${to}, ${tries})
-     order by kind, from_item, to_item, tries limit ${pages.openPartsMax + 1}`,
+     and ${selectOpenPage(request)}`,
   );
   if (rows.length === 0) await findJob(db.query, id);
+  return toOpenPage(rows, rows[0]?.now ?? 0);
+};
+
+function selectOpenPage({ after }: StoreRequest<'loadParts'>): Sql {
+  const [kind, from, to, tries] = toSortKey(after);
+  return sql`(kind, from_item, to_item, tries) > (${kind}, ${from}, ${to}, ${tries})
+    order by kind, from_item, to_item, tries limit ${pages.openPartsMax + 1}`;
+}
+
+function toOpenPage(rows: readonly OpenPartEntity[], now: number): { parts: OpenPart[]; more: boolean } {
   const parts = takeFittingParts(
-    rows.map((row) => withRest(openPart(row), row.now)),
+    rows.map((row) => toOpenPart(openPart(row), now)),
     limits.pageBytesMax,
   );
   return { parts, more: parts.length < rows.length };
-};
+}
 
-const withRest = (part: StoredPart, now: number): OpenPart => toOpenPart(part, calculateHookCooldown(part, now));
+interface RangeRow extends Pick<CountsRow, 'open' | 'failed' | 'first_failure' | 'fatal'> {
+  readonly committed: number;
+  readonly parts: OpenPartEntity[] | null;
+  readonly now: number;
+}
+
+/** Reads the parts and the counts in one statement. So each item of the range is either open or counted, even during a commit. */
+async function loadRange(
+  db: Database,
+  request: StoreRequest<'loadParts'>,
+  { kind, from, to }: Range & { kind: PartKind },
+) {
+  const isInside = sql`kind = ${encodePartKind(kind)} and from_item >= ${from} and from_item < ${to} and to_item <= ${to}`;
+  const open = sql`open_parts where job_no = j.no and generation = j.generation and ${isInside}`;
+  const [row] = await db.query<RangeRow>(
+    sql`select e.*, ${nowMs} as now, (select count(*)::int from ${open}) as open,
+       (select json_agg(p) from (select * from ${open} and ${selectOpenPage(request)}) p) as parts
+     from jobs j ${createEndedCountsJoin(isInside)} where j.id = ${request.job} and j.generation = ${request.generation}`,
+  );
+  if (row === undefined) await findJob(db.query, request.job);
+  const counts = row && { committed: row.committed, failed: row.failed, open: row.open, ...toFailures(row) };
+  return { ...toOpenPage(row?.parts ?? [], row?.now ?? 0), ...(counts && { counts }) };
+}
 
 /** Selects a page of open or ended parts in the order of their keys. */
 const selectParts = <Part extends PartKeyEntity>(

@@ -148,9 +148,9 @@ export function outcomeRules(given: NewScenario): void {
       await s.advance(job, 'succeeded');
       const began = Date.now();
       await s.save(job, { attempts: [[hook, 1]] });
-      expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ stale: [job] });
+      expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ refused: [{ job, part: hook }] });
       await s.save(job, { ended: [[hook, 1]] });
-      expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ stale: [job] });
+      expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ refused: [{ job, part: hook }] });
       const { parts } = await s.store.loadParts({ job, generation: 1 });
       expect(parts).toMatchObject([{ part: hook, state: 'pending', lastAttempt: 1, live: [] }]);
       expect(parts[0]?.cooldownMs).toBeGreaterThan(limits.hookLeaseMs - (Date.now() - began));

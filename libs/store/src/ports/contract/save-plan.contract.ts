@@ -1,6 +1,6 @@
 /// <reference types="jest" />
-import { parseJobId } from '@das/kernel';
-import { formatPartId } from '@das/contracts';
+import { type JobId, parseJobId } from '@das/kernel';
+import { type RequestOf, type savePlan, formatPartId, spareReasons } from '@das/contracts';
 import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './scenario.js';
 
 export function savePlanRules(given: NewScenario): void {
@@ -56,6 +56,85 @@ export function savePlanRules(given: NewScenario): void {
       expect([...reply.stale].sort()).toEqual([job, ended, unknown].sort());
       expect(await s.open(fine)).toEqual([part]);
       expect(await s.open(job)).toEqual([]);
+    });
+
+    it('names a refused part, and saves the attempts of the other parts', async () => {
+      const job = await s.create();
+      const [first] = await s.assign(job, [0, 4]);
+      await s.commit(job, first!);
+      const next = formatPartId('map', 4, 10, 0);
+      const reply = await s.save(job, { parts: [next], cut: 10, attempts: [[next, 1]], ended: [[first!, 1]] });
+      expect(reply).toMatchObject({ stale: [], refused: [{ job, part: first }] });
+      expect((await s.commit(job, next)).outcome).toBe('committed');
+    });
+
+    const saveAttempts = (changes: Partial<Pick<RequestOf<typeof savePlan>, 'attempts' | 'ended'>>) =>
+      s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], ...changes });
+    const loadOpen = async (job: JobId) => (await s.other.loadParts({ job, generation: 1 })).parts;
+
+    it('lets a lost node succeed, but not fail, while the replacement runs', async () => {
+      const [job, part] = await s.start(createJobSpec({ options: { retries: 0 } }));
+      const ref = { job, generation: 1, part };
+      const ended = [{ ...ref, attempt: 1, reason: 'lost', end: 'nodeLost' as const }];
+      await saveAttempts({ ended, attempts: [{ ...ref, attempt: 2, node: node2 }] });
+      expect((await s.commit(job, part, { done: [[0, 9]], failed: [9] })).outcome).toBe('staleAttempt');
+      expect((await s.commit(job, part)).outcome).toBe('committed');
+    });
+
+    it('keeps the returns of a part, and whether it had a second attempt', async () => {
+      const [job, part] = await s.start();
+      const refer = (attempt: number) => ({ job, generation: 1, part, attempt, node: node1 });
+      const returned = { ended: [{ ...refer(1), reason: 'full', isReturn: true }], attempts: [refer(2)] };
+      await saveAttempts(returned);
+      await saveAttempts(returned);
+      await saveAttempts({ attempts: [{ ...refer(3), isSecond: true }] });
+      expect(await loadOpen(job)).toMatchObject([{ returns: 1, hadSecond: true }]);
+      await saveAttempts({ ended: [{ ...refer(3), reason: spareReasons.displaced }] });
+      expect((await loadOpen(job)).map(({ returns, hadSecond }) => [returns, hadSecond])).toEqual([[1, undefined]]);
+    });
+
+    it('finds the pause of a retry and its need for memory in the store', async () => {
+      const [job, part] = await s.start(createJobSpec({ options: { retryDelayMs: 600_000 } }));
+      const failure = { code: 'SCRIPT_RAISED', message: 'raised' };
+      const failures = [
+        { ...failure, item: 7, retry: 'memory' as const },
+        { ...failure, item: 8, retry: 7_200_000 },
+        { ...failure, item: 9, retry: 0 },
+      ];
+      const commit = async () => (await s.commit(job, part, { done: [[0, 7]], more: { failures } })).children;
+      for (const parts of [await commit(), await commit(), await loadOpen(job)]) {
+        const states = parts.map(({ from, needsMemory, cooldownMs = 0 }) => [
+          from,
+          needsMemory,
+          Math.round(cooldownMs / 600_000),
+        ]);
+        expect(states.sort()).toEqual([
+          [7, true, 1],
+          [8, undefined, 12],
+          [9, undefined, 0],
+        ]);
+      }
+    });
+
+    it('is repaired with the open parts and the counts of one range', async () => {
+      const job = await s.create(createJobSpec({ options: { retries: 0 } }));
+      const [before, part] = await s.assign(job, [0, 2, 8, 10]);
+      await s.commit(job, before!, { done: [], failed: [0], unfinished: [[1, 2]] });
+      await s.commit(job, part!, {
+        done: [[2, 4]],
+        failed: [4],
+        unfinished: [[6, 8]],
+        more: { kept: { from: 5, to: 6 } },
+      });
+      const range = { kind: 'map' as const, from: 2, to: 8 };
+      expect(await s.store.loadParts({ job, generation: 1, range })).toMatchObject({
+        parts: [{ part: 'map:5-6', live: [{ attempt: 1, node: node1 }] }, { part: 'map:6-8' }],
+        counts: { committed: 2, failed: 1, open: 2, firstFailure: { item: 4 } },
+        more: false,
+      });
+      const other = await s.store.loadParts({ job, generation: 1, range: { ...range, kind: 'reduce' } });
+      expect(other).toEqual({ parts: [], more: false, counts: { committed: 0, failed: 0, open: 0 } });
+      expect(await s.store.loadParts({ job, generation: 2, range })).toEqual({ parts: [], more: false });
     });
 
     it('never assigns an item to two parts, and never creates parts for items that are not stored, for any request', async () => {
