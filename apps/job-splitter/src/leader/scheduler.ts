@@ -6,6 +6,7 @@ import {
   assignParts,
   expireJob,
   jobsWaiting,
+  loadParts,
   stopAttempts,
   savePlan,
 } from '@das/contracts';
@@ -117,6 +118,8 @@ export class Scheduler {
         return void this.#readJob(effect);
       case 'readParts':
         return void this.#readParts(effect);
+      case 'readRange':
+        return void this.#readRange(effect);
       case 'note':
         return this.#note(effect);
       case 'wait':
@@ -226,6 +229,17 @@ export class Scheduler {
     } catch (error) {
       this.#onReadFailed(read, error);
     }
+  }
+
+  async #readRange({ read }: Of<'readRange'>): Promise<void> {
+    const about = { job: read.request.job, part: read.part };
+    const answer = await this.#ask(
+      loadParts,
+      read.request,
+      'leader: a range could not be read; reloading its job',
+      about,
+    );
+    this.handle({ kind: 'rangeRead', read, ...answer });
   }
 
   #onReadFailed(ask: Extract<SchedulerEvent, { kind: 'readFailed' }>['read'], error: unknown): void {

@@ -8,12 +8,12 @@ export function listJobsToSave({ parts, cuts, attempts, ended }: Plan): JobId[] 
 
 /**
  * Divides a rejected plan into two plans, each with half of the jobs. The caller repeats this until it finds the job that causes the error.
- * Entries that need no save (`drops`, `loads`, `notes`) stay in the second plan.
+ * Entries that need no save (`drops`, `loads`, `rangeReads`, `notes`) stay in the second plan.
  */
 export function dividePlan(plan: Plan): [Plan, Plan] {
   const jobs = listJobsToSave(plan);
   const first = new Set(jobs.slice(0, jobs.length >> 1));
-  const none = { drops: [], loads: [], notes: [] };
+  const none = { drops: [], loads: [], rangeReads: [], notes: [] };
   return [
     { ...plan, ...selectJobs(plan, (job) => first.has(job)), ...none },
     { ...plan, ...selectJobs(plan, (job) => !first.has(job)) },

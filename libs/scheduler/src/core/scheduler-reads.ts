@@ -83,7 +83,7 @@ function processLoadedJob(scheduler: SchedulerState, loaded: LoadedJob, polled: 
 }
 
 /**
- * Returns true if the open parts of the job are being read, and then repeats the read of the job afterwards. Thousands of reports can ask
+ * Returns true if the open parts of the job are being read, and then repeats the read of the job afterwards. Each new item of an open job asks
  * for a read during that time, and each read of a large job costs the store seconds.
  */
 export function postponeRead({ loading }: SchedulerState, job: JobId): boolean {

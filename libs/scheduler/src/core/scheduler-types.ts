@@ -14,7 +14,7 @@ import type {
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerEvent } from './assigner/events.js';
 import type { Plan } from './assigner/plan.js';
-import type { Note } from './assigner/state.js';
+import type { Note, RangeRead } from './assigner/state.js';
 import type { AssignerState } from './assigner/state.js';
 
 /** A job as loaded from the store. */
@@ -147,6 +147,8 @@ export type SchedulerEffect =
   | { readonly kind: 'readJobs'; readonly epoch: number }
   | { readonly kind: 'readJob'; readonly read: JobRead }
   | { readonly kind: 'readParts'; readonly read: PartsRead }
+  /** Sends `loadParts`, and passes the result as the event `rangeRead`. */
+  | { readonly kind: 'readRange'; readonly read: RangeRead }
   /** A message for the clients that follow the job. */
   | ({ readonly kind: 'note' } & Note)
   | { readonly kind: 'wait'; readonly epoch: number; readonly ms: number }

@@ -86,21 +86,14 @@ describe('a plan', () => {
     expect(harness.do({ kind: 'waited', epoch: 1 })).toEqual([{ kind: 'readJobs', epoch: 1 }]);
   });
 
-  it.each(['applied', 'still queued'])('keeps the pause of a retry after a reset, if the result was %s', (when) => {
+  it('is sent without the parts that the store has refused, whose ranges are read', () => {
     const writeSeq = harness.saving();
-    if (when === 'applied') harness.confirmSave(writeSeq);
-    const open = openPart('map', 0, 1, { tries: 1 });
-    const [live] = harness.scheduler.assigner.nodes.get(node)!.live.values();
-    const result = { kind: 'map' as const, node, outcome: 'committed' as const, items: 7, busyMs: 7, failed: [] };
-    const finished = { ...result, attempt: live!.ref, children: [{ ...open, cooldownMs: 5_000 }] };
-    harness.do({ kind: 'attemptFinished', finished });
-    harness.do({ kind: 'eventFailed' });
-    harness.now = 1_000;
-    const read = { epoch: 1, loaded: { record: { ...record, cut: 32 }, counts }, polled: false, wanted: true };
-    harness.do({ kind: 'partsRead', read, parts: [open], bytesPerItem: 0 });
-    expect(harness.heartbeat()).toEqual([]);
-    harness.now = 5_000;
-    expect(harness.heartbeat()).toMatchObject([{ kind: 'save', request: { attempts: [{ part: open.part }] } }]);
+    const [first, second] = harness.scheduler.saving!.planned.attempts;
+    const reply = { outcome: 'saved' as const, term: 3, stale: [], refused: [{ job, part: first!.part }] };
+    expect(harness.do({ kind: 'saved', writeSeq, reply })).toMatchObject([
+      { kind: 'send', request: { assignments: [{ part: second!.part }] } },
+      { kind: 'readRange', read: { part: first!.part, cause: 'refusedEntry' } },
+    ]);
   });
 
   it('is ignored if its reply arrives after a reset', () => {

@@ -1,8 +1,7 @@
 import type { Failure, LeaderRef } from '@das/contracts';
-import { type JobId, type NodeId, getBackoffMs } from '@das/kernel';
+import { type JobId, type NodeId, type PartId, getBackoffMs } from '@das/kernel';
 import { apply, type AssignerEvent } from './assigner/events.js';
 import { recordSave } from './assigner/capacity/budget.js';
-import { keepChosenPauses, keepPauses } from './assigner/conditions/retry-delay.js';
 import { isContradicted, recordLostNode } from './assigner/nodes.js';
 import { mustSave, needsPlan, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
 import { stepMax } from './assigner/plan-limits.js';
@@ -182,7 +181,11 @@ function onSaved(
   scheduler.resets = 0;
   markSent(scheduler.assigner, saving.planned, now);
   if (reply.stale.length > 0) scheduler.queue.push({ kind: 'jobsStale', jobs: reply.stale });
-  return [...perform(scheduler, saving.planned, new Set(reply.stale)), ...saveNext(scheduler, saving.rest, now)];
+  for (const refused of reply.refused ?? []) scheduler.queue.push({ kind: 'partRefused', ...refused });
+  return [
+    ...perform(scheduler, saving.planned, new Set(reply.stale), reply.refused),
+    ...saveNext(scheduler, saving.rest, now),
+  ];
 }
 
 /** Handles a rejected save. The plan is divided until the job that causes the error is found, so that the other jobs continue. */
@@ -199,11 +202,18 @@ function onSaveRefused(
   return [...perform(scheduler, planned, new Set(jobs)), ...saveNext(scheduler, rest, now)];
 }
 
-/** Returns the effects that follow a save. Skips the jobs in `stale`, because the store did not save their changes. */
-function perform(scheduler: SchedulerState, planned: Plan, stale: ReadonlySet<JobId>): SchedulerEffect[] {
+/** Returns the effects that follow a save. Skips the jobs in `stale` and the parts in `refused`, because the store did not save their changes. */
+function perform(
+  scheduler: SchedulerState,
+  planned: Plan,
+  stale: ReadonlySet<JobId>,
+  refused: readonly { job: JobId; part: PartId }[] = [],
+): SchedulerEffect[] {
   const effects: SchedulerEffect[] = [];
-  for (const { node, spec, assignments } of planned.sends) {
-    if (stale.has(spec.job)) continue;
+  const skipped = new Set(refused.map(({ job, part }) => `${job} ${part}`));
+  for (const { node, spec, assignments: all } of planned.sends) {
+    const assignments = all.filter(({ job, part }) => !skipped.has(`${job} ${part}`));
+    if (stale.has(spec.job) || assignments.length === 0) continue;
     effects.push({ kind: 'send', node, request: { leaderRef: createLeaderRef(scheduler), spec, assignments } });
   }
   for (const { node, attempts } of planned.drops)
@@ -213,6 +223,7 @@ function perform(scheduler: SchedulerState, planned: Plan, stale: ReadonlySet<Jo
   for (const job of planned.loads)
     if (!postponeRead(scheduler, job))
       effects.push({ kind: 'readJob', read: { epoch: scheduler.epoch, job, polled: false } });
+  for (const read of planned.rangeReads) effects.push({ kind: 'readRange', read });
   for (const note of planned.notes) effects.push({ kind: 'note', ...note });
   return effects;
 }
@@ -257,8 +268,8 @@ function endTerm(scheduler: SchedulerState, current: number): SchedulerEffect[] 
 }
 
 /**
- * Discards the state after a failure. Keeps the data that the store does not have: whether NATS is connected, which nodes are lost, and the
- * pauses before retries. Events in the queue can change this data, so they are evaluated before the queue is discarded.
+ * Discards the state after a failure. Keeps the data that the store does not have: whether NATS is connected, and which nodes are lost.
+ * Events in the queue can change this data, so they are evaluated before the queue is discarded.
  */
 function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   const { assigner: before, queue } = scheduler;
@@ -272,13 +283,11 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.assigner = new AssignerState(before.config, now);
   scheduler.assigner.connected = before.connected;
   for (const [node, { reason, at }] of before.lost) recordLostNode(scheduler.assigner, node, reason, at);
-  keepPauses(before, scheduler.assigner, now);
   for (const event of queue) {
     if (event.kind === 'connection') scheduler.assigner.connected = event.up;
     else if (event.kind === 'nodeLost' && !isContradicted(before, event, now))
       recordLostNode(scheduler.assigner, event.node, event.reason, now);
     else if (event.kind === 'heartbeat') scheduler.assigner.lost.delete(event.heartbeat.node);
-    else if (event.kind === 'attemptFinished') keepChosenPauses(scheduler.assigner, event.finished, now);
   }
   const ms = getBackoffMs(resetPauseMs, scheduler.resets, resetPauseMaxMs);
   scheduler.resets += 1;

@@ -48,6 +48,10 @@ export class SchedulerRunner {
         return this.#readJob(scheduler, effect);
       case 'readParts':
         return this.#readParts(scheduler, effect, []);
+      case 'readRange':
+        return this.cluster.store.ask(this.process, 'loadParts', effect.read.request, callOptions, (outcome) =>
+          this.step(scheduler, { kind: 'rangeRead', read: effect.read, ...toResult(outcome) }),
+        );
       case 'note':
         return this.cluster.say(() => `${effect.job}: ${effect.message}`);
       case 'wait':

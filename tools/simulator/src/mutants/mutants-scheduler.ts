@@ -56,7 +56,9 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
   },
   'an assignment is sent although the store skipped it': {
     mutation: changeEvent((_, event) =>
-      event.kind === 'saved' && event.reply !== undefined ? { ...event, reply: { ...event.reply, stale: [] } } : event,
+      event.kind === 'saved' && event.reply !== undefined
+        ? { ...event, reply: { ...event.reply, stale: [], refused: [] } }
+        : event,
     ),
     seedsMax: 60,
   },

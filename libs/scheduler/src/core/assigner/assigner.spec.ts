@@ -356,38 +356,6 @@ describe('lost nodes and messages', () => {
 });
 
 describe('reloading a job', () => {
-  it('happens after a stale save, and keeps the results that arrive during the read', () => {
-    const cluster = Scenario.withNode(2);
-    const record = createJobRecord('j', 32, { spec: { options: optionsWith({ itemsPerPart: 16 }) } });
-    const [first, second] = cluster.load(record).attempts;
-    expect(cluster.do({ kind: 'jobsStale', jobs: [record.spec.job] }).loads).toEqual(['j']);
-    const child = openPart('map', 16, 17, { tries: 1 });
-    cluster.finish(second!, { items: 15, children: [child] });
-    const snapshot = [first!, second!].map(({ part, attempt, node }) =>
-      openPart('map', part === 'map:0-16' ? 0 : 16, part === 'map:0-16' ? 16 : 32, {
-        lastAttempt: 1,
-        live: [{ attempt, node }],
-      }),
-    );
-    const planned = cluster.load({ ...record, cut: 32 }, {}, snapshot);
-    expect(planned.attempts).toMatchObject([{ part: 'map:16-17~1', attempt: 1 }]);
-    expect([...cluster.state.jobs.get(record.spec.job)!.parts.keys()]).toEqual(['map:0-16', 'map:16-17~1']);
-  });
-
-  it.each(['before', 'during'])('does not restore a child that ended %s the read', (when) => {
-    const cluster = Scenario.withNode(1);
-    const record = createJobRecord('j', 2, { spec: { options: optionsWith({ itemsPerPart: 2 }) } });
-    const [parent] = cluster.load(record).attempts;
-    const result = { items: 1, children: [openPart('map', 1, 2, { tries: 1 })] };
-    const [child] = cluster.finish(parent!, result).attempts;
-    if (when === 'before') cluster.finish(child!);
-    cluster.do({ kind: 'jobsStale', jobs: [record.spec.job] });
-    cluster.finish(parent!, { ...result, outcome: 'alreadyCommitted' });
-    if (when === 'during') cluster.finish(child!);
-    const snapshot = when === 'during' ? [openPart('map', 0, 2)] : [];
-    expect(cluster.load({ ...record, cut: 2 }, {}, snapshot).attempts).toEqual([]);
-  });
-
   it('is not necessary for new items', () => {
     const cluster = Scenario.withNode(4);
     const open = {

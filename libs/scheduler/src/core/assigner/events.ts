@@ -1,5 +1,5 @@
 import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
-import { type JobId, assertNever } from '@das/kernel';
+import { type JobId, type PartId, assertNever } from '@das/kernel';
 import {
   type AssignerState,
   TrackedJob,
@@ -15,15 +15,17 @@ import { type AddedItems, addItems, keepLines } from './conditions/added-items.j
 import { setDeadline } from './conditions/deadlines.js';
 import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
-import { withRetryDelay } from './conditions/retry-delay.js';
+import { outdateReads, startRepair } from './conditions/repairs.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
 import { recordCopyCommit, recordCopyReturn } from './conditions/copies.js';
 import { stopLosers } from './second-attempts/second-attempts.js';
 import { recordReturn } from './conditions/returns.js';
 import {
   type JobLoaded,
+  type RangeReply,
   type StoreRefusal,
   onJobLoaded,
+  onRangeRead,
   onStoreRejected,
   reloadAfterError,
   startReload,
@@ -64,6 +66,9 @@ export type AssignerEvent =
    * reload these jobs.
    */
   | { readonly kind: 'jobsStale'; readonly jobs: readonly JobId[] }
+  /** The store did not save the start or the end of an attempt of this part. */
+  | { readonly kind: 'partRefused'; readonly job: JobId; readonly part: PartId }
+  | ({ readonly kind: 'rangeRead' } & RangeReply)
   | {
       readonly kind: 'advanced';
       readonly job: JobId;
@@ -96,7 +101,6 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
       return onItemsAdded(state, event.job, event, now);
     case 'allLoaded':
       state.allLoaded = true;
-      state.pauses.clear();
       return;
     case 'jobLoaded':
       return onJobLoaded(state, event, now);
@@ -113,6 +117,12 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
     case 'jobsStale':
       for (const job of event.jobs) reloadAfterError(state, job, undefined, now);
       return;
+    case 'partRefused': {
+      const job = state.jobs.get(event.job);
+      return job && startRepair(state, job, event.part, 'refusedEntry');
+    }
+    case 'rangeRead':
+      return onRangeRead(state, event, now);
     case 'storeRefused':
       return onStoreRejected(state, event, now);
     case 'sendRefused':
@@ -164,28 +174,25 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   const live = part?.live.get(finished.attempt.attempt) ?? former;
   const owner = live?.node;
   if (owner !== undefined && owner !== finished.node) return;
+  outdateReads(state, job, finished.attempt.part);
   if (finished.outcome === 'abandoned' || finished.outcome === 'staleAttempt')
     return onAttemptAborted(state, job, finished, now);
   // A node can claim any attempt. If the leader does not know its owner, only the store can tell whether an open part or the job has ended.
-  const isUnproven = owner === undefined && (part !== undefined || finished.ended === true);
-  if (finished.outcome === 'jobEnded' || isUnproven) {
-    startReload(state, finished.attempt.job, isUnproven ? 'unprovenReport' : 'staleJob');
-    return;
-  }
+  if (finished.outcome === 'jobEnded' || (owner === undefined && finished.ended === true))
+    return startReload(state, finished.attempt.job, 'unprovenReport');
+  if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
   markCompatible(job, finished.node, finished.attempt, now);
   job.storeErrors = undefined;
   state.changed.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
-  const children = finished.children.map((child) => withRetryDelay(job.record.spec.options, child));
-  job.reload?.set(finished.attempt.part, [...(job.reload.get(finished.attempt.part) ?? []), ...children]);
   if (part === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
+  // If the attempt ran twice, its first run may have created other parts than this one reports.
+  if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
   removePart(state, job, part);
   recordCopyCommit(state, job, part, finished, now);
-  for (const child of children) addPart(state, job, child, now);
+  for (const child of finished.children) addPart(state, job, child, now);
   updateCounts(job, finished, live?.isFetching !== true);
-  // If the attempt ran twice, its first run may have created other parts than this one reports.
-  if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job, 'alreadyCommitted');
 }
 
 /**
@@ -201,7 +208,7 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
     // The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store.
     if (part.kind === 'map')
       endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
-    startReload(state, finished.attempt.job, 'staleAttempt');
+    startRepair(state, job, part.part, 'staleAttempt');
   } else if (incompatible !== undefined) {
     const kind = recordCopyReturn(state, job, live, incompatible, now);
     if (kind === 'faulty') return returnPart(state, job, live, reason, now, unstarted);
@@ -244,7 +251,7 @@ function returnPart(
       else job.fatal ??= failure;
     }
   }
-  endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  endAttempt(state, live, reason, now, { unstarted, cause: 'returned', isReturn: true });
 }
 
 /** Ends the attempts that a draining node rejected. The other attempts on this node continue. */

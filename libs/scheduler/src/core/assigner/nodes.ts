@@ -12,6 +12,7 @@ import {
 } from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
+import { findRepair } from './conditions/repairs.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
@@ -134,8 +135,10 @@ function findUnknownAttempts(state: AssignerState, node: TrackedNode, now: numbe
   for (const [key, attempt] of node.reported) {
     if (node.live.has(key)) continue;
     const { job, generation, part, attempt: number } = attempt;
-    const isJobKnown = state.jobs.has(job) ? state.jobs.get(job)?.reload === undefined : state.allLoaded;
-    if (mayStillCount(state, attempt) || !isJobKnown) continue;
+    const tracked = state.jobs.get(job);
+    const isPartKnown =
+      tracked === undefined ? state.allLoaded : tracked.reload === undefined && findRepair(tracked, part) === undefined;
+    if (mayStillCount(state, attempt) || !isPartKnown) continue;
     const heartbeats = (node.unknownAttempts.get(key)?.heartbeats ?? 0) + 1;
     if (heartbeats >= unknownHeartbeatsMax) toStop.push({ job, generation, part, attempt: number });
     else unknownAttempts.set(key, { ref: { job, generation, part, attempt: number }, heartbeats });

@@ -23,34 +23,39 @@ import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
 import { forgetReady } from './conditions/ready-jobs.js';
+import { outdateReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
-export function addPart(state: AssignerState, job: TrackedJob, open: OpenPart | NewPart, now: number): TrackedPart {
+export function addPart(
+  state: AssignerState,
+  job: TrackedJob,
+  open: Omit<NewPart, 'job' | 'generation'> & Partial<OpenPart>,
+  now: number,
+): TrackedPart {
   const known = job.parts.get(open.part);
   if (known !== undefined) return known;
-  const live = 'live' in open ? open.live : [];
   const part: TrackedPart = {
     part: open.part,
     kind: open.kind,
     from: open.from,
     to: open.to,
     tries: open.tries,
-    avoid: 'avoid' in open ? open.avoid : undefined,
-    needsMemory: 'needsMemory' in open && open.needsMemory === true,
-    returned: 0,
-    hadSecond: false,
-    lastAttempt: 'lastAttempt' in open ? open.lastAttempt : 0,
-    cooldownUntil: now + ('cooldownMs' in open ? (open.cooldownMs ?? 0) : 0),
+    avoid: open.avoid,
+    needsMemory: open.needsMemory === true,
+    returned: open.returns ?? 0,
+    hadSecond: open.hadSecond === true,
+    lastAttempt: open.lastAttempt ?? 0,
+    cooldownUntil: now + (open.cooldownMs ?? 0),
     live: new Map(),
   };
   job.parts.set(part.part, part);
   if (isRetry(part)) job.retrying += 1;
   state.changed.add(job.record.spec.job);
   if (part.kind !== 'map') job.ensured.add(part.kind);
-  for (const { attempt, node } of live) addAttempt(state, job, part, attempt, node, now);
+  for (const { attempt, node } of open.live ?? []) addAttempt(state, job, part, attempt, node, now);
   if (part.live.size === 0) job.pending.push(part, now);
   endAttemptsOnLostNodes(state, part, now);
   return part;
@@ -139,6 +144,7 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
   part.former = live;
   state.changed.add(live.ref.job);
   if (part.live.size === 0) job.pending.push(part, now);
+  outdateReads(state, job, part.part);
 }
 
 /** Removes an open part with all its attempts, because it was committed, it failed, or its job was removed. */
@@ -147,6 +153,7 @@ export function removePart(state: AssignerState, job: TrackedJob, part: TrackedP
   state.changed.add(job.record.spec.job);
   part.live.clear();
   if (job.parts.delete(part.part) && isRetry(part)) job.retrying -= 1;
+  job.repairs.delete(part.part);
   job.pending.delete(part);
 }
 
@@ -162,13 +169,21 @@ export function endAttempt(
   live: LiveAttempt,
   reason: string,
   now: number,
-  { unstarted = false, cause = 'other' }: { unstarted?: boolean | undefined; cause?: EndCause } = {},
+  {
+    unstarted = false,
+    cause = 'other',
+    isReturn = false,
+  }: { unstarted?: boolean | undefined; cause?: EndCause; isReturn?: boolean } = {},
 ): void {
   state.incidents.push({ kind: 'attemptEnded', cause });
   const job = state.jobs.get(live.ref.job);
   if (job !== undefined && runsOnce(state, live) && !unstarted) return loseCommand(state, job, live, reason);
   const { ref, slot } = live;
-  const more = { ...(slot !== undefined && { slot }), ...(cause === 'nodeLost' && { end: 'nodeLost' as const }) };
+  const more = {
+    ...(isReturn && { isReturn }),
+    ...(slot !== undefined && { slot }),
+    ...(cause === 'nodeLost' && { end: 'nodeLost' as const }),
+  };
   state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more });
   const part = state.jobs.get(live.ref.job)?.parts.get(live.ref.part);
   if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;

@@ -18,6 +18,7 @@ import {
   type TrackedJob,
   type LiveAttempt,
   type Note,
+  type RangeRead,
   type StopRequest,
   type TrackedNode,
   type TrackedPart,
@@ -36,6 +37,7 @@ import {
   findPendingFor,
   updateReady,
 } from './conditions/ready-jobs.js';
+import { takeRangeReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
@@ -48,12 +50,13 @@ import { isPaused } from './conditions/store-errors.js';
 export interface Plan {
   readonly parts: NewPart[];
   readonly cuts: Array<{ readonly job: JobId; readonly generation: number; readonly cut: number }>;
-  readonly attempts: Array<AttemptRef & { readonly node: NodeId }>;
+  readonly attempts: Array<AttemptRef & { readonly node: NodeId; readonly isSecond?: boolean }>;
   readonly ended: EndedAttempt[];
   readonly sends: Send[];
   readonly drops: StopRequest[];
   readonly advances: Advance[];
   readonly loads: JobId[];
+  readonly rangeReads: RangeRead[];
   readonly notes: Note[];
 }
 export interface Send {
@@ -90,6 +93,7 @@ export function plan(state: AssignerState, now: number): Plan {
     drops: takeDrops(state),
     advances: [],
     loads: [...state.loads],
+    rangeReads: takeRangeReads(state),
     notes: [],
   };
   state.loads.clear();
@@ -169,16 +173,16 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, no
 }
 
 /**
- * Sends assignments again if heartbeats did not list their attempts. Skips jobs that are being reloaded, because the store possibly has not
+ * Sends assignments again if heartbeats did not list their attempts. Skips parts that are being read, because the store possibly has not
  * saved their assignments.
  */
 function resend(state: AssignerState, planned: Plan): void {
   for (const live of state.resend.splice(0)) {
     const job = state.jobs.get(live.ref.job);
-    if (job === undefined || job.reload !== undefined) continue;
+    if (job === undefined || job.reload !== undefined || job.repairs.has(live.ref.part)) continue;
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
-    if (node === undefined || part?.live.has(live.ref.attempt) !== true) continue;
+    if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
     resizeAttempt(state, live, countAttemptSlots(job, node, part));
     addSend(state, planned, job, part, live);
   }
@@ -197,11 +201,11 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
   // The store starts the cooldown of a hook when it saves the end of the attempt. So the leader starts its own cooldown again after the
   // save. Otherwise, the leader could start the next attempt too early, and the store would reject it.
   for (const { job, part } of planned.ended) {
-    const pending = state.jobs.get(job)?.pending;
-    const hook = state.jobs.get(job)?.parts.get(part);
-    if (hook?.kind !== 'hook' || hook.live.size > 0) continue;
+    const tracked = state.jobs.get(job);
+    const hook = tracked?.parts.get(part);
+    if (hook?.kind !== 'hook' || hook.live.size > 0 || tracked?.repairs.has(part) !== false) continue;
     hook.cooldownUntil = now + limits.hookCooldownMs;
-    pending?.push(hook, now);
+    tracked.pending.push(hook, now);
   }
 }
 
@@ -247,7 +251,7 @@ function addToPlan(
   live: LiveAttempt,
   now: number,
 ): void {
-  planned.attempts.push({ ...live.ref, node: live.node });
+  planned.attempts.push({ ...live.ref, node: live.node, ...(live.isSecond && { isSecond: true }) });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);
 }

@@ -88,12 +88,12 @@ describe('reports of a node that does not own the attempt', () => {
     [1, { outcome: 'abandoned' as const }, false],
     [2, {}, true],
     [2, { ended: true }, true],
-  ])('end no part: attempt %i, %j', (number, report, isReloaded) => {
+  ])('end no part: attempt %i, %j', (number, report, isRead) => {
     const scenario = Scenario.withNode(1);
     scenario.load(record, {}, openParts(1, true));
     scenario.finish({ ...attempt, attempt: number }, report);
     const job = scenario.state.jobs.get(attempt.job);
     expect(job?.parts.get(attempt.part)?.live.get(1)?.node).toBe(nodes[0]);
-    expect(job?.reload !== undefined).toBe(isReloaded);
+    expect(job?.reload !== undefined || job?.repairs.size === 1).toBe(isRead);
   });
 });

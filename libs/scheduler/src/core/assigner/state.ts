@@ -5,14 +5,14 @@ import {
   type JobCounts,
   type JobEvent,
   type JobRecord,
-  type OpenPart,
   type PartKind,
+  type Range,
   type Waiting,
   toAttemptKey,
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
-import type { Incident } from './checks/incidents.js';
+import type { Incident, ReadCause } from './checks/incidents.js';
 import { Copying } from './queues/copying.js';
 import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
@@ -47,7 +47,7 @@ export interface TrackedPart {
   readonly tries: number;
   avoid: NodeId | undefined;
   /** The item was stopped for memory, so its retry gets more slots. */
-  needsMemory: boolean;
+  readonly needsMemory: boolean;
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;
@@ -73,6 +73,17 @@ export interface Incompatibility {
   readonly isTemporary?: boolean;
   /** The node has run the job on a copy, and has left it. It does not return after a restart, because the cause is not on the node. */
   readonly hasLeft?: boolean;
+}
+
+/** A request to read the range of a part. The event with the reply must contain the same object. */
+export interface RangeRead {
+  readonly part: PartId;
+  readonly cause: ReadCause;
+  readonly request: {
+    readonly job: JobId;
+    readonly generation: number;
+    readonly range: Range & { readonly kind: PartKind };
+  };
 }
 
 /** A job with its open parts. */
@@ -133,8 +144,10 @@ export class TrackedJob {
    * other request to change its state.
    */
   advancing = false;
-  /** Set during a reload of the job. Maps each part whose result arrives during the reload to the parts that its commit created. */
-  reload: Map<PartId, readonly OpenPart[]> | undefined;
+  /** Set during a reload of the job. `changed` contains the parts that have changed since its start. */
+  reload: { readonly cause: ReadCause; readonly changed: Set<PartId> } | undefined;
+  /** The latest read for each part that is under repair. */
+  readonly repairs = new Map<PartId, RangeRead>();
   progressed = true;
   /** The estimate in the latest progress event (ms). */
   etaMs: number | undefined;
@@ -192,11 +205,6 @@ export class AssignerState {
   readonly reviews = new RankedQueue<JobId>();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
-  /**
-   * The times at which retry pauses end. The scheduler copied them from its discarded state, because the store does not have them. They are
-   * needed until all jobs are loaded again.
-   */
-  readonly pauses = new Map<string, number>();
   /** The last plan reached its limits, so the next one follows immediately. */
   isPlanFull = false;
   /** For each ended job, the nodes that have not confirmed yet that they stopped its attempts. */
@@ -216,6 +224,7 @@ export class AssignerState {
   /** Time of the last heartbeat of a machine that requests nodes while jobs wait. */
   nodesRequestedAt = Number.NEGATIVE_INFINITY;
   readonly loads = new Set<JobId>();
+  readonly rangeReads: RangeRead[] = [];
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */
   readonly notes: Note[] = [];

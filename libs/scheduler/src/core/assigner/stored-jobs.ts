@@ -1,23 +1,21 @@
-import type { Failure, JobState, OpenPart, JobCounts, JobRecord } from '@das/contracts';
+import type { Failure, JobState, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { ReadCause } from './checks/incidents.js';
 import { copyCompatibility, recordEarlierRuns } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
-import { withKnownPause } from './conditions/retry-delay.js';
+import { startRepair } from './conditions/repairs.js';
+import { createPart } from './next-step.js';
 import { addPart, removeJob, removePart } from './parts.js';
 import { forEachInSteps } from './plan-limits.js';
-import { type AssignerState, TrackedJob, addJob } from './state.js';
+import { type AssignerState, type RangeRead, TrackedJob, addJob } from './state.js';
 import { recordStoreError, refusalsMax } from './conditions/store-errors.js';
 
-/* Compares the jobs of the leader with the stored jobs, and reloads a job if its two versions differ. */
+/* Compares the jobs of the leader with the stored jobs, and replaces a range or a whole job if its two versions differ. */
 
 /** Requests a reload of the job and its open parts. The job is not planned until the reload is complete. */
 export function startReload(state: AssignerState, id: JobId, cause: ReadCause): void {
   const job = state.jobs.get(id);
-  if (job !== undefined && job.reload === undefined) {
-    job.reload = new Map();
-    state.incidents.push({ kind: 'jobRead', cause });
-  }
+  if (job !== undefined) job.reload ??= { cause, changed: new Set(job.repairs.keys()) };
   state.changed.add(id);
   state.loads.add(id);
 }
@@ -48,7 +46,7 @@ export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: 
   if (!state.jobs.has(id)) addJob(state, job);
   recordStoreError(state, job, failure, now);
   const mustFail = (job.storeErrors?.refusals ?? 0) >= refusalsMax;
-  job.reload = mustFail ? undefined : (job.reload ?? new Map());
+  job.reload = mustFail ? undefined : (job.reload ?? { cause: 'storeError', changed: new Set(job.repairs.keys()) });
   state.changed.add(id);
 }
 
@@ -71,12 +69,12 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   }
   // The leader needs the parts of the job, but this reply does not contain them. So request the job again, with its parts.
   if (parts === undefined) return void state.loads.add(id);
-  if (known?.reload === undefined)
-    state.incidents.push({ kind: 'jobRead', cause: state.allLoaded ? 'newJob' : 'newState' });
+  const first = state.allLoaded ? 'newJob' : 'newState';
+  state.incidents.push({ kind: 'jobRead', cause: known === undefined ? first : (known.reload?.cause ?? 'staleJob') });
   replaceWithStored(state, event, parts, now);
 }
 
-/** Replaces the job with the stored version. Results that arrived during the read are applied to the new version. */
+/** Replaces the job with the stored version. A part that has changed during the read is then read again. */
 function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readonly OpenPart[], now: number): void {
   const { record } = event;
   const id = record.spec.job;
@@ -88,32 +86,44 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   if (known !== undefined) keepChangedOptions(known, job);
   // The reply is older than the items that an open job has received since.
   if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.loads.add(id);
-  const before = new Map(reloaded === undefined ? [] : known?.parts);
   if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
   else recordEarlierRuns(job, parts, now);
   addJob(state, job);
   forEachInSteps(state, parts, (part) => {
-    if (reloaded?.has(part.part) === true) {
-      for (const child of listOpenChildren(reloaded, part)) addPart(state, job, child, now);
-      return;
-    }
-    const previous = before.get(part.part);
-    // The store does not count how often nodes returned a part. Keep the count of this leader. Otherwise, a part that every node returns
-    // would never fail its job.
-    const loaded = { ...withKnownPause(state, record, part, previous, now), needsMemory: previous?.needsMemory };
-    const added = addPart(state, job, loaded, now);
-    added.returned = previous?.returned ?? 0;
-    added.former = previous?.former;
-    added.hadSecond ||= previous?.hadSecond === true;
+    addPart(state, job, part, now);
+    if (reloaded?.changed.has(part.part) === true) startRepair(state, job, part.part, 'outdated');
   });
 }
 
+/** The result of a {@link RangeRead}. `reply` is undefined if the read failed. */
+export interface RangeReply {
+  readonly read: RangeRead;
+  readonly reply: ReplyOf<typeof loadParts> | undefined;
+  readonly refusal?: Failure | undefined;
+}
+
 /**
- * Returns the open parts that have replaced a part since it was read. Results of parts that the read does not contain add nothing: the
- * read is newer, and their children may have ended. The leader would count the items of such a child twice.
+ * Replaces a part with the open parts of its range. The leader has counted no item of an open part, so the counts of the range are exactly
+ * what it has missed. The counts of the whole job would also contain commits whose reports are still on their way.
  */
-const listOpenChildren = (finished: NonNullable<TrackedJob['reload']>, part: OpenPart): OpenPart[] =>
-  finished.get(part.part)?.flatMap((child) => listOpenChildren(finished, child)) ?? [part];
+export function onRangeRead(state: AssignerState, { read, reply, refusal }: RangeReply, now: number): void {
+  const job = state.jobs.get(read.request.job);
+  const part = job?.parts.get(read.part);
+  if (part === undefined || job?.repairs.get(read.part) !== read) return;
+  if (reply?.counts === undefined || reply.more) {
+    recordStoreError(state, job, refusal, now);
+    return startReload(state, read.request.job, reply === undefined ? 'storeError' : 'staleJob');
+  }
+  const { committed, failed, firstFailure, fatal } = reply.counts;
+  removePart(state, job, part);
+  job.copying.replacePart(part.part, reply.parts);
+  for (const open of reply.parts)
+    addPart(state, job, open, now).former ??= open.part === part.part ? part.former : undefined;
+  job.counts = { ...job.counts, committed: job.counts.committed + committed, failed: job.counts.failed + failed };
+  job.firstFailure ??= firstFailure;
+  job.fatal ??= fatal;
+  job.progressed = true;
+}
 
 const getRevision = ({ spec }: JobRecord): number => spec.revision ?? 0;
 
@@ -149,12 +159,11 @@ function refreshJob(
   job.firstFailure ??= counts.firstFailure;
   state.changed.add(record.spec.job);
   job.failedStored = Math.max(job.failedStored, counts.failed);
-  // Reload the job if the store has open parts and this leader knows none. Reload it also if the store has decided the outcome and the
-  // reply was lost.
-  // The store also creates parts for new items of an open job, and their announcement may be lost.
-  const hasUnknownParts = record.cut > job.record.cut || (counts.open > 0 && job.parts.size === 0 && !job.advancing);
+  if (record.cut > job.record.cut) readNewParts(state, job, record.cut, now);
   const wasDecided = record.decision !== undefined && job.record.decision === undefined;
-  if (hasUnknownParts || wasDecided) startReload(state, record.spec.job, 'poll');
+  // The reply to the advance brings the decision, or starts a reload.
+  if (wasDecided && job.advancing) return;
+  if (wasDecided || hasMissedParts(job, counts, now)) startReload(state, record.spec.job, 'poll');
   // Ignore a record that was read before the last change of the job's state.
   if (stages.indexOf(record.state) < stages.indexOf(job.record.state) || record.items < job.record.items) return;
   if (job.record.sealed && !record.sealed) return;
@@ -162,6 +171,20 @@ function refreshJob(
   job.bytesPerItem = bytesPerItem > 0 ? bytesPerItem : job.bytesPerItem;
   job.progressed = true;
 }
+
+/** Reads the parts that the store has created for new items of an open job. Their announcement is late or lost. */
+function readNewParts(state: AssignerState, job: TrackedJob, cut: number, now: number): void {
+  const { part } = addPart(state, job, createPart(job, 'map', job.record.cut, cut - job.record.cut), now);
+  job.record = { ...job.record, cut };
+  startRepair(state, job, part, 'unknownPart');
+}
+
+/** Time after the last report of a job in which counts from the store can still be older than this report (ms). */
+const countsLagMs = 2_000;
+
+/** Returns whether the store has open parts although the leader knows none, for example after a false report. */
+const hasMissedParts = ({ parts, advancing, compatibleAt }: TrackedJob, { open }: JobCounts, now: number): boolean =>
+  open > 0 && parts.size === 0 && !advancing && (compatibleAt === undefined || now - compatibleAt > countsLagMs);
 
 /**
  * Copies the measurements of a job to its reloaded version. The parts are not copied, because the reloaded version gets them from the

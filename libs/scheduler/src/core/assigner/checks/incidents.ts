@@ -6,16 +6,20 @@ export type EndCause = 'returned' | 'refused' | 'attemptLost' | 'nodeLost' | 'ga
 
 /**
  * Why the leader reads open parts. `newState` follows an election or a save with an unknown result. `newJob` is the first read of a job
- * that its announcement did not contain. All other causes show that the leader and the store disagree.
+ * that its announcement did not contain. A range is `outdated` if it has changed during a read.
+ * All other causes show that the leader and the store disagree.
  */
 export type ReadCause =
   | 'newState'
   | 'newJob'
   | 'staleJob'
   | 'storeError'
+  | 'refusedEntry'
   | 'staleAttempt'
   | 'unprovenReport'
   | 'alreadyCommitted'
+  | 'unknownPart'
+  | 'outdated'
   | 'lateReply'
   | 'poll';
 

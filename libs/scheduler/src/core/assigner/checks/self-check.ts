@@ -37,7 +37,12 @@ function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJ
     [`liveAttempts of ${id}`, job.liveAttempts, live.length],
     [`liveSlots of ${id}`, job.liveSlots, live.reduce((sum, { slots }) => sum + slots, 0)],
     [`retrying of ${id}`, job.retrying, parts.filter(({ kind, tries }) => kind === 'map' && tries > 0).length],
-    [`pending of ${id}`, job.pending.size, parts.filter((part) => part.live.size === 0).length],
+    [
+      `pending of ${id}`,
+      job.pending.size,
+      parts.filter((part) => part.live.size === 0 && !job.repairs.has(part.part)).length,
+    ],
+    [`repairs of ${id}`, job.repairs.size, parts.filter(({ part }) => job.repairs.has(part)).length],
     [`places of ${id}`, countUsableSlots(state, job), countUsableSlots(uncached, job)],
   ];
 }

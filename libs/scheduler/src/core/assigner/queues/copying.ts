@@ -61,6 +61,14 @@ export class Copying {
     if (!this.pinned.has(part)) this.pinned.set(part, undefined);
   }
 
+  /** Passes the place of a part on to its children, if the report of its commit is missing. Its suspicion then has no result. */
+  replacePart(part: PartId, children: readonly NamedPart[]): void {
+    const suspicion = this.pinned.get(part);
+    if (children.some((child) => child.part === part) || !this.pinned.delete(part)) return;
+    for (const child of children) this.pin(child.part);
+    if (suspicion !== undefined) this.suspicions.get(suspicion.node)?.delete(suspicion);
+  }
+
   /** Discards the data about parts, because a new generation uses their IDs for other items. */
   forgetParts(): void {
     this.pinned.clear();

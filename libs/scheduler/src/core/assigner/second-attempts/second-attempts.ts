@@ -70,6 +70,7 @@ export function planSecondAttempts(
 
 function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs: number, now: number): boolean {
   if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
+  if (job.repairs.has(part.part)) return false;
   const medianMs = job.itemTimes.findMedian();
   // A command that reads many items at a time does not report which of them it is working on.
   const items = job.record.spec.command?.perItem === false ? part.to - part.from : 1;
