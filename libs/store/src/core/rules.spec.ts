@@ -303,6 +303,7 @@ describe('a plan of the leader', () => {
       inserted: [],
       updated: [],
       cut: 0,
+      refused: [],
       stale: true,
     });
   });

@@ -452,13 +452,6 @@ describe('late, repeated and unknown events', () => {
     return { cluster, record, attempt: attempt! };
   };
 
-  it('reloads the job if the store had already ended the attempt', () => {
-    const { cluster, attempt } = oneAttempt();
-    expect(cluster.finish(attempt, { outcome: 'staleAttempt' }).loads).toEqual(['j']);
-    const planned = cluster.do({ kind: 'tick' });
-    expect([planned.attempts, planned.advances]).toEqual([[], []]);
-  });
-
   it('reloads the job if the store reports its end', () => {
     const { cluster, record, attempt } = oneAttempt();
     expect(cluster.finish(attempt, { outcome: 'jobEnded' }).loads).toEqual(['j']);

@@ -115,7 +115,9 @@ describe('a job with a saved decision', () => {
       cluster.finish(attempt!, { outcome: 'abandoned', reason: 'no room' });
       cluster.do({ kind: 'jobsStale', jobs: [record.spec.job] });
       cluster.wait(limits.hookCooldownMs);
-      [attempt] = cluster.load(finalizing(record, 'failed'), {}, [openHook({ lastAttempt: round })]).attempts;
+      [attempt] = cluster.load(finalizing(record, 'failed'), {}, [
+        openHook({ lastAttempt: round, returns: round }),
+      ]).attempts;
     }
     expect(cluster.finish(attempt!, { outcome: 'abandoned', reason: 'no room' }).advances).toMatchObject([
       { to: 'failed', failure: { code: 'PART_RETURNED', part: hook } },

@@ -57,7 +57,11 @@ describe('an open job', () => {
     const part = openPart('map', 0, 1, { lastAttempt: 1, live: [{ attempt: 1, node: parseNodeId('node-1') }] });
     expect([...add(0, { part }).attempts, ...add(0).attempts]).toEqual([]);
     expect(add(2)).toMatchObject({ attempts: [], loads: [job] });
-    expect(scenario.load({ ...record, items: 3, cut: 2 }, { open: 2 })).toMatchObject({ attempts: [], loads: [job] });
+    expect(scenario.load({ ...record, items: 3, cut: 2 }, { open: 2 })).toMatchObject({
+      attempts: [{ part: 'map:2-3' }],
+      rangeReads: [{ part: 'map:1-2' }],
+      loads: [],
+    });
   });
 
   it('continues although all of its items have failed', () => {

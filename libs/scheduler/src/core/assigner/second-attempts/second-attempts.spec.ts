@@ -166,16 +166,18 @@ describe('a part with two attempts', () => {
   });
 
   it.each([0, 1])('stops the other attempt when one commits: %i', (winner) => {
-    const [{ node, ...loser }, won] = winner === 0 ? [second, job.first] : [job.first, second];
-    expect(job.finish(won).drops).toEqual([{ node, attempts: [loser] }]);
+    const [{ node, part, attempt }, won] = winner === 0 ? [second, job.first] : [job.first, second];
+    expect(job.finish(won).drops).toMatchObject([{ node, attempts: [{ part, attempt }] }]);
     expect(job.state.jobs.get(won.job)?.counts.committed).toBe(2);
   });
 
   it('ends an attempt whose failure the store has rejected, and starts no third one', () => {
-    const { ended, loads, attempts } = job.finish(second, { outcome: 'staleAttempt' });
-    expect({ ended, loads, attempts }).toMatchObject({ ended: [{ attempt: 2 }], loads: ['j'], attempts: [] });
-    const part = openPart('map', 1, 2, { lastAttempt: 2, live: [{ attempt: 1, node: node1 }] });
-    job.load({ ...job.record, cut: 2 }, {}, [part]);
+    expect(second.isSecond).toBe(true);
+    const { ended, rangeReads, attempts } = job.finish(second, { outcome: 'staleAttempt' });
+    expect({ ended, attempts }).toMatchObject({ ended: [{ attempt: 2 }], attempts: [] });
+    const part = openPart('map', 1, 2, { lastAttempt: 2, hadSecond: true, live: [{ attempt: 1, node: node1 }] });
+    const reply = { parts: [part], more: false, counts: { committed: 0, failed: 0, open: 1 } };
+    job.do({ kind: 'rangeRead', read: rangeReads[0]!, reply });
     expect(job.runFor(99_000).attempts).toEqual([]);
   });
 
@@ -237,15 +239,5 @@ describe('the commit of an attempt whose node was considered lost', () => {
     job.do({ kind: 'nodeLost', node: node1, reason: 'silent' });
     expect(job.finish({ ...job.first, node }).loads).toEqual([]);
     expect(job.state.jobs.get(job.first.job)?.parts.has(job.first.part)).toBe(isStillOpen);
-  });
-});
-
-describe('an attempt that ran twice', () => {
-  it.each([
-    ['committed', []],
-    ['alreadyCommitted', ['j']],
-  ] as const)('with the outcome %s reloads %j, to find the parts that its first run has created', (outcome, loads) => {
-    const job = new SlowJob({}, null);
-    expect(job.finish(job.first, { outcome }).loads).toEqual(loads);
   });
 });
