@@ -25,8 +25,21 @@ it.each<[string, Act, Incident[]]>([
   ],
   [
     'a stale job, once for each read',
-    (scenario) => scenario.do({ kind: 'jobsStale', jobs: [job, job] }),
+    (scenario) => [scenario.do({ kind: 'jobsStale', jobs: [job, job] }), scenario.load(createJobRecord(job, 100))],
     [{ kind: 'jobRead', cause: 'staleJob' }],
+  ],
+  [
+    'no read of a job that has ended',
+    (scenario, attempt) => [
+      scenario.finish(attempt, { outcome: 'jobEnded' }),
+      scenario.load(createJobRecord(job, 100, { finishedAt: 1 })),
+    ],
+    [],
+  ],
+  [
+    'a refused part',
+    (scenario, { part }) => scenario.do({ kind: 'partRefused', job, part }),
+    [{ kind: 'rangeRead', cause: 'refusedEntry' }],
   ],
   [
     'a job that is new to a leader that knows all others',
