@@ -31,6 +31,7 @@ interface Connection {
   /** The subjects by the ID of the subscription, without queue groups. */
   readonly subscriptions: Map<string, string>;
   readonly received: string[];
+  readonly sent: string[];
 }
 
 needsCluster();
@@ -42,7 +43,7 @@ let running: TestCluster;
 function startProxy(url: URL): Server {
   return createServer({ noDelay: true }, (client) => {
     const server = connect({ host: url.hostname, port: Number(url.port), noDelay: true });
-    const connection: Connection = { name: '', subscriptions: new Map(), received: [] };
+    const connection: Connection = { name: '', subscriptions: new Map(), received: [], sent: [] };
     connections.push(connection);
     for (const [from, to] of [[client, server] as const, [server, client] as const])
       createInterface(from.on('error', () => undefined).on('close', () => to.destroy()))
@@ -58,6 +59,7 @@ function record(connection: Connection, line: string): void {
   else if (verb === 'SUB' && third === undefined) connection.subscriptions.set(second, first);
   else if (verb === 'UNSUB') connection.subscriptions.delete(first);
   else if (verb === 'MSG' || verb === 'HMSG') connection.received.push(first);
+  else if (verb === 'PUB' || verb === 'HPUB') connection.sent.push(first);
 }
 
 const listConnections = (node: string) => connections.filter(({ name }) => name.includes(node));
@@ -108,6 +110,21 @@ it('an idle worker and an idle control node subscribe only to the reviewed broad
   await expectNone(async () => listUnreviewed('node-5', ofTrustedWorker));
   await expectNone(async () => listUnreviewed(await findFollower(), ofControlNode));
   expect(listBroadcasts('node-5')).toEqual(expect.arrayContaining(ofWorker));
+});
+
+/** Five idle nodes send about 21 messages for each heartbeat of one executor. docs/internals/benchmarks.md lists their timers. */
+const idleMessagesMax = 24;
+
+it('an idle cluster sends few messages', async () => {
+  const beats = 5;
+  const listSent = () => connections.flatMap(({ sent }) => sent);
+  const countBeats = () => listSent().filter((subject) => subject === `${executorHeartbeat.subject}.node-5`).length;
+  await expectNone(async () => {
+    await findFollower();
+    for (const { sent } of connections) sent.length = 0;
+    await until('node-5 sends its heartbeats', async () => countBeats() > beats);
+    return listSent().length > idleMessagesMax * countBeats() ? listSent().sort() : [];
+  });
 });
 
 it('they receive nothing of 200 further nodes or of the job of another node', async () => {

@@ -44,6 +44,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   #shell: ExecutorShell | undefined;
   #outputMonitor: PendingOutputMonitor | undefined;
   readonly #machine: MachineMonitor;
+  readonly #cores = countCores();
   readonly #retirement: RetirementWatch;
   readonly running: RunningItems;
 
@@ -251,7 +252,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       }),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
-      cores: countCores(),
+      cores: this.#cores,
       workerMemoryBytes: context.limits.total.memoryBytes,
       gpus: context.pools.gpus,
       python: context.python,

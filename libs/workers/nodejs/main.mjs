@@ -35,12 +35,13 @@ class NodeWorker {
   #program;
   #leftFiles;
   #left;
+  #watchQuestions;
 
   constructor(channel, state, linking) {
     this.channel = channel;
     this.state = state;
     this.linking = linking;
-    serveStacks(state, this.#sources);
+    this.#watchQuestions = serveStacks(state, this.#sources);
   }
 
   async serve() {
@@ -54,6 +55,7 @@ class NodeWorker {
   }
 
   async #load(head) {
+    this.#watchQuestions();
     try {
       if (head.language === 'wasm') {
         this.#program = await WasmProgram.load(head, this.channel, this.state);

@@ -13,10 +13,10 @@ const kindItems = 1;
 
 const serve = `
 const { openSync, readSync, writeSync } = require('node:fs');
-const { workerData: { path } } = require('node:worker_threads');
+const { parentPort, workerData: { path } } = require('node:worker_threads');
 const fd = openSync(path, 'a+'), question = new BigUint64Array(3);
 let answered = 0n, isWaiting = false, session;
-setInterval(() => {
+parentPort.once('message', () => setInterval(() => {
   readSync(fd, question, 0, 24, ${questionAt});
   if (isWaiting || question[0] === answered) return;
   [answered] = question;
@@ -28,9 +28,12 @@ setInterval(() => {
     isWaiting = false;
     try { writeSync(fd, '\\n' + reply.result.value + '\\n'); } catch {}
   });
-}, 250);`;
+}, 250));`;
 
-/** Starts the thread. If the limits of the job permit no thread, the job runs without stacks. */
+/**
+ * Starts the thread, which sleeps until the returned function is called. So a worker without a job never wakes up.
+ * If the limits of the job permit no thread, the job runs without stacks.
+ */
 export function serveStacks(state, sources) {
   const findWaits = watchWaits(state);
   const reply = (id, kind, item) =>
@@ -46,9 +49,12 @@ export function serveStacks(state, sources) {
       stderr: true,
       resourceLimits,
     };
-    new Worker(serve, options).on('error', () => {}).unref();
+    const thread = new Worker(serve, options).on('error', () => {});
+    thread.unref();
+    return () => thread.postMessage(null);
   } catch {
     // The executor reports that the worker does not reply.
+    return () => {};
   }
 }
 

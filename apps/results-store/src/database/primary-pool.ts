@@ -4,8 +4,8 @@ import type { Logger } from '@das/platform';
 import pg, { type ClientBase, type Pool, type PoolConfig } from 'pg';
 import { type DatabaseHost, type Primary, choosePrimary } from '@das/store/database';
 
-/** Pause between two probes of a server (ms). */
-const probePauseMs = 500;
+/** Interval between two probes of a server (ms). All servers share one timer, so that an idle process wakes up less often. */
+const probeEveryMs = 500;
 /** Interval at which the list of servers is read again (ms). */
 const followMs = 1_000;
 
@@ -56,7 +56,9 @@ export class PrimaryPool extends pg.Pool {
   readonly #probes = new Map<DatabaseHost, Pool>();
   readonly #probeSettings: PoolConfig;
   #stopFollowing: Cancel | undefined;
-  readonly #timers = new Map<DatabaseHost, Cancel>();
+  #stopProbing: Cancel | undefined;
+  /** The servers whose probe waits for a reply. */
+  readonly #asked = new Set<DatabaseHost>();
 
   constructor(
     settings: PoolConfig,
@@ -85,7 +87,6 @@ export class PrimaryPool extends pg.Pool {
       for (const [host, probe] of this.#probes) {
         if (hosts.some(({ url }) => url === host.url)) continue;
         this.#probes.delete(host);
-        this.#timers.get(host)?.();
         void probe.end();
       }
       for (const host of hosts) {
@@ -111,7 +112,9 @@ export class PrimaryPool extends pg.Pool {
    * @throws Error with the reason for each server if none of them is a primary.
    */
   async findPrimary(): Promise<void> {
-    const reasons = await Promise.all([...this.#probes].map(([host, probe]) => this.#probe(host, probe)));
+    const probeAll = () => Promise.all([...this.#probes].map(([host, probe]) => this.#probe(host, probe)));
+    this.#stopProbing = this.clock.callEvery(probeEveryMs, () => void probeAll());
+    const reasons = await probeAll();
     if (this.#primary === undefined) throw new Error(`no server accepts writes (${reasons.join('; ')})`);
   }
 
@@ -119,20 +122,20 @@ export class PrimaryPool extends pg.Pool {
   override end(callback: () => void): void;
   override end(callback?: () => void): Promise<void> | void {
     this.#stopFollowing?.();
-    for (const cancel of this.#timers.values()) cancel();
+    this.#stopProbing?.();
     for (const probe of this.#probes.values()) if (!probe.ending) void probe.end();
     this.#probeSockets.destroy();
     return callback ? super.end(callback) : super.end();
   }
 
-  /** Probes a server now, and then repeatedly. Resolves with the reason if the server is not a primary. */
+  /** Probes a server, unless its last probe still waits. Resolves with the reason if the server is not a primary. */
   async #probe(host: DatabaseHost, probe: Pool): Promise<string | undefined> {
+    if (this.#asked.has(host)) return undefined;
+    this.#asked.add(host);
     const result = await readTimeline(probe).catch((thrown: unknown) => `${host.where}: ${getErrorMessage(thrown)}`);
+    this.#asked.delete(host);
     if (this.ending) return undefined;
     this.#use(choosePrimary(this.#primary, host, typeof result === 'number' ? result : undefined));
-    if (probe.ending) return undefined;
-    const repeat = (): void => void this.#probe(host, probe);
-    this.#timers.set(host, this.clock.callAfter(probePauseMs, repeat));
     return typeof result === 'string' ? result : undefined;
   }
 

@@ -1,4 +1,11 @@
-import { type EtcdMember, isLeftBehind, keptWalBytes, planMemberStep, planStrictCommits } from './server-plan.js';
+import {
+  type EtcdMember,
+  isLeftBehind,
+  isSettled,
+  keptWalBytes,
+  planMemberStep,
+  planStrictCommits,
+} from './server-plan.js';
 
 const machine = (no: number) => ({ name: `m${no}`, address: `10.0.0.${no}` });
 const voter = (no: number): EtcdMember => ({ ...machine(no), id: `id-${no}`, isLearner: false });
@@ -18,6 +25,16 @@ it.each<[string, EtcdMember[], boolean, object]>([
   ['knows that its address has a successor', [voter(1), { ...voter(3), name: 'new' }], true, { kind: 'removed' }],
 ])('a server machine %s', (_, members, hasData, step) => {
   expect(planMemberStep(members, machine(3), hasData)).toEqual(step);
+});
+
+it.each([
+  [[voter(1), voter(2), voter(3)], 'streaming', true],
+  [[voter(1), voter(2), voter(3)], 'running', false],
+  [[voter(1), voter(2), learner(3)], 'streaming', false],
+  [[voter(1), voter(2)], 'streaming', false],
+])('the servers are settled only with three votes and two standbys that follow (%#)', (members, last, settled) => {
+  const databases = ['running', 'streaming', last].map((state, no) => ({ name: `m${no}`, role: '', state, lag: 0 }));
+  expect(isSettled(members, databases)).toBe(settled);
 });
 
 it.each([

@@ -57,6 +57,11 @@ export const commitSettings = {
 export const planStrictCommits = (members: readonly ServerMember[], databases: readonly DatabaseMember[]) =>
   members.length >= limits.serverMachines && hasStandby(databases) ? { synchronous_mode_strict: true } : undefined;
 
+/** Returns whether all machines have a vote in etcd, and both standbys follow a primary. No machine then has a step to take. */
+export const isSettled = (members: readonly EtcdMember[], databases: readonly DatabaseMember[]): boolean =>
+  members.filter(({ isLearner }) => !isLearner).length >= limits.serverMachines &&
+  databases.filter(({ state }) => state === 'streaming').length >= limits.serverMachines - 1;
+
 /** Returns whether a standby receives nothing, and needs WAL that the primary may have deleted. Patroni would let it wait forever. */
 export const isLeftBehind = (databases: readonly DatabaseMember[], standby: string): boolean =>
   databases.some(

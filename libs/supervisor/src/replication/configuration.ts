@@ -27,6 +27,8 @@ export function listEtcdArguments(self: ServerMember, members: readonly ServerMe
     'initial-cluster': members.map(formatMember).join(','),
     'initial-cluster-state': isAlone(self, members) ? 'new' : 'existing',
     'pre-vote': true,
+    // Half as many heartbeats as by default (ms). A lost leader is still noticed after the default of 1 s.
+    'heartbeat-interval': 200,
     'auto-compaction-retention': 1,
     // By default, etcd keeps 100,000 changes in memory.
     'snapshot-count': 10_000,

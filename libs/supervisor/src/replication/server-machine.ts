@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ServerRecord } from '@das/contracts';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { CredentialError, type Env, type StartError, replaceFile } from '@das/platform/basics';
-import { hasStandby, isLeftBehind, planMemberStep, planStrictCommits } from '../core/server-plan.js';
+import { hasStandby, isLeftBehind, isSettled, planMemberStep, planStrictCommits } from '../core/server-plan.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import type { NatsServerOptions } from '../nats/nats.js';
 import type { WatchOptions } from '../server-watch.js';
@@ -13,8 +13,11 @@ import { type EtcdView, NoMajorityError, ServerClient } from './server-client.js
 import { ServerProcesses, stopOrphanedPostgres } from './server-processes.js';
 import { SharedAuthority } from './shared-authority.js';
 
-/** Pause between two looks at etcd (ms). */
-const roundMs = 1_000;
+/**
+ * Pause between two looks at etcd (ms). No failover waits for a round, so complete servers need few of them. Node.js would close the
+ * connection to etcd after 5 s.
+ */
+const roundMs = { changing: 1_000, settled: 4_000 } as const;
 /** A problem is reported when it has lasted this long (ms). Shorter ones are part of each start. */
 const patienceMs = { noMajority: 15_000, other: 60_000 } as const;
 /** A standby that is far behind gets this number of rounds to connect, before its database is copied again. */
@@ -41,6 +44,7 @@ export class ServerMachine {
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #hasPrimary = false;
   #isStrict = false;
+  #pauseMs: number = roundMs.changing;
   #behindRounds = 0;
   #isStopped = false;
   #problem: { readonly since: number; isReported: boolean } | undefined;
@@ -103,7 +107,7 @@ export class ServerMachine {
         () => this.#endProblem(),
         (thrown: unknown) => this.#noteProblem(thrown),
       )
-      .then(() => void (this.#cancelRound = this.options.clock.callAfter(roundMs, () => this.start())));
+      .then(() => void (this.#cancelRound = this.options.clock.callAfter(this.#pauseMs, () => this.start())));
   }
 
   /** Stops the servers. A primary first hands its role to a standby, so that commits pause only for a moment. */
@@ -127,6 +131,7 @@ export class ServerMachine {
 
   async #advance(): Promise<void> {
     const { processes, client } = this;
+    this.#pauseMs = roundMs.changing;
     if (processes.hasEtcdData || this.isAlone) await processes.startEtcd(this.record);
     const view = await client.readEtcd(listAddresses(this.record));
     const step = planMemberStep(view.members, this.record, processes.hasEtcdData);
@@ -150,6 +155,7 @@ export class ServerMachine {
       this.#onPrimary();
     }
     const databases = await client.listDatabases(record.address).catch(() => []);
+    if (this.#isStrict && isSettled(members, databases)) this.#pauseMs = roundMs.settled;
     this.#behindRounds = isLeftBehind(databases, record.name) ? this.#behindRounds + 1 : 0;
     // Patroni deletes the standby before it connects. So this machine must be able to reach the primary.
     if (this.#behindRounds >= behindRoundsMax && (await client.hasPrimary(members))) await this.#copyDatabase();

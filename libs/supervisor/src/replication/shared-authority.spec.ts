@@ -9,7 +9,12 @@ import { getAuthorityFile, secureHome } from '../home/secured-home.js';
 import { startNatsServer } from '../nats/nats.js';
 import { SharedAuthority } from './shared-authority.js';
 
-it('revokes a key again if an account without it has replaced the stored one', async () => {
+jest.mock('@das/authority', () => {
+  const actual = jest.requireActual<typeof import('@das/authority')>('@das/authority');
+  return { ...actual, listRevokedKeys: jest.fn(actual.listRevokedKeys) };
+});
+
+it('checks only changed accounts, and revokes a key again if an account without it has replaced the stored one', async () => {
   needs('nats');
   const [home, clock] = [await mkdtemp(join(tmpdir(), 'das-shared-')), new SystemClock()];
   const [authorityFile, accounts] = [getAuthorityFile(home, {}), join(home, 'nats', 'accounts')];
@@ -20,6 +25,10 @@ it('revokes a key again if an account without it has replaced the stored one', a
     const shared = new SharedAuthority({ home, authorityFile, natsUrl: server.url, clock });
     await revokeNatsKeys(authority, [natsKey], { url: server.url }, clock.now());
     await shared.restoreRevocations();
+    await shared.restoreRevocations();
+    jest.mocked(listRevokedKeys).mockClear();
+    await shared.restoreRevocations();
+    expect(listRevokedKeys).not.toHaveBeenCalled();
     // The server starts as if it were a machine that has never heard of the key.
     const [record, aside] = [join(home, 'nats', 'revoked'), join(home, 'aside')];
     await rm(accounts, { recursive: true });

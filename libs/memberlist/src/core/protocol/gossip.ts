@@ -1,7 +1,7 @@
 import { send, takeBroadcasts, getWireOverhead } from './broadcast.js';
 import { compoundOverhead } from '../codec/compound.js';
 import { isPresent } from '../member-table.js';
-import type { Node, StepContext } from '../node.js';
+import type { StepContext } from '../node.js';
 import { pickRandom } from '../random.js';
 import type { Member } from '../types.js';
 
@@ -22,11 +22,13 @@ export function gossip(context: StepContext): void {
 }
 
 /**
- * Returns whether gossip can pause because there is nothing to send. The pause saves an idle node a third of its wake-ups. With a
- * `userBroadcasts` hook, gossip cannot pause, because only the hook knows whether the application has messages.
+ * Returns whether gossip can pause because there is nothing to send, or nobody to send it to. The next broadcast ends the pause, and each
+ * new member causes one. Only a `userBroadcasts` hook knows whether the application has messages, so it always counts as having some.
  */
-export function isGossipIdle({ queue, hooks }: Node): boolean {
-  return queue.length === 0 && hooks.userBroadcasts === undefined;
+export function isGossipIdle(context: StepContext): boolean {
+  const { queue, hooks, table } = context.node;
+  if (queue.length === 0 && hooks.userBroadcasts === undefined) return true;
+  return !table.all.some((member) => isGossipTarget(context, member));
 }
 
 /**

@@ -98,7 +98,7 @@ function fire(context: StepContext, timer: Timer, at: number): void {
       reschedule(context, timer, at, context.node.config.probeIntervalMs);
       return startNextProbe(context);
     case 'gossipTick':
-      if (isGossipIdle(context.node)) {
+      if (isGossipIdle(context)) {
         context.node.gossipRestsSince = at;
         return;
       }
