@@ -116,14 +116,15 @@ it('an idle worker and an idle control node subscribe only to the reviewed broad
 const idleMessagesMax = 24;
 
 it('an idle cluster sends few messages', async () => {
-  const beats = 5;
+  const heartbeats = 5;
   const listSent = () => connections.flatMap(({ sent }) => sent);
-  const countBeats = () => listSent().filter((subject) => subject === `${executorHeartbeat.subject}.node-5`).length;
+  const countHeartbeats = () =>
+    listSent().filter((subject) => subject === `${executorHeartbeat.subject}.node-5`).length;
   await expectNone(async () => {
     await findFollower();
     for (const { sent } of connections) sent.length = 0;
-    await until('node-5 sends its heartbeats', async () => countBeats() > beats);
-    return listSent().length > idleMessagesMax * countBeats() ? listSent().sort() : [];
+    await until('node-5 sends its heartbeats', async () => countHeartbeats() > heartbeats);
+    return listSent().length > idleMessagesMax * countHeartbeats() ? listSent().sort() : [];
   });
 });
 

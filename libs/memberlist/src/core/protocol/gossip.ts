@@ -22,7 +22,7 @@ export function gossip(context: StepContext): void {
 }
 
 /**
- * Returns whether gossip can pause because there is nothing to send, or nobody to send it to. The next broadcast ends the pause, and each
+ * Returns whether gossip can pause because there is nothing to send, or no member to receive it. The next broadcast resumes gossip, and each
  * new member causes one. Only a `userBroadcasts` hook knows whether the application has messages, so it always counts as having some.
  */
 export function isGossipIdle(context: StepContext): boolean {
