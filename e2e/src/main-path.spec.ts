@@ -15,6 +15,14 @@ const running = clusterForTests(shared.threeNodes);
 const corpus = join(repository, 'examples/word-count/corpus');
 const example = (path: string): string => readFileSync(join(repository, 'examples', path), 'utf8');
 
+/** Returns the counters of all nodes for ended attempts and for reads of whole jobs, apart from the first read and from second attempts. */
+async function readLeaderCounters(): Promise<string[]> {
+  const texts = await Promise.all([1, 2, 3].map((node) => running.node(node).text(api.getMetrics, {})));
+  expect(texts[0]).toContain('# TYPE das_leader_job_reads_total counter');
+  const counters = texts.join('').match(/^das_leader_(attempts_ended|job_reads)_total.*/gm) ?? [];
+  return counters.filter((line) => !/"(newState|newJob|gaveWay)"/.test(line));
+}
+
 describe('a job in a cluster of three nodes', () => {
   it('has the same result bytes on every node', async () => {
     const job = await running.node(3).submit({
@@ -35,7 +43,8 @@ describe('a job in a cluster of three nodes', () => {
     expect(third).toBe(first);
   });
 
-  it('returns the results of 200,000 small items completely and in input order', async () => {
+  it('returns the results of 200,000 small items completely and in input order, without a repair by the leader', async () => {
+    const counters = await readLeaderCounters();
     const job = await running.node(2).upload(
       { code: script('def map(item):\n    return item["i"] + 1\n'), input: { format: 'ndjson' } },
       lines(200_000, (i) => ({ i })),
@@ -46,6 +55,7 @@ describe('a job in a cluster of three nodes', () => {
       items: { total: 200_000, final: true, committed: 200_000, failed: 0 },
     });
     expect(await running.node(1).results(job.id)).toBe(lines(200_000, (i) => i + 1));
+    expect(await readLeaderCounters()).toEqual(counters);
   });
 
   it('is created only once if all nodes receive a submission with the same key', async () => {
