@@ -17,7 +17,7 @@ const large = { nodes: 50, scale: 4, slots: 64, itemMs: 2_000, seconds: 150 };
 const cases = {
   small: { nodes: 2, slots: 2, itemMs: 10, seconds: 30, min: { busy: 0.98 }, max: { firstTenthS: 3.5 } },
   large: { ...large, min: { busy: 0.78 } },
-  uneven: { ...large, uneven: true, min: { busy: 0.69 } },
+  uneven: { ...large, uneven: true, min: { busy: 0.73 } },
   slow: { ...large, slowness: 3, min: { busy: 0.55 } },
 };
 /** A job that takes this many times its ideal duration is stuck. */
@@ -64,11 +64,14 @@ async function measure({ nodes, slots, itemMs, seconds, scale = 1, slowness = 1,
   };
 }
 
+/** No case has a fault, so the leader must neither end an attempt nor read parts again. */
 function listViolations(figures, { min = {}, max = {} }) {
   const describe = (name, relation, bound) => `${name} is ${figures[name]}, and must be ${relation} ${bound}`;
   return [
     ...Object.entries(min).flatMap(([name, bound]) => (figures[name] >= bound ? [] : describe(name, '≥', bound))),
-    ...Object.entries(max).flatMap(([name, bound]) => (figures[name] <= bound ? [] : describe(name, '≤', bound))),
+    ...Object.entries({ endedAttempts: 0, reads: 0, ...max }).flatMap(([name, bound]) =>
+      figures[name] <= bound ? [] : describe(name, '≤', bound),
+    ),
   ];
 }
 
