@@ -78,8 +78,7 @@ describe('the election service', () => {
     sendSplitterHeartbeats(bus, clock, [a]);
     await clock.advanceAsync(2_000);
     expect(coordinators.all[0]?.trustMs).toBe(2_700);
-    // The test ends between two renewals, because the service would wait for an open one.
-    await clock.advanceAsync(20_500);
+    await clock.advanceAsync(20_000);
     const trusts = coordinators.all.map((message) => message.trustMs);
     expect(Math.max(...trusts)).toBeLessThanOrEqual(2_700);
     expect(Math.min(...trusts)).toBeGreaterThan(1_000);

@@ -274,7 +274,7 @@ describe('claiming', () => {
     const effects = new TestNode().claims().grantTerm(0);
     expect(effects[0]).toEqual({ kind: 'steppedUp', term: 1 });
     expect(effects[1]).toEqual({ kind: 'announce', term: 1, resigned: false, trustUntil: 4_200, epoch: 'e1' });
-    expect(waits(effects)).toEqual({ heartbeat: 225, renew: 1_000, lease: 3_000, splitter: 1_500 });
+    expect(waits(effects)).toEqual({ heartbeat: 250, renew: 1_000, lease: 3_000, splitter: 1_500 });
   });
   it('follows a node that was faster, or tries again later', () => {
     const node = new TestNode().claims();

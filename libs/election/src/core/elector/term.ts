@@ -78,14 +78,8 @@ export function announce(context: StepContext): void {
   const trustUntil = Math.min(tenure.leaseUntil, context.candidacy.getQuorumLeaseUntil(context.state));
   const load = isBusy(context.state, context.now) && { lagMs: Math.round(context.state.health.peakLagMs) };
   context.emit({ kind: 'announce', term, resigned: false, trustUntil, epoch, ...load });
-  context.setTimer('heartbeat', alignPeriod(context.now, context.t.heartbeatMs));
+  context.setTimer('heartbeat', context.t.heartbeatMs);
 }
-
-/**
- * Shortens a period that begins at `from` by at most a tenth, so that it soon ends at multiples of `periodMs`. The other timers of the
- * process fire at these times, so the process and the message bus wake up once for all of them.
- */
-const alignPeriod = (from: Mono, periodMs: number): number => periodMs - Math.min(from % periodMs, periodMs / 10);
 
 /**
  * Handles a claim of a term that got no reply. The store may have granted the term anyway. In that case, it rejects the next claim of this
@@ -120,8 +114,7 @@ export function onRenewed(context: StepContext, event: Of<'renewed'>): void {
   context.change({ tenure: { ...tenure, leaseUntil }, failures: 0 });
   context.setTimer('lease', leaseUntil - context.now);
   // If the last renewal took longer than the interval between renewals, start the next one at once.
-  const due = renewal.startedAt + alignPeriod(renewal.startedAt, context.t.renewEveryMs);
-  context.setTimer('renew', Math.max(0, due - context.now));
+  context.setTimer('renew', Math.max(0, renewal.startedAt + context.t.renewEveryMs - context.now));
 }
 
 export function onRenewFailed(context: StepContext, asked: number): void {
