@@ -153,3 +153,17 @@ it('a worker ends its subscriptions after a job', async () => {
   await until('it hears of the end', async () => listReceived('node-5').some((subject) => subject.includes(job.id)));
   await expectNone(async () => listUnreviewed('node-5', ofTrustedWorker));
 });
+
+it('a worker sends three messages for a part: a read of its items, the commit and the report', async () => {
+  const items = Array.from({ length: 20 }, (_, item) => item);
+  const code = script('def map(n):\n    return n\n');
+  await expectNone(async () => {
+    for (const { sent } of listConnections('node-5')) sent.length = 0;
+    await running.runJob({ code, input: { items }, itemsPerPart: 1, placement: { name: ['node-5'] } });
+    const ofParts = listConnections('node-5')
+      .flatMap(({ sent }) => sent)
+      .filter((subject) => /\.(store|attempts)\./.test(subject));
+    // The margin is for the requests of the whole job, such as the read of its code.
+    return ofParts.length >= items.length && ofParts.length < 3.5 * items.length ? [] : ['sent:', ...ofParts];
+  });
+});

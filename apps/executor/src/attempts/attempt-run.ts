@@ -233,7 +233,8 @@ export class AttemptRun {
       throw error;
     } finally {
       this.#worker = undefined;
-      this.#input.abort();
+      // Without a reason, each part would create an exception with a stack trace.
+      this.#input.abort(null);
       this.#logged = logs.finish();
     }
   }

@@ -52,7 +52,8 @@ describe('the watch of the folder of a worker', () => {
   });
 
   it.each([
-    [50, 10],
+    [50, 3],
+    [10, 10],
     [2, 46],
     [0.5, 10],
   ])('reads the free space more often just above the reserve: %d times the reserve', async (reserve, expected) => {

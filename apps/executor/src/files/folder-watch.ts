@@ -7,10 +7,12 @@ import { type FolderUsage, measureFolder, measureReserve } from './measure-folde
 const checkMs = 100;
 /** A small disk has a small reserve. So the free space is read more often (ms) while it is between 1 and this multiple of the reserve. */
 const nearReserve = { checkMs: 20, multiple: 5 };
-/** Minimum pause between two measurements of a folder (ms). */
+/** Minimum interval between two measurements of a folder (ms). */
 const pauseMsMin = 400;
-/** The pause is at least this multiple of the last measurement's duration, so that a folder with many files costs little CPU time. */
+/** The interval is at least this multiple of the last measurement's duration, so that a folder with many files costs little CPU time. */
 const pauseFactor = 20;
+/** Above this multiple of the reserve, no disk reaches the reserve within `pauseMsMin`. Only a large disk can have so much space. */
+const ampleMultiple = 10;
 /** A worker whose folder is smaller is not the reason for a full disk (bytes). */
 const harmlessBytes = 2 ** 20;
 
@@ -18,6 +20,12 @@ type WatchedWorker = Pick<PooledWorker, 'place' | 'items' | 'stopAtLimit'> & {
   readonly process: { readonly pid: number };
 };
 type FolderLimits = Pick<EffectiveLimits, 'scratchBytes' | 'outputFileBytes'>;
+
+/** Returns the time until the free space is read again (ms). `reserve` is the free space as a multiple of the reserve. */
+function choosePauseMs(reserve: number): number {
+  if (reserve > ampleMultiple) return pauseMsMin;
+  return reserve >= 1 && reserve < nearReserve.multiple ? nearReserve.checkMs : checkMs;
+}
 
 /**
  * Stops a worker whose files on disk exceed the limits of its job, or use the disk space that the node keeps for itself. The kernel has no
@@ -43,8 +51,7 @@ export class FolderWatch {
     let isWatching = true;
     const check = async (): Promise<void> => {
       await this.#checkReserve();
-      const isNear = this.#reserve >= 1 && this.#reserve < nearReserve.multiple;
-      if (isWatching) cancel = this.clock.callAfter(isNear ? nearReserve.checkMs : checkMs, () => void check());
+      if (isWatching) cancel = this.clock.callAfter(choosePauseMs(this.#reserve), () => void check());
     };
     let cancel = this.clock.callAfter(checkMs, () => void check());
     return () => {
@@ -65,8 +72,7 @@ export class FolderWatch {
     const usage = await this.disk.measureFolder(place.folder);
     // This search reads many files in /proc, so it runs only if the disk is nearly full.
     if (this.#reserve < 1) usage.totalBytes += await this.disk.measureDeletedFiles(process.pid, place.folder);
-    const nowMs = this.clock.monotonic();
-    this.#dueMs = nowMs + Math.max(pauseMsMin, pauseFactor * (nowMs - startedMs));
+    this.#dueMs = startedMs + Math.max(pauseMsMin, pauseFactor * (this.clock.monotonic() - startedMs));
     this.#isMeasuring = false;
     // Output files that were measured during an earlier part do not count for the current one.
     const exceeded = this.#findExceeded(usage, items === this.worker.items ? items : undefined);

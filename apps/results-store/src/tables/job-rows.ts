@@ -12,6 +12,7 @@ import {
   jobRecordSchema,
   weakSandboxSchema,
 } from '@das/contracts';
+import { compileIfHot } from '@das/messaging';
 import { type JobFacts, getAge, getOverdue } from '@das/store';
 import { type JobId, getErrorMessage } from '@das/kernel';
 import { encodePartKind, encodeEndedState } from './codes.js';
@@ -105,7 +106,7 @@ export function requireRow<T>(id: JobId, row: T | undefined): T {
 export function toJobRecord(row: RecordRow): JobRecord {
   try {
     const record = decodeJob(row);
-    const issue = jobRecordSchema.safeParse(record).error?.issues[0];
+    const issue = compileIfHot(jobRecordSchema).safeParse(record).error?.issues[0];
     return issue ? toUnreadableRecord(row, `${issue.path.join('.')}: ${issue.message}`) : record;
   } catch (thrown) {
     return toUnreadableRecord(row, getErrorMessage(thrown));

@@ -1,5 +1,5 @@
 import { promisify } from 'node:util';
-import { constants, deflateRaw, inflateRaw } from 'node:zlib';
+import { constants, deflateRaw, deflateRawSync, inflateRaw } from 'node:zlib';
 
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
@@ -13,6 +13,8 @@ const worthwhile = 0.9;
  * space, the data is stored uncompressed. This saves time, because compressing random bytes takes longer than storing them.
  */
 const sampleBytes = 16 * 1024;
+/** Data up to this size is compressed in the main thread (bytes), because a round trip to the thread pool would cost more. */
+const directBytesMax = 4 * 1024;
 /** Maximum uncompressed size in bytes. Blocks, output rows and chunks are never larger than a page. */
 const unpackedBytesMax = 2 * 1024 * 1024;
 
@@ -22,7 +24,7 @@ export interface Packed {
 }
 
 /**
- * Compresses data if that saves enough space. Does not block the event loop. Compression level 1 takes half the time of the default level,
+ * Compresses data if that saves enough space. Blocks the event loop only for small data. Compression level 1 takes half the time of the default level,
  * and its output is only a tenth larger.
  */
 export async function pack(data: Uint8Array): Promise<Packed> {
@@ -36,7 +38,8 @@ export async function pack(data: Uint8Array): Promise<Packed> {
 
 /** Returns the compressed data, or undefined if that does not save enough space. */
 async function compress(data: Uint8Array): Promise<Uint8Array | undefined> {
-  const small = await deflate(data, { level: 1, chunkSize: data.length });
+  const options = { level: 1, chunkSize: data.length };
+  const small = data.length <= directBytesMax ? deflateRawSync(data, options) : await deflate(data, options);
   return small.length < data.length * worthwhile ? small : undefined;
 }
 

@@ -138,14 +138,14 @@ export class Jobs {
 
   /**
    * Waits up to `ms` until the job has ended, and returns the job in its current state. The announcement of the end can be lost, so this
-   * method also polls the store every `endPollMs`.
+   * method also polls the store, first after `endPollMs`, and then less often.
    */
   async waitForEnd(job: JobId, signal: JobEndSignal, ms: number): Promise<JobWithCounts> {
     const { clock } = this;
     const until = clock.monotonic() + ms;
-    for (;;) {
+    for (let pauseMs: number = apiLimits.endPollMs; ; pauseMs = Math.min(2 * pauseMs, apiLimits.eventsPollMs)) {
       const left = until - clock.monotonic();
-      await signal.wait(Math.min(Math.max(0, left), apiLimits.endPollMs));
+      await signal.wait(Math.min(Math.max(0, left), pauseMs));
       // Reset the signal, so that the next wait does not end immediately. Otherwise this loop would run without pauses if the end of the
       // job was announced, but the store does not confirm it.
       signal.forget();

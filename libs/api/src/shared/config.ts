@@ -73,7 +73,7 @@ export const apiLimits = {
   /** Maximum number of nodes that are checked for a virtual environment at the same time. Each check may start an interpreter. */
   venvNodesAtOnce: 4,
   inspectedScriptsMax: 256,
-  /** While a request waits for the end of a job, it polls the store at this interval, because the message `store.job-ended` can be lost. */
+  /** While a request waits for the end of a job, it first polls the store after this time, because the message `store.job-ended` can be lost. */
   endPollMs: 500,
   /** A follower reads results at this interval, because their announcements can be lost. It is also the interval of its keep-alives. */
   followPollMs: 1_000,

@@ -6,6 +6,7 @@ import type { BusLog } from '../log.js';
 import type { BusMessage, Envelope } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
 import { callContext } from './call-context.js';
+import { compileIfHot } from './hot-schemas.js';
 import type { SenderCheck } from './senders.js';
 import { toLinkedContext } from './tracing.js';
 
@@ -44,7 +45,7 @@ export function createSubscriber<Body>(
     let failed = 'dropped an invalid announcement';
     try {
       const { body, raw } = decodeBody(message);
-      const valid = parseValid(announcement.body, body, announcement.name);
+      const valid = parseValid(compileIfHot(announcement.body), body, announcement.name);
       checkSender?.(valid, from);
       failed = 'the handler of an announcement failed';
       const sender = toLinkedContext(message.envelope.traceparent, ownContext);

@@ -7,6 +7,7 @@ import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
 import type { TypedReply, CallContext } from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
 import { callContext } from './call-context.js';
+import { compileIfHot } from './hot-schemas.js';
 import { RunningRequests } from './running-requests.js';
 import type { SenderCheck } from './senders.js';
 import { SpanKind, toRemoteContext, runInSpan } from './tracing.js';
@@ -35,7 +36,7 @@ export function createRequestHandler<Request, Result>(
   const handleMessage = async (message: BusMessage): Promise<Reply> => {
     try {
       const { body, raw } = decodeBody(message);
-      const request = parseValid(operation.request, body, operation.name);
+      const request = parseValid(compileIfHot(operation.request), body, operation.name);
       checkSender?.(request, parseSender(message.subject));
       return replyTo(message, operation, await handler(request, callContext(message, raw)));
     } catch (error) {
