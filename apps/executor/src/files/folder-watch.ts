@@ -11,7 +11,7 @@ const nearReserve = { checkMs: 20, multiple: 5 };
 const pauseMsMin = 400;
 /** The interval is at least this multiple of the last measurement's duration, so that a folder with many files costs little CPU time. */
 const pauseFactor = 20;
-/** Above this multiple of the reserve, no disk reaches the reserve within `pauseMsMin`. Only a large disk can have so much space. */
+/** Above this multiple of the reserve, no disk reaches the reserve within `pauseMsMin`. A small disk never exceeds it. */
 const ampleMultiple = 10;
 /** A worker whose folder is smaller is not the reason for a full disk (bytes). */
 const harmlessBytes = 2 ** 20;
