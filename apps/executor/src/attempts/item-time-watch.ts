@@ -17,15 +17,17 @@ export function watchItemTime(
   onExceeded: (item: number | undefined) => void,
   isWaiting: () => boolean,
 ): Cancel {
-  let current = worker.readPosition().item;
+  let last = worker.readPosition();
   let checkedMs: number = clock.monotonic();
   let ranMs = 0;
   const cancel = clock.callEvery(Math.min(checkMsMax, itemMs / checksPerLimit), () => {
-    const { item, startedUpTo = 0 } = worker.readPosition();
+    const position = worker.readPosition();
+    const { item, startedUpTo = 0 } = position;
     const nowMs = clock.monotonic();
-    if (item !== current) ranMs = 0;
+    // After a failure, a command starts again with fewer items. The time of the failed process was not the time of its first item.
+    if (item !== last.item || startedUpTo < (last.startedUpTo ?? 0)) ranMs = 0;
     else if (!worker.waitsForUs && !isWaiting()) ranMs += nowMs - checkedMs;
-    [current, checkedMs] = [item, nowMs];
+    [last, checkedMs] = [position, nowMs];
     if (ranMs < itemMs * Math.max(1, startedUpTo - (item ?? startedUpTo))) return;
     cancel();
     onExceeded(item);
