@@ -253,11 +253,11 @@ function onAdvanceReply(
   scheduler: SchedulerState,
   { epoch, request, reply, refusal }: Extract<SchedulerEvent, { kind: 'advanceReplied' }>,
 ): SchedulerEffect[] {
-  const { job, parts } = request;
+  const { job, parts, unlessDone } = request;
   if (reply?.outcome === 'staleTerm') return endTerm(scheduler, scheduler.term + 1);
   if (epoch !== scheduler.epoch) return [];
   if (reply === undefined) scheduler.queue.push({ kind: 'advanced', job, outcome: 'partsOpen', parts: [], refusal });
-  else scheduler.queue.push({ kind: 'advanced', job, outcome: reply.outcome, record: reply.job, parts });
+  else scheduler.queue.push({ kind: 'advanced', job, outcome: reply.outcome, record: reply.job, parts, unlessDone });
   return [];
 }
 

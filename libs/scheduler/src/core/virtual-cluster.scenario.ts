@@ -20,7 +20,6 @@ interface VirtualNode {
   readonly name: NodeId;
   readonly slots: number;
   readonly lister: AttemptLister;
-  readonly waiting: Assignment[];
   readonly running: Map<Assignment, { readonly at: number; readonly itemMs: number }>;
   isAlive: boolean;
 }
@@ -37,7 +36,6 @@ export class VirtualCluster {
   saveMs = 5;
   readonly #timers = new RankedQueue<() => void>();
   readonly #byName = new Map<NodeId, VirtualNode>();
-  readonly #tick = (): void => this.handle({ kind: 'tick' });
   #timersSet = 0;
 
   /**
@@ -63,7 +61,7 @@ export class VirtualCluster {
   addNodes(count: number, slots: number): void {
     for (let i = 0; i < count; i += 1) {
       const name = parseNodeId(`node-${this.nodes.length}`);
-      const node = { name, slots, lister: new AttemptLister(), waiting: [], running: new Map(), isAlive: true };
+      const node = { name, slots, lister: new AttemptLister(), running: new Map(), isAlive: true };
       this.nodes.push(node);
       this.#byName.set(name, node);
       this.#wait((1_000 * i) / count, () => this.#repeat(1_000, () => this.#sendHeartbeat(node)));
@@ -98,7 +96,7 @@ export class VirtualCluster {
   }
 
   #perform(effect: SchedulerEffect): void {
-    if (effect.kind === 'planAt') this.#wait(Math.max(0, effect.at - this.now), this.#tick);
+    if (effect.kind === 'planAt') this.#wait(0, () => this.handle({ kind: 'tick' }));
     else if (effect.kind === 'advance') this.isDone = true;
     else if (effect.kind === 'save') {
       const { leaderRef, attempts, ended } = effect.request;
@@ -107,21 +105,17 @@ export class VirtualCluster {
       this.totals.ended += ended.length;
       this.#wait(this.saveMs + attempts.length / 10, () => this.handle({ kind: 'saved', ...leaderRef, reply }));
     } else if (effect.kind === 'send') {
-      const node = this.#byName.get(effect.node)!;
       this.totals.sends += 1;
-      node.waiting.push(...effect.request.assignments);
-      this.#start(node);
+      this.#start(this.#byName.get(effect.node)!, effect.request.assignments);
     } else if (effect.kind === 'stop') {
-      const { waiting, running } = this.#byName.get(effect.node)!;
+      const { running } = this.#byName.get(effect.node)!;
       const keys = new Set(effect.request.attempts.map(toAttemptKey));
-      waiting.splice(0, waiting.length, ...waiting.filter((one) => !keys.has(toAttemptKey(one))));
       for (const one of running.keys()) if (keys.has(toAttemptKey(one))) running.delete(one);
-      this.#start(this.#byName.get(effect.node)!);
     }
   }
 
-  #start(node: VirtualNode): void {
-    for (const assignment of node.waiting.splice(0, node.slots - node.running.size)) {
+  #start(node: VirtualNode, assignments: readonly Assignment[]): void {
+    for (const assignment of assignments) {
       const { from, to, timeSlice } = assignment;
       const itemMs = this.itemMs * (0.8 + 0.4 * ((this.#timersSet * 0.618_034) % 1));
       const items = Math.min(to - from, Math.ceil((timeSlice?.runMs ?? Number.POSITIVE_INFINITY) / itemMs));
@@ -139,18 +133,14 @@ export class VirtualCluster {
     this.totals.items += items;
     this.totals.busyMs += busyMs;
     this.totals.parts += 1;
-    this.#start(node);
     const report = { kind: 'map' as const, outcome: 'committed' as const, items, busyMs, children, failed: [] };
     const finished = { attempt: { job, generation, part, attempt }, node: node.name, ...report };
     this.handle({ kind: 'attemptFinished', finished });
   }
 
-  #sendHeartbeat({ name, slots, lister, waiting, running, isAlive }: VirtualNode): void {
+  #sendHeartbeat({ name, slots, lister, running, isAlive }: VirtualNode): void {
     if (!isAlive) return;
-    const all = [...running.keys(), ...waiting].map((assignment): NodeAttempt => {
-      const { job, generation, part, attempt } = assignment;
-      const run = running.get(assignment);
-      if (run === undefined) return { job, generation, part, attempt, phase: 'queued', items: 0, runningMs: 0 };
+    const all = [...running].map(([{ job, generation, part, attempt }, run]): NodeAttempt => {
       const runningMs = this.now - run.at;
       const [items, itemMs] = [Math.floor(runningMs / run.itemMs), runningMs % run.itemMs];
       return { job, generation, part, attempt, phase: 'running', items, runningMs, itemMs };

@@ -1,6 +1,5 @@
 import { type Decision, type JobRecord, type OpenPart, limits, formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { markSent } from './plan.js';
 import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
 
 const hook = formatPartId('hook', 0, 1, 0);
@@ -122,14 +121,6 @@ describe('a job with a saved decision', () => {
     expect(cluster.finish(attempt!, { outcome: 'abandoned', reason: 'no room' }).advances).toMatchObject([
       { to: 'failed', failure: { code: 'PART_RETURNED', part: hook } },
     ]);
-  });
-
-  it('starts the cooldown when the end of the attempt is saved, as the store does', () => {
-    const { cluster } = decide('succeeded');
-    const lost = cluster.do({ kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead' });
-    markSent(cluster.state, lost, cluster.wait(1_500).now);
-    expect(cluster.wait(limits.hookCooldownMs - 1).do({ kind: 'tick' }).attempts).toEqual([]);
-    expect(cluster.wait(1).do({ kind: 'tick' }).attempts).toMatchObject([{ part: hook, attempt: 2 }]);
   });
 
   it('keeps its running hook and reloads when the reply with the decision is late', () => {

@@ -16,6 +16,7 @@ import { setDeadline } from './conditions/deadlines.js';
 import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
+import { awaitSuccess } from './failed-items.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
 import { recordCopyCommit, recordCopyReturn } from './conditions/copies.js';
 import { stopLosers } from './second-attempts/second-attempts.js';
@@ -75,6 +76,8 @@ export type AssignerEvent =
       readonly outcome: 'advanced' | 'partsOpen' | 'decided' | 'jobEnded';
       readonly record?: JobRecord | undefined;
       readonly parts: readonly NewPart[];
+      /** The request was to fail the job unless an item has succeeded. */
+      readonly unlessDone?: boolean | undefined;
       /** The reason why a retry can never succeed. Omitted if a retry may succeed. */
       readonly refusal?: Failure | undefined;
     }
@@ -273,6 +276,7 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   const isLate = !job.advancing || job.record.decision !== undefined;
   job.advancing = false;
   state.changed.add(event.job);
+  if (event.outcome === 'partsOpen' && event.unlessDone === true && awaitSuccess(job, now)) return;
   if (event.outcome !== 'advanced') return reloadAfterError(state, event.job, event.refusal, now);
   job.storeErrors = undefined;
   if (event.record === undefined || event.record.finishedAt !== undefined) return removeJob(state, event.job, now);

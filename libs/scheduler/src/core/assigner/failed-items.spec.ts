@@ -65,6 +65,17 @@ describe('a job with failed items', () => {
     if (ends) expect(advances[0]?.failure?.hint).toMatch(/none succeeded/);
   });
 
+  it('waits once for the report of a success that only the store knows, before it reloads the job', () => {
+    const cluster = Scenario.withNode(2);
+    const record = twoParts({ itemsPerPart: 20 });
+    const [first] = cluster.load(record).attempts;
+    const refusal = { kind: 'advanced', job: first!.job, outcome: 'partsOpen', unlessDone: true, parts: [] } as const;
+    cluster.finish(first!, { items: 0, failed: failures(20) });
+    expect(cluster.do(refusal)).toMatchObject({ loads: [], advances: [] });
+    expect(cluster.wait(500).do({ kind: 'tick' }).advances).toHaveLength(1);
+    expect(cluster.do(refusal).loads).toEqual(['j']);
+  });
+
   it('starts only retries after 20 failures without a success', () => {
     const cluster = Scenario.withNode(1);
     const [first] = cluster.load(createJobRecord('j', 1_000, { spec: optionsWith({ itemsPerPart: 30 }) })).attempts;

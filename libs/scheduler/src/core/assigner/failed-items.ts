@@ -29,6 +29,17 @@ export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
   return { failure: describeFailure(job, failed, `${failed} items failed${tolerated}; this is the first`) };
 }
 
+/** Time in which the report of a commit normally arrives (ms). */
+const reportMs = 500;
+
+/** Pauses a job until the report of a success that the store already has. Returns false if the job has already paused in vain. */
+export function awaitSuccess(job: TrackedJob, now: number): boolean {
+  if (job.storeErrors !== undefined) return false;
+  if (isHopeless(job, countFailedItems(job)))
+    job.storeErrors = { count: 1, refusals: 0, failure: undefined, pausedUntil: now + reportMs };
+  return true;
+}
+
 /** Returns whether no further part of the job may start, because too many items failed. */
 export const isHalted = (job: TrackedJob): boolean =>
   job.record.spec.options.halt !== undefined && job.record.decision === undefined && exceedsTolerance(job);

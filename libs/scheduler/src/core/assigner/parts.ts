@@ -143,7 +143,7 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
   releaseAttempt(state, job, live);
   part.former = live;
   state.changed.add(live.ref.job);
-  if (part.live.size === 0) job.pending.push(part, now);
+  if (part.live.size === 0 && !job.repairs.has(part.part)) job.pending.push(part, now);
   outdateReads(state, job, part.part);
 }
 

@@ -6,7 +6,6 @@ import {
   type JobSpec,
   type JobState,
   type NewPart,
-  limits,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
@@ -197,15 +196,6 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
       const live = state.jobs.get(job)?.parts.get(part)?.live.get(attempt);
       if (live !== undefined) live.sentAt = now;
     }
-  }
-  // The store starts the cooldown of a hook when it saves the end of the attempt. So the leader starts its own cooldown again after the
-  // save. Otherwise, the leader could start the next attempt too early, and the store would reject it.
-  for (const { job, part } of planned.ended) {
-    const tracked = state.jobs.get(job);
-    const hook = tracked?.parts.get(part);
-    if (hook?.kind !== 'hook' || hook.live.size > 0 || tracked?.repairs.has(part) !== false) continue;
-    hook.cooldownUntil = now + limits.hookCooldownMs;
-    tracked.pending.push(hook, now);
   }
 }
 

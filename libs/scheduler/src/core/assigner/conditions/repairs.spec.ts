@@ -98,6 +98,13 @@ describe('the repair of a range', () => {
     expect(answer(planned, [openPart('map', 10, 11, { tries: 1 })]).attempts).toMatchObject([{ part: 'map:10-11~1' }]);
   });
 
+  it('keeps its part out of the queue if the attempt ends during a reload', () => {
+    refuse();
+    cluster.do({ kind: 'jobsStale', jobs: [job] });
+    cluster.finish(first, { outcome: 'abandoned' });
+    expect(cluster.state.jobs.get(job)?.pending.size).toBe(0);
+  });
+
   it('keeps the children of a part in place', () => {
     const { copying } = cluster.state.jobs.get(job)!;
     copying.pin(first.part);
