@@ -1,7 +1,6 @@
 // @tier always
 import type { CommandSpec } from '@das/contracts';
 import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
-import { mapRange, runPart } from '../testing/runtime-parts.js';
 
 const second = { cpuMs: 1_000 };
 
