@@ -153,7 +153,7 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--timeout',
     unit: 'duration',
     group: 'failures',
-    help: 'time without progress after which an attempt is stopped',
+    help: 'time without progress after which an attempt is stopped; see also --max-time',
     fallback: 'none',
   }),
   deadlineMs: defineOption(z.int().min(1_000).max(limits.deadlineMsMax), {

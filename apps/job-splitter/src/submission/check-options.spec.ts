@@ -28,7 +28,7 @@ it.each<[Partial<Submission>, JobSpec['language'], string | undefined]>([
 });
 
 it('suggests --items-per-slot only if the concurrency exceeds the slots', () => {
-  expect(explainConcurrency(100, 4)).toEqual([expect.stringContaining('--items-per-slot 25 runs 100')]);
+  expect(explainConcurrency(5, 2)).toEqual([expect.stringContaining('--concurrency 1 --items-per-slot 5 runs 5')]);
   expect([...explainConcurrency(4, 4), ...explainConcurrency(4, 0)]).toEqual([]);
 });
 
