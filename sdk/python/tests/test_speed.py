@@ -1,17 +1,28 @@
 """Chunks and shared arrays only save time. These tests show that they are used, and that they change no answer."""
 
+import importlib
 import os
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-import numpy
 import pytest
 from helpers import wait_until
 
-from das_node import Executor, WorkerCrashed
+from das_node import Executor, WorkerCrashed, chunks
 from das_node.shared_arrays import SharedArrays
 
 COUNT = 6_000
+
+
+@pytest.fixture(autouse=True)
+def wait_for_probes(monkeypatch):
+    """A worker that starts slowly must not decide whether there are chunks."""
+    monkeypatch.setattr(chunks, 'PROBE_PATIENCE', 3600)
+
+
+@pytest.fixture
+def numpy():
+    return importlib.import_module('numpy')
 
 
 def count_items(results):
@@ -82,7 +93,7 @@ def test_calls_share_no_list_even_if_they_follow_chunks(cluster):
     assert lengths == [*range(1_500), *[1] * 500]
 
 
-def test_an_array_keeps_its_content_from_the_submission(cluster):
+def test_an_array_keeps_its_content_from_the_submission(cluster, numpy):
     def run(executor):
         array, futures = numpy.zeros(100_000), []
         for step in range(6):
@@ -110,10 +121,17 @@ def test_a_worker_that_cannot_open_the_memory_gets_the_array_from_the_cluster(ru
     assert run_python(program) == ['0 100000 200000 300000']
 
 
-def test_calls_use_one_copy_of_an_array_until_it_changes():
+def test_calls_use_one_copy_of_an_array_until_it_changes(numpy):
     arrays, data = SharedArrays(), numpy.zeros(1001, numpy.uint8)
     first = arrays.share(data, memoryview(data), time.monotonic())
     assert arrays.share(data, memoryview(data), time.monotonic()) is first
     data[-1] = 1
     second = arrays.share(data, memoryview(data), time.monotonic())
     assert (first.view[-1], second.view[-1]) == (0, 1)
+
+
+def test_slow_calls_are_all_sent_before_the_first_one_ends(cluster, monkeypatch):
+    monkeypatch.setattr(chunks, 'PROBE_PATIENCE', 0.01)
+    results = cluster.map(time.sleep, [3600] * 2_500)
+    wait_until(lambda: count_items(results) == 2_500)
+    results.cancel()

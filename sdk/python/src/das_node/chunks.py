@@ -30,7 +30,8 @@ Rows = Sequence[tuple[Any, ...]]
 BLOCK_CALLS = 1_000
 # Even the largest chunk must fit into a request that is nearly full.
 BLOCK_BYTES = 128 * 1024
-# At least this many calls run alone, to measure their time. The others wait for half of them, or for this time (s).
+# At least this many calls run alone, to measure their time. The others wait for half of them. In case the calls are
+# slow and more nodes could run them, one further block follows after each such time (s).
 PROBES_MIN = 256
 PROBE_PATIENCE = 2.0
 # The cluster applies these keywords to an item, but the caller means a call.
@@ -103,6 +104,7 @@ class Chunker:
         if self.is_abandoned or not rest:
             return chunks
         if len(sizes) == sizes.maxlen or time.monotonic() >= self._patient_until:
+            self._patient_until = time.monotonic() + PROBE_PATIENCE
             return chunks + self._cut(block, probes, median_low(sizes or [1]))
         return [*chunks, Chunk(self, block.moment, None, block.index + probes, rest)]
 
