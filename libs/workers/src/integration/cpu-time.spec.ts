@@ -20,8 +20,8 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
   }, 60_000);
 
   const burn = 'import time\nuntil = time.process_time() + 0.4\nwhile time.process_time() < until: pass';
-  it.each<[string, string, CommandSpec?]>([
-    ['a script', `def map(item):\n    exec(${JSON.stringify(burn)}, {})\n    return item\n`],
+  it.each<[string, string, CommandSpec | undefined]>([
+    ['a script', `def map(item):\n    exec(${JSON.stringify(burn)}, {})\n    return item\n`, undefined],
     ['a command', `python3 -c '${burn}'`, { ...plainCommand, perItem: true }],
     ['a command that reads many lines', `python3 -c '${burn.replace('0.4', '1.5')}'; cat`, plainCommand],
   ])(
