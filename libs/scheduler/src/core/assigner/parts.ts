@@ -18,7 +18,7 @@ import {
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import type { EndCause } from './checks/incidents.js';
-import { countUsableSlots } from './capacity/usable-slots.js';
+import { countUsableSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';

@@ -10,7 +10,7 @@ import {
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
-import { countUsableSlots } from './capacity/usable-slots.js';
+import { countUsableSlots } from './conditions/usable-slots.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
   type AssignerState,

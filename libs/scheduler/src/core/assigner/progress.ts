@@ -1,7 +1,7 @@
 import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
-import { countUsableSlots } from './capacity/usable-slots.js';
+import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
 type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;

@@ -1,7 +1,7 @@
 import { lacksNodes } from '@das/contracts';
 import type { WaitingJob } from '../conditions/waiting.js';
 import type { AssignerState, TrackedJob } from '../state.js';
-import { getAttemptsMax } from './usable-slots.js';
+import { getAttemptsMax } from '../conditions/usable-slots.js';
 
 /** A further slot is worthwhile if it has work for this time (ms). A new machine needs about as long to start. */
 const workPerSlotMs = 60_000;

@@ -1,4 +1,4 @@
-import { countUsableSlots } from '../capacity/usable-slots.js';
+import { countUsableSlots } from '../conditions/usable-slots.js';
 import { countOpen } from '../queues/tracked-node.js';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countSlots, toAttemptKey } from '../state.js';
 

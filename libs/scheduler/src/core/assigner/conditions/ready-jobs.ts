@@ -1,5 +1,5 @@
 import type { JobId, NodeId } from '@das/kernel';
-import { getAttemptsMax } from '../capacity/usable-slots.js';
+import { getAttemptsMax } from './usable-slots.js';
 import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';

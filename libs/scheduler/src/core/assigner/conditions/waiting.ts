@@ -13,7 +13,7 @@ import {
 import { explainMissingFiles } from './copies.js';
 import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
-import { getAttemptsMax } from '../capacity/usable-slots.js';
+import { getAttemptsMax } from './usable-slots.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';

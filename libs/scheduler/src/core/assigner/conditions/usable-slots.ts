@@ -1,5 +1,5 @@
 import { calculateStartGapMs, countNeededSlots, fitsAnySlot } from '@das/contracts';
-import { isFinal, isSuitable } from '../conditions/compatibility.js';
+import { isFinal, isSuitable } from './compatibility.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 
 /**
