@@ -62,8 +62,10 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
   it('elects another node in a higher term when the leader is stopped, and the stopped node returns as a follower', async () => {
     const { leader, term } = await coordinators.next((message) => !message.resigned);
     const next = coordinators.next((message) => message.term > term && !message.resigned);
+    // The message can still be on its way when the service has closed.
+    const resignation = coordinators.next((message) => message.term === term && message.resigned);
     await services.get(leader)?.close();
-    expect(coordinators.all.some((message) => message.term === term && message.resigned)).toBe(true);
+    await resignation;
     const successor = await next;
     expect(successor.leader).not.toBe(leader);
     expect(store.leader).toBe(successor.leader);
