@@ -42,7 +42,7 @@ def open_pool():
     if PRODUCT == 'das':
         from das_node import Cluster
 
-        with Cluster() as cluster:
+        with Cluster(sandbox=False) as cluster:
             yield cluster.submit, cluster.map
     elif PRODUCT == 'dask':
         import dask.bag
@@ -61,9 +61,12 @@ def open_pool():
 
 @contextmanager
 def open_backend():
+    options = {}
     if PRODUCT == 'das':
-        import das_node.joblib  # noqa: F401
-    with open_dask() if PRODUCT == 'dask' else nullcontext(), joblib.parallel_backend(PRODUCT, n_jobs=SLOTS):
+        import das_node.joblib
+
+        options['cluster'] = das_node.Cluster(sandbox=False)
+    with open_dask() if PRODUCT == 'dask' else nullcontext(), joblib.parallel_backend(PRODUCT, n_jobs=SLOTS, **options):
         yield
 
 

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 Rows = Sequence[tuple[Any, ...]]
 
 BLOCK_CALLS = 1_000
+SHORT_CHUNK_CALLS = 50
 # Even the largest chunk must fit into a request that is nearly full.
 BLOCK_BYTES = 128 * 1024
 # At least this many calls run alone, to measure their time. The others wait for half of them. In case the calls are
@@ -95,6 +96,11 @@ class Chunker:
     @is_abandoned.setter
     def is_abandoned(self, value: bool) -> None:
         self._tally.is_abandoned = value
+
+    @property
+    def has_short_calls(self) -> bool:
+        """Whether the latest calls were so short, and their results so small, that a chunk has many."""
+        return bool(self._sizes) and self._sizes[-1] >= SHORT_CHUNK_CALLS
 
     def divide(self, block: Chunk) -> list[Call]:
         """Returns the chunks of a block, followed by the part of it that must still wait."""

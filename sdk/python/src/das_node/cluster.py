@@ -146,6 +146,8 @@ class Cluster:
     ) -> Results[Any] | DurableResults[Any]:
         """Like the built-in `map`. Reads at most 10,000 items or 8 MiB ahead of the results, so the input may be endless.
 
+        For a list or a range whose calls take less than 0.2 ms, the limit is 100,000 items.
+
         Args:
             name: Makes the map durable. It reads all items at once, and continues without this process. A later map
                 with this name computes only the calls that are new, have raised, or whose function has changed.

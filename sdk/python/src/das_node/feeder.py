@@ -16,6 +16,8 @@ from .pool import Pool
 from .tally import Tally
 
 AHEAD_CALLS = 10_000
+# With the usual limit, very short calls would need a request every few milliseconds.
+AHEAD_SHORT_CALLS = 100_000
 AHEAD_BYTES = 8 * 1024 * 1024
 # Requests are expensive. So calls are queued in groups, and only when less than this share of the limit is in use.
 GROUP_CALLS = 2_500
@@ -51,6 +53,7 @@ class Feeder:
         self._rows: Iterator[tuple[Any, ...]] = zip(*iterables)
         self._moment = pool.launcher.capture()
         self._calls_max, self._bytes_max = ahead
+        self._is_default_limit = ahead == (AHEAD_CALLS, AHEAD_BYTES)
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
         self._calls_min = 2 * pool.launcher.slots
         self._released = 0
@@ -74,6 +77,8 @@ class Feeder:
     def is_hungry(self) -> bool:
         """Returns whether there is room for enough calls to be worth a request."""
         ahead = self.count - self._released
+        if self._is_default_limit:
+            self._calls_max = AHEAD_SHORT_CALLS if self._chunker and self._chunker.has_short_calls else AHEAD_CALLS
         has_bytes = self._bytes < self._bytes_max * REFILL_SHARE or ahead < self._calls_min
         return not self.is_exhausted and has_bytes and ahead < self._calls_max * REFILL_SHARE
 
@@ -90,7 +95,7 @@ class Feeder:
         """Returns the next calls for which there is room. A single call that has no item has failed already."""
         group: list[Call] = []
         room = int(min(size, self._calls_max - (self.count - self._released)))
-        if room and (block := self._read_block(min(room, BLOCK_CALLS))):
+        if room > 0 and (block := self._read_block(min(room, BLOCK_CALLS))):
             return [block]
         for _ in range(room):
             if self._bytes >= self._bytes_max and len(self._sizes) >= self._calls_min:
