@@ -18,6 +18,7 @@ from .configured import read_configuration
 from .connection import Connection
 from .definitions import Encoded
 from .errors import warn
+from .feeder import are_plain
 from .fingerprints import Fingerprints
 from .launcher import Launcher
 from .models import ENDED, JobView
@@ -60,8 +61,7 @@ class DurableMap:
         self._moment = launcher.capture()
 
     def _read_input(self, iterables: Sequence[Iterable[Any]], fingerprints: Fingerprints, began: float) -> None:
-        # Other iterables, such as data loaders, can yield the same array again with other contents.
-        is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
+        is_plain = are_plain(iterables)
         computes = [fingerprints.compute_once if type(one) is repeat else fingerprints.compute for one in iterables]
         counts = Counter[bytes]()
         for args in zip(*iterables):

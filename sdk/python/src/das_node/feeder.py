@@ -33,6 +33,11 @@ def count_calls(iterables: Sequence[Iterable[Any]]) -> int | None:
     return min(sizes) if sizes and len(sizes) == len(finite) else None
 
 
+def are_plain(iterables: Sequence[Iterable[Any]]) -> bool:
+    """Returns whether all items exist already. A data loader can yield the same array again with other contents."""
+    return all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
+
+
 class Feeder:
     """Runs in the thread that reads the results, because iterables such as database cursors belong to one thread."""
 
@@ -63,8 +68,7 @@ class Feeder:
         self._began = time.monotonic()
         # A generator can block.
         self._is_static = all(isinstance(iterable, (Sized, repeat)) for iterable in iterables)
-        # Other iterables, such as data loaders, can yield the same array again with other contents.
-        self._is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
+        self._is_plain = are_plain(iterables)
         self._function = encode_map_function(fn, pool.launcher.objects, self._began)
         probes = count_probes(tally.total, pool.launcher.slots, pool.launcher.keywords) if self._is_plain else None
         self._chunker = Chunker(tally, self._function, probes, pool.put_back) if probes else None
