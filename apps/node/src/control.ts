@@ -1,6 +1,8 @@
 /** Message from a node to the supervisor that started it. */
 export type Notice =
   | { readonly kind: 'started'; readonly rest: string | undefined }
+  /** The NATS servers have announced these addresses. */
+  | { readonly kind: 'brokers'; readonly addresses: readonly string[] }
   /** The executor asks the supervisor to stop the node. */
   | { readonly kind: 'retired'; readonly message: string }
   /** `isFinal`: a restart cannot help. */

@@ -7,6 +7,7 @@ import {
   startService,
 } from '@das/platform';
 import { loadService } from './composition.js';
+import { notifySupervisor } from './control.js';
 import type { Environment, RunningNode } from './running-node.js';
 
 /**
@@ -40,13 +41,15 @@ export async function startInProcess(
   return { rest: running.find((service) => service.name === 'job-splitter')?.url, stop: () => closeAll(running) };
 }
 
+const onBrokers = (addresses: readonly string[]): void => void notifySupervisor({ kind: 'brokers', addresses });
+
 async function startNamed(
   name: ServiceName,
   env: Environment,
   onRefused?: (error: CredentialError) => void,
 ): Promise<RunningService> {
   try {
-    return await startService(await loadService(name), env, { onRefused });
+    return await startService(await loadService(name), env, { onRefused, onBrokers });
   } catch (thrown) {
     throw thrown instanceof ConfigError || thrown instanceof CredentialError
       ? thrown

@@ -215,7 +215,7 @@ class LocalCluster implements Cluster {
     this.#stateFile.stopRestoring();
     // A server that is still starting cannot be stopped yet. So first wait until it has started.
     await this.#servers;
-    this.#announced?.stop();
+    await this.#announced?.flush();
     await Promise.allSettled(this.nodes.map((node) => node.stop()));
     await this.#relay?.stop();
     await this.nats?.stop();
@@ -277,8 +277,8 @@ class LocalCluster implements Cluster {
 
   async #findOtherNats(natsUrl: string): Promise<void> {
     if (this.#stopped || this.options.via || isMqttUrl(natsUrl)) return;
-    this.#announced = new AnnouncedServers({ home: this.home, natsUrl, clock: this.#clock, note: this.#note });
-    await this.#announced.start();
+    this.#announced = new AnnouncedServers({ home: this.home, natsUrl, note: this.#note });
+    await this.#announced.load();
   }
 
   async #startPostgres(onUrl: (url: string) => void): Promise<void> {
@@ -306,7 +306,8 @@ class LocalCluster implements Cluster {
     };
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;
-    return new NodeProcess({ name, program, createEnv, logFile, ...this.#watchOptions });
+    const onBrokers = (addresses: unknown) => this.#announced?.record(addresses);
+    return new NodeProcess({ name, program, createEnv, logFile, onBrokers, ...this.#watchOptions });
   }
 
   async #createFolder(name: string, mode = 0o711): Promise<string> {

@@ -20,6 +20,7 @@ const stopWithinMs = 15_000;
 /** Messages that a node process sends over its IPC channel. */
 const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
+  z.object({ kind: z.literal('brokers'), addresses: z.unknown() }),
   z.object({ kind: z.literal('retired'), message: z.string() }),
   z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
 ]);
@@ -56,6 +57,8 @@ export interface NodeOptions extends WatchOptions {
   /** Returns the environment for each start, because the addresses of the servers can change. */
   readonly createEnv: () => Readonly<Record<string, string | undefined>>;
   readonly logFile: string;
+  /** Receives the addresses that the NATS servers have announced to the node. They are not validated. */
+  readonly onBrokers?: (addresses: unknown) => void;
 }
 
 /** Tells a node that Postgres runs. Stays pending if Postgres fails, because that is not a failure of the node. */
@@ -201,6 +204,7 @@ export class NodeProcess implements NodeHandle {
       child.on('message', (message) => {
         const notice = noticeSchema.safeParse(message);
         if (!notice.success) return;
+        if (notice.data.kind === 'brokers') return this.options.onBrokers?.(notice.data.addresses);
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed')
           return reject(notice.data.isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));

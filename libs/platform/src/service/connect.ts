@@ -123,6 +123,13 @@ export async function watchRefusals(
   }
 }
 
+/** Passes the addresses that the servers announce to the listener, now and after each change. Resolves when the connection closes. */
+export async function watchBrokers(bus: NatsMessageBus, listener: (addresses: readonly string[]) => void): Promise<void> {
+  const report = (): void => bus.servers && listener(bus.servers);
+  report();
+  for await (const { type } of bus.connection.status()) if (type === 'update' || type === 'reconnect') report();
+}
+
 const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>
   new StartError(`cannot reach NATS at ${url} (${reason}; tried for ${waitedMs / 1000} s)`, {
     hint: 'start nats-server there, or set DAS_NATS_URL to its address',

@@ -16,7 +16,7 @@ import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
 import { CredentialFile, checkCredential, getCredentialPath, watchExpiry } from '../credentials/credential-file.js';
-import { connectToNats, watchRefusals } from './connect.js';
+import { connectToNats, watchBrokers, watchRefusals } from './connect.js';
 import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
 import { createId } from '../ids.js';
@@ -45,6 +45,8 @@ export interface StartOptions {
   readonly log?: Logger;
   /** Called if the credential of the running service has expired or was revoked. The service cannot work again. */
   readonly onRefused?: ((error: CredentialError) => void) | undefined;
+  /** Receives the addresses of a NATS cluster at the start, and whenever they may have changed. */
+  readonly onBrokers?: (addresses: readonly string[]) => void;
 }
 
 /** Releases the resources of a service, beginning with the newest one. If one step fails, the other steps still run. */
@@ -231,6 +233,7 @@ async function connectToBus(
   const bus = await connect(definition.name);
   if (options.onRefused && credential.current && bus instanceof NatsMessageBus)
     void watchRefusals(bus, config.DAS_NATS_URL, credential, options.onRefused);
+  if (options.onBrokers && bus instanceof NatsMessageBus) void watchBrokers(bus, options.onBrokers);
   const { urgent } = definition;
   const remote = urgent
     ? createPriorityBus(bus, await connect(`${definition.name}-urgent`), urgent, config.DAS_NODE)

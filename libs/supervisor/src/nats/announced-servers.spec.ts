@@ -1,56 +1,38 @@
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
-import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { AnnouncedServers } from './announced-servers.js';
 
-/** A clock whose timeouts never expire. */
-class PatientClock extends SystemClock {
-  override callAfter() {
-    return () => undefined;
-  }
-}
-
-async function findFallback(home: string, natsUrl: string): Promise<string | undefined> {
-  const servers = new AnnouncedServers({ home, natsUrl, clock: new PatientClock(), note: () => undefined });
-  await servers.start();
-  servers.stop();
+/** Starts nodes with the given URL, lets them hear the announcements, and returns their further URLs. */
+async function runNodes(home: string, natsUrl: string, ...announcements: string[][]): Promise<string | undefined> {
+  const servers = new AnnouncedServers({ home, natsUrl, note: () => undefined });
+  await servers.load();
+  for (const addresses of announcements) servers.record(addresses);
+  await servers.flush();
   return servers.fallbackUrl;
 }
 
-/** Starts nodes once while a server announces itself and `others`. Then stops the server, and returns its address. */
-async function joinOnce(home: string, others: readonly string[]): Promise<string> {
-  const server = createServer((socket) => {
-    const info = JSON.stringify({ connect_urls: [address, ...others] });
-    socket
-      .on('error', () => undefined)
-      .resume()
-      .end(`INFO ${info}\r\n`);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await findFallback(home, `nats://${address}`);
-  await once(server.close(), 'close');
-  return address;
-}
-
 describe('the servers that a NATS cluster announces', () => {
-  const others = ['127.0.0.1:1', '[::1]:2'];
+  const all = ['one:1', 'two:2', '[::1]:3'];
 
-  it.each(['nats', 'tls'])('are known at the next start, while the given server is down (%s)', async (scheme) => {
+  it.each(['nats', 'tls'])('are known at the next start (%s)', async (scheme) => {
     const home = createTestFolder();
-    const address = await joinOnce(home, others);
-    expect(await findFallback(home, `${scheme}://${address}`)).toBe(`${scheme}://127.0.0.1:1,${scheme}://[::1]:2`);
+    await runNodes(home, `${scheme}://one:1`, all);
+    expect(await runNodes(home, `${scheme}://one:1`)).toBe(`${scheme}://[::1]:3,${scheme}://two:2`);
+  });
+
+  it('are kept while they are down, and forgotten when they are replaced', async () => {
+    const home = createTestFolder();
+    expect(await runNodes(home, 'nats://one:1', all, ['two:2'], [])).toBe('nats://[::1]:3,nats://two:2');
+    await runNodes(home, 'nats://one:1', ['one:1', 'two:2', 'new:4']);
+    expect(await runNodes(home, 'nats://one:1')).toBe('nats://new:4,nats://two:2');
   });
 
   it('are not used for another cluster', async () => {
     const home = createTestFolder();
-    await joinOnce(home, others);
-    expect(await findFallback(home, 'nats://127.0.0.1:3')).toBeUndefined();
+    await runNodes(home, 'nats://one:1', all);
+    expect(await runNodes(home, 'nats://other:1')).toBeUndefined();
   });
 
   it.each(['a b:1', 'one:1,two:2', 'one:99999'])('are ignored if one is invalid: %s', async (invalid) => {
-    const home = createTestFolder();
-    expect(await findFallback(home, `nats://${await joinOnce(home, [invalid])}`)).toBeUndefined();
+    expect(await runNodes(createTestFolder(), 'nats://one:1', ['two:2', invalid])).toBeUndefined();
   });
 });

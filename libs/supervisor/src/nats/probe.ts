@@ -7,8 +7,6 @@ export interface NatsInfo {
   readonly server_name?: string;
   /** Not validated. */
   readonly version?: unknown;
-  /** The addresses of all servers of its cluster. Not validated. */
-  readonly connect_urls?: unknown;
 }
 
 /** Maximum time to wait for the INFO message of a server (ms). */
