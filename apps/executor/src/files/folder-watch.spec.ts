@@ -40,8 +40,14 @@ describe('the watch of the folder of a worker', () => {
 
   it('limits the scratch files together, and the output files of each item of the current part', async () => {
     expect(await watch({ scratchBytes: 10, ...toOutput({ 2: 99, 3: 20, 4: 20 }) })).toBeUndefined();
-    expect(await watch({}, { scratchBytes: 11 })).toEqual({ limit: 'scratch' });
+    expect(await watch({}, { scratchBytes: 11, reserve: 49.999 })).toEqual({ limit: 'scratch' });
     expect(await watch(toOutput({ 3: 1, 4: 21, 5: 1 }))).toEqual({ limit: 'outputFiles', item: 4 });
+  });
+
+  it('measures less often while the free space stays the same', async () => {
+    const full = { scratchBytes: 11 };
+    expect(await watch({}, full, full)).toBeUndefined();
+    expect(await watch({}, full, full, full, full)).toEqual({ limit: 'scratch' });
   });
 
   it('stops a worker in the reserve of the disk only if its folder grows', async () => {

@@ -13,6 +13,11 @@ const pauseMsMin = 400;
 const pauseFactor = 20;
 /** Above this multiple of the reserve, no disk reaches the reserve within `pauseMsMin`. A small disk never exceeds it. */
 const ampleMultiple = 10;
+/**
+ * A folder cannot grow much while the free space stays the same. So it is measured only after this time (ms), unless the free space changes
+ * by this share of the reserve, which is at most 256 KiB.
+ */
+const quiet = { pauseMs: 4_000, change: 2 ** -12 };
 /** A worker whose folder is smaller is not the reason for a full disk (bytes). */
 const harmlessBytes = 2 ** 20;
 
@@ -36,6 +41,7 @@ export class FolderWatch {
   #totalBytes = 0;
   #dueMs: number;
   #isMeasuring = false;
+  #measured = { atMs: -Infinity, reserve: 0 };
 
   constructor(
     private readonly worker: WatchedWorker,
@@ -62,13 +68,19 @@ export class FolderWatch {
 
   async #checkReserve(): Promise<void> {
     this.#reserve = await this.disk.measureReserve(this.worker.place.folder);
-    if (!this.#isMeasuring && (this.#reserve < 1 || this.clock.monotonic() >= this.#dueMs)) void this.#checkFolder();
+    if (!this.#isMeasuring && (this.#reserve < 1 || this.#isDue(this.clock.monotonic()))) void this.#checkFolder();
+  }
+
+  #isDue(now: number): boolean {
+    const isQuiet = Math.abs(this.#reserve - this.#measured.reserve) < quiet.change;
+    return now >= this.#dueMs && (!isQuiet || now >= this.#measured.atMs + quiet.pauseMs);
   }
 
   async #checkFolder(): Promise<void> {
     this.#isMeasuring = true;
     const { items, place, process } = this.worker;
     const startedMs = this.clock.monotonic();
+    this.#measured = { atMs: startedMs, reserve: this.#reserve };
     const usage = await this.disk.measureFolder(place.folder);
     // This search reads many files in /proc, so it runs only if the disk is nearly full.
     if (this.#reserve < 1) usage.totalBytes += await this.disk.measureDeletedFiles(process.pid, place.folder);
