@@ -28,8 +28,9 @@ export type Query = <Row extends QueryResultRow>(statement: Sql) => Promise<Row[
 
 /**
  * Sends a statement together with the commit of the transaction, which saves a round trip. If the statement fails, the transaction fails.
+ * Pass `changesRows` only if the statement changes at least one row. The commit then needs no {@link waitForStandbySql}.
  */
-export type WriteAtCommit = (statement: Sql) => undefined;
+export type WriteAtCommit = (statement: Sql, certainty?: 'changesRows') => undefined;
 
 /** Resolves with the connection of a transaction, after `begin` has succeeded. */
 type Connect = () => Promise<PoolClient>;
@@ -211,11 +212,15 @@ async function runOnClient<T>(client: PoolClient, act: Transaction<T>): Promise<
     await began;
     return rows;
   };
-  const writeAtCommit: WriteAtCommit = (statement) => void send(() => queryRows(client, statement));
+  let hasWritten = false;
+  const writeAtCommit: WriteAtCommit = (statement, certainty) => {
+    hasWritten ||= certainty === 'changesRows';
+    void send(() => queryRows(client, statement));
+  };
   try {
     const result = await act(query, writeAtCommit, () => began.then(() => client));
     await began;
-    writeAtCommit(waitForStandbySql);
+    if (!hasWritten) writeAtCommit(waitForStandbySql);
     void send(() => client.query('commit'));
     await waitForAnswers();
     return result;

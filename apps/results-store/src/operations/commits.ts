@@ -167,7 +167,8 @@ async function write(
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
   numbers.take(query);
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));
-  writeAtCommit(sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`);
+  const moves = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
+  writeAtCommit(moves, 'changesRows');
   const children = collectRows(({ job, decision }) =>
     decision.children.map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
   );

@@ -51,11 +51,14 @@ export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, li
       part: attempt && (await openPartOfAttempt(query, job.no, attempt)),
     });
     if (outcome === 'stored')
-      writeAtCommit(sql`
+      writeAtCommit(
+        sql`
         with moved as (update jobs set items = ${block.to}, touched_at = ${nowMs}, added_at = ${nowMs} where no = ${job.no})
         insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
         values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.packed},
-          ${block.digest}, ${Buffer.from(stored.data)})`);
+          ${block.digest}, ${Buffer.from(stored.data)})`,
+        'changesRows',
+      );
     if (outcome === 'stored') await referToObjects(query, job, request.objects);
     // A repeated block shows that the client is still active, so its job must not be deleted or cancelled as abandoned.
     if (outcome === 'same') writeAtCommit(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);

@@ -113,6 +113,7 @@ function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsR
   writeAtCommit(
     sql`with made as (${createOpenInsert(inserted)}), changed as (${createOpenUpdate(updated)})
      update jobs set cut = x.cut from ${toTable(cuts, 'no int, cut bigint')} where jobs.no = x.no`,
+    'changesRows',
   );
 }
 
