@@ -124,8 +124,8 @@ export class Scheduler {
         return this.#note(effect);
       case 'wait':
         return void this.context.clock.callAfter(effect.ms, () => this.handle({ kind: 'waited', epoch: effect.epoch }));
-      case 'planAt':
-        return this.#planAt(effect.at);
+      case 'planAgain':
+        return this.#planAgain();
       case 'termEnded':
         return this.onOver(effect.current);
       default:
@@ -133,10 +133,9 @@ export class Scheduler {
     }
   }
 
-  #planAt(at: number): void {
+  #planAgain(): void {
     this.#cancelPlan();
-    const { clock } = this.context;
-    this.#cancelPlan = clock.callAfter(Math.max(0, at - clock.monotonic()), () => this.handle({ kind: 'tick' }));
+    this.#cancelPlan = this.context.clock.callAfter(0, () => this.handle({ kind: 'tick' }));
   }
 
   async #save({ request }: Of<'save'>): Promise<void> {

@@ -36,10 +36,7 @@ const endedAttemptSchema = attemptRefSchema.extend({
   reason: z.string().max(200),
   isReturn: z.boolean().optional().describe('the end counts as a return of the part'),
   slot: count('slot of the attempt').optional(),
-  end: z
-    .enum(['nodeLost', 'queued'])
-    .optional()
-    .describe('nodeLost: its node became unavailable; queued: it never had a slot. Omitted if the node returned it'),
+  end: z.literal('nodeLost').optional().describe('its node became unavailable. Omitted if the node returned it'),
 });
 export type EndedAttempt = z.infer<typeof endedAttemptSchema>;
 

@@ -124,7 +124,10 @@ export async function watchRefusals(
 }
 
 /** Passes the addresses that the servers announce to the listener, now and after each change. Resolves when the connection closes. */
-export async function watchBrokers(bus: NatsMessageBus, listener: (addresses: readonly string[]) => void): Promise<void> {
+export async function watchBrokers(
+  bus: NatsMessageBus,
+  listener: (addresses: readonly string[]) => void,
+): Promise<void> {
   const report = (): void => bus.servers && listener(bus.servers);
   report();
   for await (const { type } of bus.connection.status()) if (type === 'update' || type === 'reconnect') report();

@@ -36,7 +36,7 @@ class CheckedScheduler {
       if (effect.kind === 'save') this.#saving = effect.request.leaderRef.writeSeq;
     }
     for (const effect of effects) if (effect.kind === 'wait') this.handle({ kind: 'waited', epoch: effect.epoch });
-    if (effects.some((effect) => effect.kind === 'planAt' && effect.at <= this.now)) this.handle({ kind: 'tick' });
+    if (effects.some((effect) => effect.kind === 'planAgain')) this.handle({ kind: 'tick' });
   }
   /** Loads a job as a new leader does. All its parts have an attempt on one of the nodes. */
   load(parts: number, on: readonly NodeId[]): void {

@@ -145,7 +145,7 @@ describe('an overloaded leader', () => {
     const record = createJobRecord('large', parts.length, { cut: parts.length });
     const counts = { committed: 0, failed: 0, open: parts.length };
     const countParts = () => scheduler.assigner.jobs.get(record.spec.job)?.parts.size;
-    const pause = [{ kind: 'planAt', at: 0 }];
+    const pause = [{ kind: 'planAgain' }];
     expect(stepScheduler(scheduler, { kind: 'jobLoaded', record, counts, parts, bytesPerItem: 0 }, 0)).toEqual(pause);
     const heartbeat = createHeartbeat(record.spec.contact, 1, []);
     expect(stepScheduler(scheduler, { kind: 'heartbeat', heartbeat }, 0)).toEqual([]);

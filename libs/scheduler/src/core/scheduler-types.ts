@@ -154,8 +154,8 @@ export type SchedulerEffect =
   | { readonly kind: 'wait'; readonly epoch: number; readonly ms: number }
   /** Asks the store to seal or cancel an open job whose idle time or lease has run out. */
   | { readonly kind: 'expire'; readonly job: JobId }
-  /** Sends the event `tick` at this time (monotonic clock). Replaces an earlier `planAt`. */
-  | { readonly kind: 'planAt'; readonly at: number }
+  /** Sends the event `tick` after the timers and messages that are due. Replaces an earlier `planAgain`. */
+  | { readonly kind: 'planAgain' }
   /** The term has ended, because `current` is a newer one. The service must close the scheduler. */
   | { readonly kind: 'termEnded'; readonly current: number };
 

@@ -121,7 +121,7 @@ function makePlans(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   while (hasWork() && scheduler.saving === undefined && !scheduler.closed && now < scheduler.trustedUntil) {
     const hasNews = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
     scheduler.isInterrupted = !applyQueue(scheduler, now);
-    if (scheduler.isInterrupted) effects.push({ kind: 'planAt', at: now });
+    if (scheduler.isInterrupted) effects.push({ kind: 'planAgain' });
     else if (hasNews || needsPlan(assigner, now)) effects.push(...saveNext(scheduler, [plan(assigner, now)], now));
   }
   return effects;

@@ -96,7 +96,7 @@ export class VirtualCluster {
   }
 
   #perform(effect: SchedulerEffect): void {
-    if (effect.kind === 'planAt') this.#wait(0, () => this.handle({ kind: 'tick' }));
+    if (effect.kind === 'planAgain') this.#wait(0, () => this.handle({ kind: 'tick' }));
     else if (effect.kind === 'advance') this.isDone = true;
     else if (effect.kind === 'save') {
       const { leaderRef, attempts, ended } = effect.request;

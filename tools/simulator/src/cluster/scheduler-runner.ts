@@ -56,8 +56,8 @@ export class SchedulerRunner {
         return this.cluster.say(() => `${effect.job}: ${effect.message}`);
       case 'wait':
         return this.process.runAfter(effect.ms, () => this.step(scheduler, { kind: 'waited', epoch: effect.epoch }));
-      case 'planAt':
-        return this.#planAt(scheduler, effect.at);
+      case 'planAgain':
+        return this.#planAgain(scheduler);
       case 'termEnded':
         this.cluster.say(
           () => `${this.process.name}: term ${scheduler.term} has ended, the current term is ${effect.current}`,
@@ -68,9 +68,9 @@ export class SchedulerRunner {
     }
   }
 
-  #planAt(scheduler: SchedulerState, at: number): void {
-    this.#nextPlanAt = at;
-    this.process.runAfter(at - this.process.readClock(), () => {
+  #planAgain(scheduler: SchedulerState): void {
+    const at = (this.#nextPlanAt = this.process.readClock());
+    this.process.runAfter(0, () => {
       if (this.#nextPlanAt !== at) return;
       this.#nextPlanAt = undefined;
       this.step(scheduler, { kind: 'tick' });

@@ -98,7 +98,6 @@ function toSlotAttempt(part: StoredPart, stored: StoredAttempt): SlotAttempt | u
   const { kind, from: item, timing } = part;
   const base = { node, attempt, kind, item, to: endedAt };
   if (state === 'ended') {
-    if (end === 'queued') return undefined;
     const out = end === 'nodeLost' ? 'lost' : 'spare';
     const slot = stored.slot ?? unknownSlot;
     const outrun = stored.reason === outrunReason && { isOutrun: true };

@@ -116,14 +116,13 @@ export function timingRules(given: NewScenario): void {
       expect(spans.start.map((ms) => startedAt + ms)).toEqual(items.map(() => assigned[0]?.attempts[0]?.startedAt));
     });
 
-    it('shows only the attempts of a lost node as lost, and omits those that never had a slot', async () => {
+    it('shows only the attempts of a lost node as lost', async () => {
       const job = await s.create();
-      const [lost, returned, , done, queued] = await s.assign(job, [0, 2, 4, 6, 8, 9]);
+      const [lost, returned, , done] = await s.assign(job, [0, 2, 4, 6, 8]);
       const end = { job, generation: 1, attempt: 1, reason: 'ended' };
       const ended = [
         { ...end, part: lost!, slot: 0, end: 'nodeLost' as const },
         { ...end, part: returned!, slot: 1 },
-        { ...end, part: queued!, end: 'queued' as const },
       ];
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended });
       await s.commit(job, done!, { more: { timing: { slot: 2, phases: [0, 0, 0, 1] } } });
