@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, posix, resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { defineConfig, normalizePath } from 'vite';
+import { readCommit } from './tools/prepare.mjs';
 
 const root = normalizePath(import.meta.dirname);
 const entries = {
@@ -75,6 +76,7 @@ const addStartFiles = {
     const preludes = { node, das: skipParserCompilation, cli: skipParserCompilation };
     const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
     emit('package.json', '{ "type": "commonjs" }\n');
+    emit('commit', readCommit());
     emit('load-bundle.js', readFileSync(resolve(root, 'tools/package/load-bundle.cjs')));
     for (const { name, fileName } of Object.values(bundle).filter(({ isEntry }) => isEntry))
       emit(

@@ -1,6 +1,6 @@
 // Prepares a new clone: installs the npm packages, builds the project, and installs the programs of a cluster. Imports only modules of
 // Node.js before the build, because no package is installed yet. Prints nothing if everything is up to date.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import {
@@ -170,9 +170,30 @@ function buildFingerprint() {
   return sha256([...lines, ...outputs.map((path) => `${path} ${existsSync(join(root, path))}`)].join('\n'));
 }
 
+/** Returns the reply of `git rev-parse`. It is empty without git, and if the sources are not a clone themselves. */
+function askGit(...args) {
+  if (!existsSync(join(root, '.git'))) return '';
+  const { status, stdout } = spawnSync('git', ['rev-parse', ...args], { cwd: root, encoding: 'utf8' });
+  return status === 0 ? stdout.trim() : '';
+}
+
+/** Returns the commit for the version of the build, or an empty text. */
+export const readCommit = () => askGit('HEAD').slice(0, 8);
+
+/** The commit has a file of its own, so that a new commit needs no build. */
+function updateCommit() {
+  const [file, commit] = [join(root, 'dist', 'commit'), readCommit()];
+  // Git refuses to read the clone of another user.
+  if (commit !== '' && commit !== readText(file)) writeStamp(file, commit);
+}
+
+/** Returns the file that git changes with each commit and checkout, if the launcher can watch it. */
+const listGitLog = () =>
+  [askGit('--git-path', 'logs/HEAD')].filter((path) => /^\S+$/.test(path) && existsSync(resolve(root, path)));
+
 /** Lets the launcher `das` skip this program until one of the paths changes after the time `began`. */
 function markChecked(began) {
-  const paths = [...Object.values(listBuildPaths()).flat(), relative(root, stampFile)];
+  const paths = [...Object.values(listBuildPaths()).flat(), relative(root, stampFile), ...listGitLog()];
   const draft = `${checkedFile}.${process.pid}`;
   try {
     writeFileSync(draft, `${paths.join(' ')}\n`);
@@ -211,6 +232,7 @@ export async function prepareBuild() {
     const began = new Date(Date.now() - fileTimeErrorMs);
     await installPackages();
     await build();
+    updateCommit();
     markChecked(began);
   });
 }

@@ -15,7 +15,7 @@ const manifests = ['', 'apps/cli/', 'apps/membership/', 'libs/memberlist/'].map(
 const versioned = [
   ...manifests,
   'package-lock.json',
-  'libs/contracts/src/values/node-identity.ts',
+  'libs/contracts/src/nodes/version.ts',
   'sdk/python/pyproject.toml',
   'infra/helm/das-node/Chart.yaml',
 ];

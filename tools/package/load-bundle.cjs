@@ -120,6 +120,7 @@ class CodeCache {
 /** Runs the chunk `entry` of a program, and returns its exports. The name of the chunk contains a hash of the whole program. */
 module.exports = function loadBundle(program, entry) {
   checkNode();
+  globalThis.dasCommit = attempt(() => fs.readFileSync(join(__dirname, 'commit'), 'utf8'));
   const cache = new CodeCache(program, entry);
   const modules = new Map();
   const load = (id) => {
@@ -131,6 +132,8 @@ module.exports = function loadBundle(program, entry) {
       cache.compile(name).call(chunk.exports, chunk.exports, load, chunk, join(__dirname, name), __dirname);
     } catch (thrown) {
       modules.delete(id);
+      if (thrown.code === 'ENOENT' && thrown.path === join(__dirname, name))
+        throw new Error('das was upgraded or removed while this process ran; run das down, and start it again');
       throw thrown;
     }
     return chunk.exports;

@@ -31,7 +31,6 @@ const files = [
   'docs/**/*.md',
   // `npm run docs` installs the packages of the site there.
   '!docs/node_modules',
-  'apps/cli/package.json',
   'apps/job-splitter/proto/*.proto',
   'libs/{sandbox,workers,workspace}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',

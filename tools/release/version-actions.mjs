@@ -18,10 +18,7 @@ function listChanges(root, version) {
   };
   return [
     [locate('package.json'), changeJson((manifest) => (manifest.version = version))],
-    [
-      locate('libs/contracts/src/values/node-identity.ts'),
-      (text) => text.replace(/(?<=softwareVersion = ')[^']+/, version),
-    ],
+    [locate('libs/contracts/src/nodes/version.ts'), (text) => text.replace(/(?<=const release = ')[^']+/, version)],
     [locate('sdk/python/pyproject.toml'), (text) => text.replace(/(?<=^version = ")[^"]+/m, version)],
     [locate('infra/helm/das-node/Chart.yaml'), (text) => text.replace(/(?<=^version: ')[^']+/m, version)],
     [locate('CHANGELOG.md'), (text) => addRelease(text, version, new Date().toISOString().slice(0, 10))],

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { softwareVersion } from '@das/contracts';
 import { CommanderError } from 'commander';
 import { changeNames } from './core/changes.js';
 import type { FieldFlag } from './core/cli-errors.js';
@@ -10,7 +10,7 @@ import type { ProcessIo } from './process-io.js';
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
   let ownFields: readonly FieldFlag[] = [];
   try {
-    await buildProgram(io, readVersion())
+    await buildProgram(io, softwareVersion)
       .hook('preAction', (_, command) => {
         if (command.name() === 'set') ownFields = changeNames;
       })
@@ -22,9 +22,4 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     for (const line of formatError(thrown, args.includes('--json'), ownFields)) io.err(line);
     return toExitCode(thrown);
   }
-}
-
-function readVersion(): string {
-  const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8');
-  return (JSON.parse(text) as { version: string }).version;
 }

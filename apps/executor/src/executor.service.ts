@@ -9,6 +9,7 @@ import {
   executorHeartbeat,
   type inspectScript,
   detectLanguage,
+  knownNewOptions,
 } from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
@@ -252,6 +253,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       }),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
+      ...(knownNewOptions.length > 0 && { newOptions: [...knownNewOptions] }),
       cores: this.#cores,
       workerMemoryBytes: context.limits.total.memoryBytes,
       gpus: context.pools.gpus,

@@ -1,4 +1,12 @@
-import { getOpenInput, listBlocks, loadJobs, loadParts, type JobRecord, type OpenPart } from '@das/contracts';
+import {
+  getOpenInput,
+  listBlocks,
+  loadJobs,
+  loadParts,
+  type JobRecord,
+  type OpenPart,
+  knownNewOptions,
+} from '@das/contracts';
 import type { LoadedJob } from '@das/scheduler';
 import type { JobId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -15,6 +23,7 @@ interface StoredSize {
 /** Maximum number of pages per load, so that a faulty reply cannot cause an endless loop. The store limits the size of a page. */
 const pagesMax = 100_000;
 
+const known = knownNewOptions.length > 0 && { newOptions: [...knownNewOptions] };
 const isReadable = ({ record }: LoadedJob): boolean => record.isUnreadable !== true;
 
 /**
@@ -34,7 +43,7 @@ export class JobLoader {
     const jobs: LoadedJob[] = [];
     for (let page = 0; page < pagesMax; page += 1) {
       const after = jobs.at(-1)?.record.spec.job;
-      const { body } = await this.bus.request(loadJobs, after === undefined ? {} : { after });
+      const { body } = await this.bus.request(loadJobs, { ...known, ...(after !== undefined && { after }) });
       jobs.push(...body.jobs);
       if (!body.more || body.jobs.length === 0) break;
     }
@@ -42,7 +51,7 @@ export class JobLoader {
   }
 
   async readJob(job: JobId): Promise<LoadedJob | undefined> {
-    const { body } = await this.bus.request(loadJobs, { job });
+    const { body } = await this.bus.request(loadJobs, { ...known, job });
     return body.jobs.find(isReadable);
   }
 

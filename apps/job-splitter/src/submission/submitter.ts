@@ -100,6 +100,7 @@ export class Submitter {
       const submission = await permitSubmission(parsed, options.caller, this.owners);
       const notes = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
+      await this.nodes.checkOptions(submission);
       if (submission.workspace === undefined) await this.nodes.checkFolders(submission);
       await checkObjects(this.objects.open(options.caller), listObjects(submission));
       const record = await this.accept(submission, { ...options, traceparent }, notes);

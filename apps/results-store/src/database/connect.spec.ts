@@ -62,15 +62,16 @@ describe('a database with the tables of another version', () => {
     const { dataSource, pool } = await connectTo(postgres.url);
     await pool.query(`update das_migrations set name = 'Initial1763769600000'`);
     await dataSource.destroy();
-    await expect(connectTo(postgres.url)).rejects.toThrow('has the tables of another version');
+    await expect(connectTo(postgres.url)).rejects.toThrow('needs another version');
   });
 });
 
 describe('a database of a newer version', () => {
-  it('is refused, and the error names the unknown migration', async () => {
+  it('is refused, and the error names the version that it needs', async () => {
     await postgres.sql(`insert into das_migrations ("timestamp", name) values (1900000000000, 'Colours1900000000000')`);
+    await postgres.sql(`insert into migration_versions values ('Colours1900000000000', '7.0.0+abc')`);
     const connecting = connectTo(postgres.url).then(({ dataSource }) => dataSource.destroy());
-    await expect(connecting).rejects.toThrow(/another version.*Colours1900000000000/);
+    await expect(connecting).rejects.toThrow(/needs version 7\.0\.0\+abc .*Colours1900000000000/);
   });
 });
 

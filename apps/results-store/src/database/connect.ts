@@ -153,6 +153,7 @@ const toMigrationClass = ({ name, statements }: (typeof migrations)[number]) =>
     readonly name = name;
     async up(runner: QueryRunner): Promise<void> {
       for (const statement of statements) await runner.query(statement);
+      await runner.query('insert into migration_versions values ($1, $2)', [name, softwareVersion]);
     }
     async down(runner: QueryRunner): Promise<void> {
       const tables = statements.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
@@ -183,16 +184,25 @@ async function migrate(dataSource: DataSource): Promise<void> {
 /** @throws StartError if the database has a migration that this version does not know. This version could damage its data. */
 async function checkMigrations(dataSource: DataSource, runner: QueryRunner): Promise<void> {
   const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
+  // The newest migration comes first.
   const unknown = executed.find(({ name }) => !migrations.some((known) => known.name === name));
   if (unknown === undefined) return;
+  const version = await findVersion(runner, unknown.name);
+  const needed = version === undefined ? 'another version' : `version ${version}`;
   throw new StartError(
-    `the database has the tables of another version of DAS Node: version ${softwareVersion} does not know the migration ${unknown.name}`,
-    { hint: 'nothing was changed; install the version that last used this database, or start with another --home' },
+    `the database needs ${needed} of DAS Node, and this is ${softwareVersion}, which does not know the migration ${unknown.name}. Nothing was changed. Install ${version === undefined ? 'the version that last used the database' : 'that version'}, and start again`,
   );
 }
 
-/** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. */
-const canRetry = (thrown: unknown): boolean => /^(E[A-Z]+|57P0\d|53300|08.*|XX.*|)$/.test(getErrorCode(thrown));
+/** Returns the version that has run a migration, if the database has recorded it. */
+async function findVersion(runner: QueryRunner, migration: string): Promise<string | undefined> {
+  if (!(await runner.hasTable('migration_versions'))) return undefined;
+  const query = 'select version from migration_versions where name = $1';
+  return ((await runner.query(query, [migration])) as { version: string }[])[0]?.version;
+}
+
+/** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. A migration can deadlock with running nodes. */
+const canRetry = (thrown: unknown): boolean => /^(E[A-Z]+|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(thrown));
 
 function createStartError(config: StoreConfig, thrown: unknown): StartError {
   const servers = parseHosts(config.DAS_DATABASE_URL).map(({ where }) => where);

@@ -34,6 +34,14 @@ describe('a transaction with pipelined statements', () => {
     expect(ended).toEqual(['renewal', '1', '2', '3']);
   });
 
+  it('can be repeated after a newer node has added a column', async () => {
+    const read = () => db.runTransaction((query) => query(sql`select * from kept`));
+    await read();
+    await postgres.sql('alter table kept add column colour text');
+    await expect(read()).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    expect(await read()).toEqual([]);
+  });
+
   it('commits its last write', async () => {
     const done = db.runTransaction(async (query, writeAtCommit) => {
       await query(insert(1));

@@ -178,7 +178,8 @@ export class Database {
       return result;
     } catch (thrown) {
       // A server that does not reply gets no rollback.
-      const isUsable = !broken && !silent.test(getErrorMessage(thrown)) && (await recover?.(client));
+      const mayRecover = !broken && !silent.test(getErrorMessage(thrown)) && !isStale(thrown);
+      const isUsable = mayRecover && (await recover?.(client));
       if (isUsable !== true) broken ??= new Error(getErrorMessage(thrown));
       throw thrown;
     } finally {
@@ -256,6 +257,10 @@ export const getErrorCode = (thrown: unknown): string =>
 
 const isConflict = (thrown: unknown): boolean => ['40001', '40P01'].includes(getErrorCode(thrown));
 
+/** A newer node has added a column to the result of a prepared statement. The statement then works only on a new connection. */
+const isStale = (thrown: unknown): boolean =>
+  getErrorCode(thrown) === '0A000' && (thrown as { routine?: string }).routine === 'RevalidateCachedQuery';
+
 /**
  * SQLSTATE classes and error codes of an unavailable database: 08 (connection), 25006 (read-only standby), 25P03 and 25P04 (the transaction
  * timed out and its connection was closed), 53 (resources), 57 (shutdown, timeout), 28 (login), 40 (conflicts), and the error codes of
@@ -274,6 +279,6 @@ const awayText =
 export function toDatabaseFault(thrown: unknown): unknown {
   if (thrown instanceof Fault) return thrown;
   if (thrown instanceof InvalidRequestError) return toStoreFault(thrown);
-  if (!away.test(getErrorCode(thrown)) && !awayText.test(getErrorMessage(thrown))) return thrown;
+  if (!away.test(getErrorCode(thrown)) && !awayText.test(getErrorMessage(thrown)) && !isStale(thrown)) return thrown;
   return new Fault('STORE_UNAVAILABLE', `the database is unavailable: ${getErrorMessage(thrown)}`, { cause: thrown });
 }

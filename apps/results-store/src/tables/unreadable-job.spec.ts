@@ -1,7 +1,8 @@
 // @tier always
-import { listJobs, loadJobs } from '@das/contracts';
+import { type JobRecord, listJobs, loadJobs } from '@das/contracts';
 import { Scenario, createJobSpec } from '@das/store/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import { hideIfTooNew } from './unreadable-job.js';
 
 const postgres = storeDatabasePerTest();
 
@@ -25,4 +26,13 @@ it.each([
   } finally {
     await store.close();
   }
+});
+
+it('a job with a new option is unreadable for a leader that has not announced the option', () => {
+  const spec = createJobSpec();
+  const record = { spec: { ...spec, options: { ...spec.options, colour: 'red' } } } as unknown as JobRecord;
+  const counts = { state: 'running', generation: 1, sealed: true, items: 1, cut: 0 } as const;
+  const row = { id: spec.job, name: '', owner: 'ann', code: spec.code, created_at: 1, finished_at: null, ...counts };
+  expect(hideIfTooNew(record, row, ['colour'])).toBe(record);
+  expect(hideIfTooNew(record, row, undefined).isUnreadable).toBe(true);
 });

@@ -1,4 +1,12 @@
-import { type JobRecord, jobDefaults, jobSpecSchema, jobStateSchema, softwareVersion } from '@das/contracts';
+import {
+  type JobRecord,
+  jobDefaults,
+  jobSpecSchema,
+  jobStateSchema,
+  softwareVersion,
+  knowsOptions,
+  listNewOptions,
+} from '@das/contracts';
 import type { JobEntity } from '../database/entities.js';
 
 type Columns = Pick<JobEntity, 'id' | 'name' | 'owner' | 'code' | 'created_at' | 'finished_at'> &
@@ -35,3 +43,12 @@ export function toUnreadableRecord(row: Columns, reason: string): JobRecord {
   const times = { createdAt, ...(finishedAt !== null && { finishedAt }) };
   return { spec, state, generation, sealed, items, cut, ...times, failure, isUnreadable: true };
 }
+
+/**
+ * Returns a placeholder if the job has an option that the leader does not know. An older leader would reject the whole reply, and then
+ * schedule no job at all. The job waits for a newer leader.
+ */
+export const hideIfTooNew = (record: JobRecord, row: Columns, newOptions: readonly string[] | undefined): JobRecord =>
+  knowsOptions({ newOptions }, listNewOptions(record.spec.options))
+    ? record
+    : toUnreadableRecord(row, 'the leader does not know its options');

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
 import { getJoinHome, getTokenFile } from '@das/supervisor';
 import { dasProgram, until, sandboxPolicy } from '../../harness.js';
+import type { Installation } from '../../lab/next-version.js';
 import { listDescendants } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import { type Command, watchCommand } from '../../two-machines.js';
@@ -24,6 +25,8 @@ const freshMemory = ['unshare', '--ipc', '--mount', 'sh', '-c', 'mount -t tmpfs 
 export class Site {
   /** A client of the node {@link root}. It exists after {@link up}. */
   rest!: Rest;
+  /** The hosts that have their own installation of `das`. The others use the clone. */
+  readonly installations = new Map<string, Installation>();
   /** The started commands, with their hosts. */
   readonly #started = new Map<ChildProcess, string>();
   readonly #disks = new Map<string, Disk>();
@@ -66,6 +69,7 @@ export class Site {
       DAS_SLOTS: '1',
       ...sandboxPolicy,
       ...this.env,
+      ...this.installations.get(host)?.env,
     };
     const child = spawn(file, args, { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#started.set(child, host);
@@ -75,7 +79,11 @@ export class Site {
   /** Starts `das up` or `das join`, and does not wait for it. `env`: further variables as `NAME=value`. */
   boot(host: string, args: readonly string[], env: readonly string[] = []): Command {
     const prefix = this.#disks.has(host) ? freshMemory : [];
-    return this.start(host, [...prefix, 'env', ...env, process.execPath, dasProgram, ...args]);
+    return this.start(host, [...prefix, 'env', ...env, process.execPath, this.#getProgram(host), ...args]);
+  }
+
+  #getProgram(host: string): string {
+    return this.installations.get(host)?.program ?? dasProgram;
   }
 
   /** Runs a command to its end, and returns its output. @throws Error with the output if it fails. */
@@ -87,7 +95,11 @@ export class Site {
 
   /** Runs `das` on the host {@link root}, like {@link run}. */
   das(...args: string[]): Promise<string> {
-    return this.run(root, [process.execPath, dasProgram, ...args]);
+    return this.dasOn(root, ...args);
+  }
+
+  dasOn(host: string, ...args: string[]): Promise<string> {
+    return this.run(host, [process.execPath, this.#getProgram(host), ...args]);
   }
 
   async up(...options: string[]): Promise<void> {

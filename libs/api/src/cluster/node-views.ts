@@ -111,6 +111,7 @@ function toNodeView(member: KnownNode, load: NodeStatus | undefined, leader: Nod
     ...(load?.workerMemoryBytes === undefined ? {} : { workerMemoryBytes: load.workerMemoryBytes }),
     ...(load?.gpus === undefined ? {} : { gpus: load.gpus }),
     ...(load?.python === undefined ? {} : { python: load.python }),
+    ...(load?.newOptions === undefined ? {} : { newOptions: load.newOptions }),
     ...(load?.drained === undefined ? {} : { drained: load.drained }),
     ...(current?.requestsNodes === true && { requestsNodes: true }),
     slots: load?.slots ?? member.slots ?? 0,

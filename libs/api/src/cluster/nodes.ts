@@ -17,11 +17,14 @@ import {
   toLabelledNode,
   checkPermittedLimits,
   isAvailable,
+  knownNewOptions,
+  listNewOptions,
 } from '@das/contracts';
 import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import type { Caller } from '../shared/caller.js';
 import { Cluster } from './cluster.js';
+import { checkKnownOptions } from './known-options.js';
 import { checkPermittedFolders } from './permitted-folders.js';
 
 const drainMs = 5_000;
@@ -137,6 +140,13 @@ export class Nodes {
       const { body } = await this.bus.request(checkFolders, { read, write }, { node, timeoutMs: checkFoldersMs });
       return body.refusal;
     });
+  }
+
+  /** @throws Fault NODE_NONE_FITS if nodes of an older version prevent an option; a retryable Fault if the nodes are unknown. */
+  async checkOptions(options: JobOptions): Promise<void> {
+    // A submission has further fields, which are no options.
+    const used = knownNewOptions.filter((name) => listNewOptions(options).includes(name));
+    if (used.length > 0) checkKnownOptions(used, options.placement, (await this.cluster.readNodes()).nodes);
   }
 
   /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */

@@ -1,6 +1,6 @@
 import { toIsoString } from '@das/kernel';
 import { Fault } from '../errors.js';
-import { areVersionsCompatible, softwareVersion } from '../values/node-identity.js';
+import { areVersionsCompatible, softwareVersion } from '../nodes/version.js';
 import type { JoinRequest } from './join-messages.js';
 
 const clockDifferenceMsMax = 300_000;

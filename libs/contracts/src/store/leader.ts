@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { count, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
+import { nodeIdentity } from '../values/node-identity.js';
 import {
   failureSchema,
   jobCountsSchema,
@@ -114,6 +115,7 @@ export const loadJobs = defineOperation(
   z.object({
     after: jobIdSchema.optional(),
     job: jobIdSchema.optional().describe('return only this job, in any state'),
+    newOptions: nodeIdentity.newOptions.describe('those that the leader knows; a job with others is unreadable'),
   }),
   z.object({ jobs: z.array(z.object({ record: jobRecordSchema, counts: jobCountsSchema })), more: z.boolean() }),
 );

@@ -16,22 +16,13 @@ export const nodeIdentity = {
   gpus: count('number of GPUs that the node gives to workers').optional(),
   python: z.string().max(40).optional().describe('version of the Python for scripts without a virtual environment'),
   drained: z.boolean().optional().describe('an operator has drained the node, so it only runs commands that name it'),
+  newOptions: z
+    .array(z.string().max(60))
+    .max(100)
+    .optional()
+    .describe('options of jobs that the node knows in addition to those of version 0.1.0'),
   requestsNodes: z
     .boolean()
     .optional()
     .describe('its machine (das alloc) or an autoscaler requests nodes while jobs wait'),
 };
-
-/**
- * Returns whether nodes of two versions can work together: each release works with the previous one. A release is a major and a minor
- * number. The first release of a major number follows every release of the major number before it. An invalid version fits no other.
- */
-export function areVersionsCompatible(one: string, other: string): boolean {
-  const parse = (version: string) => /^(\d+)\.(\d+)\./.exec(version)?.slice(1).map(Number) ?? [];
-  const follows = ([major = NaN, minor = NaN]: number[], [oldMajor = NaN, oldMinor = NaN]: number[]): boolean =>
-    major === oldMajor ? [0, 1].includes(minor - oldMinor) : major === oldMajor + 1 && minor === 0;
-  return follows(parse(one), parse(other)) || follows(parse(other), parse(one));
-}
-
-/** Version of the software. Each member publishes it in its attributes, so that users can recognize a cluster with mixed versions. */
-export const softwareVersion = '0.1.0';

@@ -143,6 +143,9 @@ const up = [
 
   `create table policies (name text primary key, value text not null)`,
 
+  // The version that has run each migration. An older version reads it, so this table must never change.
+  `create table migration_versions (name text primary key, version text not null)`,
+
   // The only row has the time of the last backup.
   `create table last_backup (created_at bigint primary key)`,
 

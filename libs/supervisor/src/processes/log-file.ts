@@ -55,14 +55,14 @@ export async function rotateLog(file: string, bytesMax = logBytesMax): Promise<v
   }
 }
 
-/** Returns the last line that is not blank. Returns undefined if the log is empty or missing. */
-export function readLastLine(file: string): string | undefined {
+/** Returns the last line that is not blank and begins with `start`. Returns undefined if the end of the log has none. */
+export function readLastLine(file: string, start = ''): string | undefined {
   const size = statSync(file, { throwIfNoEntry: false })?.size;
   if (size === undefined) return undefined;
   return readFrom(file, Math.max(0, size - tailBytes))
     .toString('utf8')
     .split('\n')
-    .filter((line) => line.trim() !== '')
+    .filter((line) => line.trim() !== '' && line.startsWith(start))
     .at(-1);
 }
 

@@ -1,6 +1,14 @@
 import { join } from 'node:path';
 import { api } from '@das/contracts';
-import { type ClusterState, findSupervisor, isAlive, readState, signalProcess, waitUntil } from '@das/supervisor';
+import {
+  type ClusterState,
+  findSupervisor,
+  isAlive,
+  readLastLine,
+  readState,
+  signalProcess,
+  waitUntil,
+} from '@das/supervisor';
 import { type GlobalOptions, resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -9,6 +17,8 @@ type Node = ClusterState['nodes'][number];
 
 /** Maximum time for a node to stop and to become ready again (ms). It is longer than the sum of the supervisor's limits. */
 const restartWithinMs = 90_000;
+/** The supervisor repeats a failed start. After this number of failures, the command no longer waits. */
+const failedStartsMax = 2;
 
 /** `das restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
 export async function restartNodes(context: Context<GlobalOptions & { rolling?: boolean }>): Promise<void> {
@@ -47,13 +57,26 @@ async function restartNode({ clock }: Context, home: string, name: string): Prom
   const find = async () => (await readNodes(home)).find((node) => node.name === name);
   const old = (await find())?.process;
   if (old && (await isAlive(old))) signalProcess(old.pid, 'SIGTERM');
+  const started = new Set<number>();
   const isBack = async (): Promise<boolean> => {
     const node = await find();
     if (node === undefined) throw new Error(`the cluster in ${home} has stopped`);
-    return node.state === 'ready' && node.process !== undefined && node.process.pid !== old?.pid;
+    const pid = node.process?.pid;
+    if (pid !== undefined && pid !== old?.pid) started.add(pid);
+    if (node.state === 'ready') return pid !== undefined && pid !== old?.pid;
+    if (started.size > failedStartsMax) throw createNotReadyError(home, name, findFailure(home, name));
+    return false;
   };
   if (!(await waitUntil(isBack, { clock, withinMs: restartWithinMs }))) throw createNotReadyError(home, name);
 }
 
-const createNotReadyError = (home: string, name: string): Error =>
-  new Error(`${name} is not ready, so no further node is restarted; see ${join(home, 'log', `${name}.log`)}`);
+/** Returns the error with which the node has last exited. */
+function findFailure(home: string, name: string): string | undefined {
+  const start = 'error: ';
+  return readLastLine(join(home, 'log', `${name}.log`), start)?.slice(start.length);
+}
+
+function createNotReadyError(home: string, name: string, reason?: string): Error {
+  const detail = reason ?? `see ${join(home, 'log', `${name}.log`)}`;
+  return new Error(`${name} is not ready, so no further node is restarted; ${detail}`);
+}

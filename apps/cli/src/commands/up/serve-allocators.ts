@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { getErrorMessage } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { Cluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
@@ -13,7 +14,12 @@ export async function serveAllocators(context: Context<UpOptions>, cluster: Clus
   let loop: AllocationLoop | undefined;
   while (!stop.aborted) {
     if (Object.values(getAllocatorFolders(cluster.home)).some((folder) => existsSync(folder))) {
-      loop ??= new (await import('../alloc/allocation-loop.js')).AllocationLoop(context, cluster);
+      // After an upgrade, the code of this version is gone. That must not end the cluster.
+      const code = await import('../alloc/allocation-loop.js').catch((thrown: unknown) =>
+        context.io.err(`the allocators cannot run: ${getErrorMessage(thrown)}`),
+      );
+      if (!code) return;
+      loop ??= new code.AllocationLoop(context, cluster);
       await loop.check(false);
     }
     await sleep(context.clock, checkMs, stop);

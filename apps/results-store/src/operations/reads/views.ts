@@ -31,6 +31,7 @@ import {
   sumsJoin,
   toJobSums,
 } from '../../tables/job-rows.js';
+import { hideIfTooNew } from '../../tables/unreadable-job.js';
 import { readParticipants } from '../../tables/job-node-rows.js';
 import type { StoreOperation, StoreRequest } from '../operation.js';
 import { openPart, toEndedPart } from '../../tables/part-rows.js';
@@ -38,16 +39,20 @@ import { openPart, toEndedPart } from '../../tables/part-rows.js';
 const withCounts = sql`select ${recordColumns}, ${countsColumns} from jobs j ${countsJoin}`;
 const toView = (row: RecordRow & CountsRow) => ({ record: toJobRecord(row), counts: toJobCounts(row) });
 
-export const loadJobs: StoreOperation<'loadJobs'> = async (db, { after, job }) => {
+export const loadJobs: StoreOperation<'loadJobs'> = async (db, { after, job, newOptions }) => {
+  const toLeaderView = (row: RecordRow & CountsRow) => {
+    const { record, counts } = toView(row);
+    return { record: hideIfTooNew(record, row, newOptions), counts };
+  };
   if (job !== undefined) {
     const only = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
-    return { jobs: only.map(toView), more: false };
+    return { jobs: only.map(toLeaderView), more: false };
   }
   const isLater = after ? sql`and (created_at, id) > (select created_at, id from jobs where id = ${after})` : empty;
   const rows = await db.query<RecordRow & CountsRow>(
     sql`${withCounts} where finished_at is null and state <> 'submitted' ${isLater} order by created_at, id limit ${pages.jobsMax + 1}`,
   );
-  const jobs = takeFittingJson(rows.slice(0, pages.jobsMax).map(toView), limits.pageBytesMax);
+  const jobs = takeFittingJson(rows.slice(0, pages.jobsMax).map(toLeaderView), limits.pageBytesMax);
   return { jobs, more: jobs.length < rows.length };
 };
 

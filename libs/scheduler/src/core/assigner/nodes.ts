@@ -37,6 +37,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   const isListKnown = updateReported(node, heartbeat);
   const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
   setCapacity(state, node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
+  node.newOptions = heartbeat.newOptions;
   node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;

@@ -252,6 +252,7 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       slots: 0,
       gpus: 0,
       workerMemoryBytes: undefined,
+      newOptions: undefined,
       draining: false,
       drained: false,
       isConfined: false,

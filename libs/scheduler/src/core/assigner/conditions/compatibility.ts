@@ -12,6 +12,8 @@ import {
   limits,
   namesNodes,
   temporaryLabel,
+  knowsOptions,
+  listNewOptions,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import {
@@ -184,15 +186,21 @@ export function copyCompatibility(before: TrackedJob, after: TrackedJob): void {
   Object.assign(after, { compatibleAt, unplacedSince, reportedIncompatible, ranOn, hasRunEarlier, awaited });
 }
 
-/** Returns whether the placement of the job permits the node, and the node is large enough for an attempt. */
+/** Returns whether the placement of the job permits the node, and the node knows its options and is large enough for an attempt. */
 export const isSuitable = ({ record: { spec } }: TrackedJob, node: TrackedNode): boolean =>
-  isPermitted(spec.options.placement, node.labelled) && isLargeEnough(spec.options, node);
+  isPermitted(spec.options.placement, node.labelled) &&
+  isLargeEnough(spec.options, node) &&
+  knowsOptions(node, listNewOptions(spec.options));
 
 /** Explains why none of the available nodes is suitable for the job. */
 export function explainNoneSuitable({ nodes }: AssignerState, { record }: TrackedJob): string {
   const { placement } = record.spec.options;
   const all = [...nodes.values()].map(({ labelled }) => labelled);
-  if (all.some((node) => isPermitted(placement, node)) && !fitsAnySlot(record.spec.options))
+  const used = listNewOptions(record.spec.options);
+  const placed = [...nodes.values()].filter(({ labelled }) => isPermitted(placement, labelled));
+  if (placed.length > 0 && !placed.some((node) => knowsOptions(node, used)))
+    return `the available nodes need an upgrade for its option ${used.join(', ')}`;
+  if (placed.length > 0 && !fitsAnySlot(record.spec.options))
     return 'the available nodes are too small for its --cpus, --memory or --gpus';
   return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
 }
@@ -207,8 +215,9 @@ export function isPlacedOn(job: TrackedJob, node: TrackedNode): boolean {
   return isSuitable(job, node);
 }
 
-const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
-  spec.options.placement !== undefined || !fitsAnySlot(spec.options);
+/** Returns whether the options of the job can exclude nodes. */
+export const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
+  spec.options.placement !== undefined || !fitsAnySlot(spec.options) || listNewOptions(spec.options).length > 0;
 
 /** Returns whether the job requires certain nodes, or a node has rejected it or needs a copy. */
 const isRestricted = (job: TrackedJob): boolean =>
@@ -217,15 +226,16 @@ const isRestricted = (job: TrackedJob): boolean =>
 /** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
   if (!isRestricted(job)) return '';
-  const { command } = job.record.spec;
-  const { placement, cpus, gpus, limits: wanted } = job.record.spec.options;
+  const { command, options } = job.record.spec;
+  const { placement, cpus, gpus, limits: wanted } = options;
+  const needs = [cpus, gpus, wanted?.memoryBytes, ...listNewOptions(options)];
   const rejecting = [...new Set([...job.incompatible.keys(), ...job.copying.nodes.keys()])].filter((name) => {
     const node = state.nodes.get(name);
     return node !== undefined && !(acceptsPart(job, node, now) && job.copying.admits(node, now));
   });
   return !isSelective(job) && rejecting.length === 0
     ? ''
-    : JSON.stringify([placement, command?.once === true, rejecting.sort(), cpus, gpus, wanted?.memoryBytes]);
+    : JSON.stringify([placement, command?.once === true, rejecting.sort(), ...needs]);
 }
 
 /**

@@ -35,6 +35,18 @@ describe('the placement of jobs', () => {
     expect(load('other', {}).attempts.map(({ node }) => node)).toEqual(['node-1', 'node-1']);
   });
 
+  it('assigns a job with a new option only to nodes that have announced it', () => {
+    const coloured = { options: { ...options, colour: 'red' } };
+    heartbeat('node-1', { newOptions: ['shape'] });
+    expect(load('red', coloured)).toMatchObject({
+      attempts: [],
+      notes: [{ message: expect.stringContaining('the available nodes need an upgrade for its option colour') }],
+    });
+    expect(load('other', {}).attempts.map(({ node }) => node)).toEqual(['node-1', 'node-1']);
+    const { attempts } = heartbeat('node-2', { newOptions: ['colour'] });
+    expect(attempts).toMatchObject(Array(2).fill({ job: 'red', node: 'node-2' }));
+  });
+
   it('lets a job wait for a node that fits, and fails it with the reason after 5 minutes', () => {
     heartbeat('node-1');
     const { notes, advances } = load('gpu', { options: { ...options, placement: { gpu: ['yes'] } } });

@@ -1,5 +1,5 @@
-import { calculateStartGapMs, countNeededSlots, fitsAnySlot } from '@das/contracts';
-import { isFinal, isSuitable } from './compatibility.js';
+import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
+import { isFinal, isSelective, isSuitable } from './compatibility.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 
 /**
@@ -37,8 +37,7 @@ function countRoom(state: AssignerState, job: TrackedJob): number {
     const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
     return node.slots && Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
   };
-  const isPlain = fitsAnySlot(options) && options.placement === undefined;
-  let room = isPlain ? countSlots(state) : countOnce(state, options, countOn);
+  let room = isSelective(job) ? countOnce(state, options, countOn) : countSlots(state);
   for (const [name, refusal] of job.incompatible) if (isFinal(refusal)) room -= countOn(state.nodes.get(name));
   return room;
 }

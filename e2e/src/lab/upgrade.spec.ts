@@ -1,0 +1,98 @@
+// @tier slice
+import { createHash } from 'node:crypto';
+import { lstatSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { JobView, NodeView } from '@das/contracts';
+import { SystemClock } from '@das/platform';
+import { useHomeDatabase } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
+import { startProcess } from '../command-line.js';
+import { Gate } from '../gate.js';
+import { lines, needsCluster, until, writeFiles } from '../harness.js';
+import { Installation, versions } from './next-version.js';
+
+needsCluster();
+
+const folder = createTestFolder();
+const installation = new Installation();
+const results = lines(6, (item) => item * 2).trim();
+const refusal = `the database needs version ${versions.next} of DAS Node, and this is ${versions.current}`;
+
+const tryDas = (home: string, words: string[], env = {}) =>
+  installation.run(join(folder, home), words, folder, { DAS_SLOTS: '1', ...env });
+async function das(home: string, ...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await tryDas(home, words);
+  if (code !== 0) throw new Error(`das ${words.join(' ')}: ${stderr}`);
+  return stdout.trim();
+}
+
+const listVersions = async (home: string): Promise<string[]> =>
+  (JSON.parse(await das(home, '--json', 'nodes')) as { nodes: NodeView[] }).nodes.map(({ version }) => version);
+
+/** Starts this version in a home, with a job that has two results and then waits for the gate. Resolves with the job. */
+async function startJob(home: string, gate: Gate): Promise<string> {
+  installation.install('current');
+  await das(home, 'up', '--detach');
+  expect([await das(home, '--version'), await listVersions(home)]).toEqual([versions.current, [versions.current]]);
+  await writeFiles(folder, { 'job.py': gate.createJob(2).code.text });
+  const options = ['--range', '0:6', '--items-per-part', '1', '--read', gate.folder];
+  const job = await das(home, 'run', 'job.py', ...options, '--detach');
+  const read = async () => JSON.parse(await das(home, '--json', 'job', job)) as JobView;
+  await until('two items are done', async () => (await read()).items.committed === 2);
+  return job;
+}
+
+/** Returns the digests of the files of a stopped home and of its tables. Every start of Postgres and NATS changes their own files. */
+async function describeHome(home: string): Promise<Record<string, string>> {
+  const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
+  const files = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter(
+    (file) => !/^(postgres\/data|nats)\/|\.log$/.test(file) && lstatSync(join(home, file)).isFile(),
+  );
+  const digests = Object.fromEntries(files.map((file) => [file, hash(readFileSync(join(home, file)))]));
+  const dump = (url: string) =>
+    startProcess(['psql', '-XAtc', `select schema_to_xml('public', true, false, '')`, url], folder, process.env).ended;
+  const tables = await useHomeDatabase({ home, clock: new SystemClock(), bin: process.env['DAS_PG_BIN'] }, dump);
+  expect(tables.stdout).toContain(`<version>${versions.next}</version>`);
+  return { ...digests, tables: hash(tables.stdout) };
+}
+
+afterEach(() => Promise.all(['restarted', 'stopped'].map((home) => tryDas(home, ['down']))));
+
+it('das restart upgrades a home with a running job, and says why it cannot go back', async () => {
+  using gate = new Gate();
+  const job = await startJob('restarted', gate);
+  installation.install('next');
+  await das('restarted', 'restart');
+  expect(await listVersions('restarted')).toEqual([versions.next]);
+  gate.open();
+  expect(await das('restarted', 'results', job, '--follow')).toBe(results);
+
+  installation.install('current');
+  expect(await tryDas('restarted', ['restart'])).toMatchObject({ code: 1, stderr: expect.stringContaining(refusal) });
+  installation.install('next');
+  await until('the node returns', async () => (await tryDas('restarted', ['results', job])).stdout.trim() === results);
+});
+
+it('das down and das up upgrade a home with a running job, and the old version then changes nothing', async () => {
+  using gate = new Gate();
+  const job = await startJob('stopped', gate);
+  await das('stopped', 'down');
+  installation.install('next');
+  await das('stopped', 'up', '--detach');
+  await das('stopped', 'down');
+
+  const before = await describeHome(join(folder, 'stopped'));
+  installation.install('current');
+  const others = { DAS_SLOTS: '2', DAS_TOKEN: 'another-token-of-the-old-version' };
+  const refused = await tryDas('stopped', ['up', '--detach'], others);
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(refusal) });
+  expect(await describeHome(join(folder, 'stopped'))).toEqual(before);
+
+  installation.install('next');
+  await das('stopped', 'up', '--detach');
+  gate.open();
+  expect(await das('stopped', 'results', job, '--follow')).toBe(results);
+  expect(await das('stopped', 'run', 'job.py', '--range', '0:6', '--read', gate.folder, '--colour', 'red')).toBe(
+    results,
+  );
+});
