@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 
 /** Defines the commands for logins and tokens. */
@@ -43,5 +44,6 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .description('manage the keys that issue all credentials')
     .command('rotate')
     .description('replace all secrets of a stopped cluster; jobs stay, machines join again, and users need new tokens')
+    .option(...yesOption)
     .action(bound(async () => (await import('./commands/maintenance/rotate.js')).rotateSecrets));
 }

@@ -1,6 +1,7 @@
 import { limits, nodeFilterSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
 import { drainTimeOption } from './commands/alloc/alloc-commands.js';
+import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 import { collect } from './job-options.js';
 
@@ -36,6 +37,7 @@ const addNodeOptions = (command: Command): Command =>
       '--reset',
       'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)',
     )
+    .option(...yesOption)
     .addOption(new Option('--supervised').hideHelp())
     .addHelpText('after', slotsHelp);
 
@@ -77,6 +79,7 @@ function addMaintenanceCommands(program: Command, bound: Bind): void {
     .description('manage the three server machines of `das up --replicas 3`')
     .command('replace <name>')
     .description('remove a server machine that is lost for good, and print the command with which its successor joins')
+    .option(...yesOption)
     .action(bound(async () => (await import('./commands/join/node-access.js')).replaceServer));
   program
     .command('restore [file]')

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { changesHelp, suggestPause } from './core/changes.js';
 import { UsageError } from './core/parse.js';
+import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
 
@@ -91,6 +92,7 @@ function addChangeCommands(program: Command, bound: Bind): void {
   program
     .command('delete <id>')
     .description('delete an ended job with its results and files')
+    .option(...yesOption)
     .action(bound(async () => (await import('./commands/jobs.js')).deleteJob));
 }
 

@@ -5,6 +5,7 @@ import type { GlobalOptions } from './client/endpoint.js';
 import { addClusterCommands } from './cluster-commands.js';
 import { addAllocCommands } from './commands/alloc/alloc-commands.js';
 import { addConfigCommands } from './commands/config/config-commands.js';
+import { checkUrlApplies } from './commands/safety/home-commands.js';
 import { runWithCluster } from './commands/up/implicit-cluster.js';
 import { type Action, createContext } from './context.js';
 import { addJobCommands } from './job-commands.js';
@@ -37,6 +38,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
     .showHelpAfterError(formatHelpHint('das'));
   const bindAction = <Options extends GlobalOptions>(load: () => Promise<Action<Options>>) =>
     async function (this: Command): Promise<void> {
+      checkUrlApplies(this);
       const action = await load();
       const given = createContext(io, this.optsWithGlobals<Options>());
       await runWithCluster(given, this.name(), (context) => action(context, this.args[0] ?? '', this.args));

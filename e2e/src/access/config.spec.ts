@@ -20,7 +20,7 @@ describe('das config', () => {
     await changeJob((await running.runJob(submission)).id, `finished_at = finished_at - ${10 * 86_400_000}`);
     secondEnv = { DAS_INITIAL_CONFIG: 'job-retention=1d' };
     await running.cluster.getNode('node-2').restart();
-    expect((await das('config set job-retention 7d')).stderr).toMatch(/delete 1 ended job[^]*7d --yes/);
+    expect((await das('config set job-retention 7d')).stderr).toMatch(/delete 1 ended job[^]*--yes/);
     expect((await das('config get job-retention')).stdout).toBe('365d\n');
     expect(await das('config set job-retention 7d --yes')).toMatchObject({ code: 0, stdout: 'job-retention is 7d\n' });
   });
@@ -51,5 +51,6 @@ it('a stored job with an unknown option blocks no list and no new leader', async
   expect((await das('jobs')).stdout).toContain('(unreadable)');
   expect((await das(`job ${id}`)).stdout).toContain('colour');
   expect((await das(`results ${id}`)).stderr).toContain('cannot read job');
-  for (const line of ['status', `cancel ${id}`, `delete ${id}`]) expect(await das(line)).toMatchObject({ code: 0 });
+  for (const line of ['status', `cancel ${id}`, `delete ${id} --yes`])
+    expect(await das(line)).toMatchObject({ code: 0 });
 });

@@ -60,7 +60,9 @@ it('replaces every secret with one command, and a job with --env continues', asy
   expect((await tryDas(['authority', 'rotate'])).stderr).toContain('das down');
   await das('down');
   expect((await tryDas(['authority', 'rotate'], { DAS_TOKEN: readHome('token') })).stderr).toContain('unset it');
-  await das('authority', 'rotate');
+  expect((await tryDas(['authority', 'rotate'])).stderr).toMatch(/the admin token and 1 user \(ann\) [^]*--yes/);
+  expect(listSecrets(home)).toEqual(secrets);
+  await das('authority', 'rotate', '--yes');
   await das('up', '--detach');
 
   expect(listSecrets(home).filter((secret) => !secrets.includes(secret))).toHaveLength(secrets.length);

@@ -140,7 +140,8 @@ describe('a cluster with jobs, files and a joined node', () => {
     const lonely = await das('m3', 'up', '--nats-port', '1234').catch(String);
     expect(lonely).toContain('cannot change');
     await serve('m1', 'up');
-    const [successor = []] = findJoins(await das('m1', 'server', 'replace', 'm3'));
+    await expect(das('m1', 'server', 'replace', 'm3')).rejects.toThrow('--yes');
+    const [successor = []] = findJoins(await das('m1', 'server', 'replace', 'm3', '--yes'));
     await writeFile(join(folder, 'invitation'), successor[2]!);
     await serve(
       'spare',

@@ -16,7 +16,7 @@ export function checkToken(token: string): string {
 
 /** A link could make the cluster use, and change the permissions of, another file of the user. Other errors mean that there is no token. */
 function refuseLink({ code, path }: NodeJS.ErrnoException): string {
-  if (code === 'ELOOP') throw new Error(`${path} is a symbolic link; replace it with a file, or delete it`);
+  if (code === 'ELOOP') throw new Error(`${path} is a symbolic link; replace it with a file that contains the token`);
   return '';
 }
 

@@ -5,14 +5,15 @@ import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { formatChangeable, parseChanges } from '../core/changes.js';
-import { formatDuration, formatNumber, formatTable } from '../core/format.js';
-import { parseInteger } from '../core/parse.js';
+import { formatCount, formatDuration, formatNumber, formatTable } from '../core/format.js';
+import { UsageError, parseInteger } from '../core/parse.js';
 import { resumeService } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine } from '../output/event.js';
 import { hasItems, formatJob, shortenDigest } from '../output/job.js';
 import { formatReport } from '../output/report.js';
 import { formatRunningItems, formatStack } from '../output/running-items.js';
+import { type ConfirmOptions, confirmLoss } from './safety/confirm-loss.js';
 
 export interface JobsOptions extends GlobalOptions {
   readonly state?: string;
@@ -95,10 +96,15 @@ export async function cancel(context: Context, id: string): Promise<void> {
 }
 
 /** `das delete ID`: deletes an ended job with its results and files. */
-export async function deleteJob(context: Context, given: string): Promise<void> {
+export async function deleteJob(context: Context<ConfirmOptions>, given: string): Promise<void> {
   const client = await context.createClient();
   // A repeated request for `last` would delete a second job.
-  const { id } = await client.call(api.getJob, { job: given });
+  const { id, name, owner, state, items, outputFiles } = await client.call(api.getJob, { job: given });
+  if (!isJobEnded(state))
+    throw new UsageError(`job ${id} has not ended`, { hint: `wait for its end, or run das cancel ${id} first` });
+  const job = `job ${id} (${name}${owner === undefined ? '' : ` of ${owner}`})`;
+  const results = `the results of ${formatCount(items.committed, 'item')}${outputFiles ? ' and their files' : ''}`;
+  await confirmLoss(context, `this would delete ${job} with its logs and ${results}`);
   const reply = await client.call(api.deleteJob, { job: id });
   await context.print(reply, `job ${id} is deleted; its space is freed within two minutes`);
 }

@@ -39,6 +39,16 @@ export function describeIgnoredBind({ DAS_BIND: wanted }: Env, bind = '127.0.0.1
   return [`DAS_BIND has no effect on this command, so the nodes listen on ${bind}; use --bind ${wanted} instead`];
 }
 
+/** Returns what a start loses if it has only the `given` settings and not the `saved` ones. Undefined if it still finds all data. */
+export function describeForgottenData(saved: Env, given: Env): string | undefined {
+  const find = (env: Env, name: string) => [name, `${name}_FILE`].find((known) => env[known] !== undefined);
+  const names = ['DAS_DATABASE_URL', 'DAS_OBJECTS'].flatMap((name) =>
+    find(given, name) ? [] : (find(saved, name) ?? []),
+  );
+  if (names.length === 0) return undefined;
+  return `--reset would forget ${names.join(' and ')}, so the cluster would start without the jobs or files that are stored there`;
+}
+
 const toFlag = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
 
 /** Returns the saved options and settings that the user has not given again, as the user would type them. Hides secrets. */

@@ -63,6 +63,8 @@ export class StubCluster {
   };
   /** Piped standard input. Undefined if nothing is piped. */
   piped: string | undefined = undefined;
+  /** The text that the user types. Undefined if there is no terminal. */
+  typed: string | undefined = undefined;
   /** Terminal for commands that use the complete screen. */
   screen: Terminal | undefined = undefined;
   /** The script that commands start in the background. */
@@ -89,9 +91,9 @@ export class StubCluster {
       env: { DAS_HOME: join(this.cwd, 'home'), ...env },
       cwd: this.cwd,
       program: this.program,
-      stdin: Readable.from([Buffer.from(this.piped ?? '{"a":1}\n')]),
+      stdin: Readable.from([Buffer.from(this.piped ?? this.typed ?? '{"a":1}\n')]),
       piped: this.piped !== undefined,
-      terminal: false,
+      terminal: this.typed !== undefined,
       screen: this.screen,
       out: async (data) => void (printed.out += typeof data === 'string' ? data : Buffer.from(data).toString()),
       write: async (stream, bytes) =>

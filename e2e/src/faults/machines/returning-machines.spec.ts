@@ -44,7 +44,14 @@ describe('no acknowledged job is lost', () => {
       await servers.eraseDisk('node-3');
       small.contacts = listOthers('node-3');
       await small.waitForNext();
-      const printed = await servers.site.run('node-2', [process.execPath, dasProgram, 'server', 'replace', 'node-3']);
+      const printed = await servers.site.run('node-2', [
+        process.execPath,
+        dasProgram,
+        'server',
+        'replace',
+        'node-3',
+        '--yes',
+      ]);
       const [, invitation = '', url = ''] = /echo (\S+) \| .*das join (\S+) - --server/.exec(printed) ?? [];
       await servers.site.network.heal();
       await servers.join('node-3', url, invitation);

@@ -47,7 +47,7 @@ describe('no acknowledged job is lost', () => {
       await servers.cutPower(primary);
       await servers.site.run(primary, ['nft', 'delete table ip block']);
       small.contacts = [first, second];
-      const replacing = servers.site.run(first, [process.execPath, dasProgram, 'server', 'replace', primary]);
+      const replacing = servers.site.run(first, [process.execPath, dasProgram, 'server', 'replace', primary, '--yes']);
       await expect(replacing).rejects.toThrow('may have the latest commits');
       await faults['loses power'].end(servers, primary);
     }),

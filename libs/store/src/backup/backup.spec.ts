@@ -11,6 +11,7 @@ import { type Entry, packEntries, readEntries } from './archive.js';
 import { replaceStoredSecrets } from './replace-secrets.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
 import { listTables, useDatabase } from './session.js';
+import { checkClusterIsStopped, keepExpiredJobs, listAccess } from './stopped-cluster.js';
 import { writeBackup } from './write-backup.js';
 
 const large = randomBytes(5_000_000);
@@ -89,6 +90,42 @@ it('revokes the NATS keys of removed nodes and revoked tokens again', async () =
   await restore(url, backup);
   expect(readdirSync(join(backup.home, 'nats/revoked'))).toEqual([removed, revoked]);
   expect(await queryOnce(url, `select nats_key from nodes where temporary = 'valid'`)).toEqual([{ nats_key: ended }]);
+});
+
+it('raises the retention if the start of a restored cluster would delete jobs', async () => {
+  const { url } = await postgres.freshDatabase();
+  await restore(url, await backUp());
+  const ago = `(extract(epoch from now() - interval '30 days 12 hours') * 1000)::bigint`;
+  await queryOnce(
+    url,
+    `insert into policies values ('job-retention', '7d'); update jobs set finished_at = ${ago} where id = 'b'`,
+  );
+  expect(await useDatabase(url, keepExpiredJobs)).toEqual({ jobs: 1, from: '7d', to: '38d' });
+  expect(await useDatabase(url, keepExpiredJobs)).toBeUndefined();
+});
+
+it('recognizes a database without a cluster, and one that nodes use', async () => {
+  const check = (url: string) => useDatabase(url, checkClusterIsStopped);
+  await expect(check((await postgres.freshDatabase()).url)).rejects.toThrow('no tables');
+  await check(source);
+  await useDatabase(source, async (node) => {
+    await node.query(`set application_name = 'das-results-store'`);
+    await expect(check(source)).rejects.toThrow('running nodes');
+  });
+});
+
+it('lists the users and the joined nodes that still have access', async () => {
+  const { url } = await postgres.freshDatabase();
+  await restore(url, await backUp());
+  await queryOnce(
+    url,
+    `insert into nodes (nats_key, name, role, invitation, removed_at) values
+       ('a', 'joined', 'worker', 'i', null), ('b', 'removed', 'worker', 'i', 1), ('c', 'own', 'authority', null, null);
+     insert into tokens (id, hash, user_name, scopes, created_by, created_at, revoked_at, expires_at, node_role) values
+       ('a', 'a', 'ann', '', '', 0, null, null, null), ('b', 'b', 'revoked', '', '', 0, 1, null, null),
+       ('c', 'c', 'expired', '', '', 0, null, 1, null), ('d', 'd', 'invitation', '', '', 0, null, null, 'worker')`,
+  );
+  expect(await useDatabase(url, listAccess)).toEqual({ users: ['ann'], nodes: ['joined'] });
 });
 
 it('refuses a used database before it writes a file', async () => {

@@ -59,7 +59,7 @@ export async function readHomeRecord(home: string): Promise<HomeRecord> {
   if ((record.up ?? record.join ?? record.joined) === undefined || ((await stat(file)).mode & accessibleByOthers) === 0)
     return record;
   throw new HomeAccessError(`${file} is not private, so its saved settings may come from another person`, {
-    hint: `delete the file; or check its settings, and run chmod 600 ${file}`,
+    hint: `check its settings, and run chmod 600 ${file}; or delete the file, which forgets them and the ports`,
   });
 }
 

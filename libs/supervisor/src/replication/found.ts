@@ -97,7 +97,7 @@ export async function checkHomeHasDatabase(home: string): Promise<void> {
 export async function checkHomeHasNoData(home: string): Promise<void> {
   if (existsSync(join(home, 'postgres', 'data')) || (await readHomeRecord(home)).up)
     throw new StartError(`${home} belongs to another cluster, so it cannot become a server of this one`, {
-      hint: 'choose another --home, or delete this one',
+      hint: 'choose another --home; this one has the jobs and keys of that cluster',
     });
 }
 

@@ -7,10 +7,16 @@ import { ServerClient } from './server-client.js';
 const removeMs = 40_000;
 
 /**
- * Removes a lost machine from the servers, and resolves when the supervisor of `home` knows that its place is free.
+ * Removes a lost machine from the servers, and resolves when the supervisor of `home` knows that its place is free. `confirm` runs
+ * before the removal, and can reject to prevent it.
  * @throws UsageError if the machine is unknown, still runs, or may have the only copy of a commit; Error if no majority replies.
  */
-export async function removeServer(home: string, name: string, clock: Clock): Promise<void> {
+export async function removeServer(
+  home: string,
+  name: string,
+  clock: Clock,
+  confirm: () => Promise<void>,
+): Promise<void> {
   const record = await readServerRecord(home);
   if (record === undefined)
     throw new UsageError(`${home} is not the home of a server machine`, {
@@ -28,6 +34,7 @@ export async function removeServer(home: string, name: string, clock: Clock): Pr
     throw new UsageError(`the server ${name} still runs`, {
       hint: 'run `das down` on it, and repeat this command on another server machine',
     });
+  await confirm();
   const waiting = { clock, withinMs: removeMs, everyMs: 500 };
   if (!(await waitUntil(() => client.hasPrimary(view.members.filter((member) => member !== lost)), waiting)))
     throw new UsageError(`no other server has the primary database, so only ${name} may have the latest commits`, {

@@ -190,7 +190,7 @@ export class ServerMachine {
     const { name } = this.record;
     const says =
       reason === 'full' ? `the cluster has three servers without ${name}` : `the server ${name} was replaced`;
-    const hint = `delete ${this.options.home}; then \`das node invite\` on a server machine prints how to join again`;
+    const hint = `rename ${this.options.home}, which has old keys and may have a copy of the database; then \`das node invite\` on a server machine prints how to join again`;
     this.#onRefused(new CredentialError(says, { hint }));
   }
 

@@ -22,6 +22,9 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
   await client.learn();
   // A later command cannot know whether a plain port still belongs to the cluster, so only the user may name one.
   const urls = client.urls.filter((known) => endpoint.urls.includes(known) || known.startsWith('https:'));
+  const old = await readLogin(io.env).catch(() => undefined);
+  if (old && !old.urls.some((known) => urls.includes(known)))
+    context.note(`this replaces the login at ${old.urls.join(', ')}`);
   await writeLogin(io.env, { urls, token: endpoint.token ?? text, ca: endpoint.ca });
   await context.print(caller, `logged in as ${formatCaller(caller)}`);
   if (io.env['DAS_URL']) context.note('commands use DAS_URL instead of the login; unset it');

@@ -28,6 +28,8 @@ type AddOptions = GlobalOptions &
 /** The next heartbeat tells the cluster that jobs can wait for nodes (ms). */
 const announceMs = 5_000;
 
+const elsewhereHint = 'allocators exist only on the machine of `das up`';
+
 const getHome = ({ options, io }: Context): string => resolveHomes(options, io).up;
 
 /** `das alloc add slurm`: saves an allocator, which the supervisor then runs. */
@@ -95,6 +97,7 @@ export async function printAllocators(context: Context): Promise<void> {
     findSupervisor(home),
   ]);
   if (supervisor === undefined && saved.length > 0) context.note('the cluster does not run, so nothing is requested');
+  if (supervisor === undefined && saved.length === 0) context.note(elsewhereHint);
   const allocators = saved.map((one) => toView(one, ledgers.find(({ id }) => id === one.id) ?? emptyLedger));
   const allocations = ledgers.flatMap(({ id, allocations: own }) => own.map((one) => ({ ...one, allocator: id })));
   const tables = [
@@ -145,5 +148,7 @@ export async function resumeAllocator(context: Context, id: string): Promise<voi
 async function findAllocator(context: Context, id: string): Promise<Allocator> {
   const found = (await readAllocators(getHome(context))).find((one) => one.id === id);
   if (found) return found;
-  throw new UsageError(`there is no allocator ${JSON.stringify(id)}`, { hint: '`das alloc list` shows their IDs' });
+  throw new UsageError(`there is no allocator ${JSON.stringify(id)}`, {
+    hint: `${elsewhereHint}; \`das alloc list\` shows their IDs`,
+  });
 }

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Bind } from '../../context.js';
+import { yesOption } from '../safety/confirm-loss.js';
 
 /** Defines the commands for the policies of a cluster. */
 export function addConfigCommands(program: Command, bound: Bind): void {
@@ -16,6 +17,6 @@ export function addConfigCommands(program: Command, bound: Bind): void {
   config
     .command('set <name> <value>')
     .description('change a policy for all nodes; the value - reads a secret from standard input')
-    .option('--yes', 'confirm a change that deletes jobs')
+    .option(...yesOption)
     .action(bound(async () => (await load()).setPolicy));
 }

@@ -1,9 +1,10 @@
 import { text } from 'node:stream/consumers';
+import { ProblemError } from '@das/client';
 import { api, policyNames } from '@das/contracts';
-import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatTable } from '../../core/format.js';
 import { createValueError } from '../../core/parse.js';
+import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
 
 const createNameError = (given: string, names: readonly string[]): Error =>
   createValueError(given, 'a policy', 'name', `one of ${names.join(', ')}`);
@@ -29,14 +30,19 @@ export async function printPolicy(context: Context, given: string): Promise<void
 
 /** `das config set NAME VALUE`. @throws UsageError if the name is unknown. */
 export async function setPolicy(
-  context: Context<GlobalOptions & { readonly yes?: boolean }>,
+  context: Context<ConfirmOptions>,
   given: string,
   [, typed = '']: readonly string[],
 ): Promise<void> {
   const name = policyNames.find((known) => known === given);
   if (name === undefined) throw createNameError(given, policyNames);
   const value = typed === '-' ? (await text(context.io.stdin)).trim() : typed;
-  const set = await (await context.createClient()).call(api.setPolicy, { name, value, mayDelete: context.options.yes });
+  const client = await context.createClient();
+  const set = await client.call(api.setPolicy, { name, value }).catch(async (thrown: unknown) => {
+    if (!(thrown instanceof ProblemError) || thrown.problem.code !== 'DELETION_UNCONFIRMED') throw thrown;
+    await confirmLoss(context, thrown.problem.detail);
+    return client.call(api.setPolicy, { name, value, mayDelete: true });
+  });
   await context.print(set, `${name} is ${set.value}`);
   if (set.expiredJobs > 0) context.note(`ended jobs that will be deleted from the next minute on: ${set.expiredJobs}`);
   if (set.needsRestart) context.note('this takes effect at the next start, after all control nodes have stopped');

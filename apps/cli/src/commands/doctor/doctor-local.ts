@@ -35,6 +35,8 @@ export async function findLeftovers(home: string, state: ClusterState | undefine
     texts.push(`${join(data, 'postmaster.pid')} names no running Postgres; the next \`das up\` removes it`);
   const spools = state?.state === 'ready' ? await readdir(join(home, 'spool')).catch(() => []) : [];
   for (const name of spools.filter((folder) => !state?.nodes.some((node) => node.name === folder)))
-    texts.push(`${join(home, 'spool', name)} has output of a former node; start that node again, or delete the folder`);
+    texts.push(
+      `${join(home, 'spool', name)} has output of a former node; start that node again, or delete the folder; its items then run again`,
+    );
   return texts.map((says) => warn('leftovers', says));
 }

@@ -7,6 +7,7 @@ import { resolveHomes } from '../../client/endpoint.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { checkNotOwnCluster, confirmOtherCluster } from '../safety/confirm-start.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
@@ -37,6 +38,8 @@ async function joinInHome(given: Context<JoinOptions>, url: string, all: readonl
   const stay = await planStay(context);
   const permit = planPermit({ ...io.env, ...stay.env });
   await checkStart(home, options.bind, listWantedPorts(context));
+  if (invitation) await checkNotOwnCluster(homes, invitation.pin);
+  if (invitation) await confirmOtherCluster(context, home, invitation);
   const run = <T>(work: (own: Context<JoinOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
   const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));

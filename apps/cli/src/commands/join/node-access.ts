@@ -5,6 +5,7 @@ import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
 import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/cluster/join-command.js';
+import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
 
@@ -38,9 +39,12 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
 }
 
 /** `das server replace NAME`: frees the place of a lost server machine, and invites its successor. */
-export async function replaceServer(context: Context, name: string): Promise<void> {
+export async function replaceServer(context: Context<ConfirmOptions>, name: string): Promise<void> {
   const { removeServer } = await loadServerAdministration();
-  await removeServer(resolveHomes(context.options, context.io).up, name, context.clock);
+  const loss = `this would remove the server ${name} for good: its copy of the database becomes useless, and no other server may fail until a successor has joined`;
+  await removeServer(resolveHomes(context.options, context.io).up, name, context.clock, () =>
+    confirmLoss(context, loss),
+  );
   context.note(`removed the server ${name}; its disk holds all secrets of the cluster, so erase it`);
   context.note(`das nodes lists it until its successor takes the name, or until you run das node remove ${name}`);
   await inviteNode({ ...context, options: { ...context.options, role: 'server' } });

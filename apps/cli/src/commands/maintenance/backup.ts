@@ -1,11 +1,28 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { formatBytes } from '@das/kernel';
-import { checkBackup, raiseFences, restoreBackup, useDatabase, writeBackup } from '@das/store/backup';
-import { checkHomeIsFree, createHome, readHomeRecord, readServerRecord, updateHomeRecord } from '@das/supervisor';
+import { formatBytes, toIsoString } from '@das/kernel';
+import {
+  checkBackup,
+  checkClusterIsStopped,
+  keepExpiredJobs,
+  raiseFences,
+  restoreBackup,
+  useDatabase,
+  writeBackup,
+} from '@das/store/backup';
+import {
+  checkHomeIsFree,
+  createHome,
+  findSupervisor,
+  findUsedLogin,
+  readHomeRecord,
+  readServerRecord,
+  updateHomeRecord,
+} from '@das/supervisor';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
+import { formatCount, formatShellWords } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { withSavedSettings } from '../up/saved-start.js';
@@ -22,6 +39,9 @@ export async function backUp(
   const servers = await readServerRecord(home);
   const storage = servers?.settings.DAS_OBJECTS ?? ofOneMachine;
   if (!servers) requireDatabase(home, url);
+  else if ((await findSupervisor(home)) === undefined)
+    throw new UsageError('this server machine is stopped', { hint: 'run `das up`, or use another server machine' });
+  await noteOtherCluster(context, home);
   if (storage !== 'postgres' && !storage.startsWith('/')) {
     const says = `a backup cannot include the objects in DAS_OBJECTS=${storage}`;
     if (allObjects) throw new UsageError(says, { field: '--objects', hint: 'back up that storage separately' });
@@ -40,6 +60,12 @@ export async function backUp(
   await context.print({ file, bytes, objects }, `wrote ${file} (${formatBytes(bytes)})`);
 }
 
+/** A machine that uses a cluster elsewhere often has the home of an earlier trial. Its backup would look like the wanted one. */
+async function noteOtherCluster({ options, io, note }: Context, home: string): Promise<void> {
+  const urls = io.env['DAS_URL'] || (await findUsedLogin(options, io))?.urls.join();
+  if (urls) note(`this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
+}
+
 /** `das restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
 export async function restore(context: Context<GlobalOptions & { databaseOnly?: boolean }>, path: string) {
   if ((context.options.databaseOnly === true) === (path !== ''))
@@ -52,7 +78,11 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   checkStorage(manifest.storage, storage);
   createHome(home);
   const objects = await runOnDatabase(context, (url, signal) =>
-    useDatabase(url, (db) => restoreBackup(db, { file, manifest, home, storage, signal })),
+    useDatabase(url, async (db) => {
+      const counts = await restoreBackup(db, { file, manifest, home, storage, signal });
+      noteKeptJobs(context, await keepExpiredJobs(db));
+      return counts;
+    }),
   ).catch(async (thrown: unknown) => {
     // If another command has taken the home, the folder is its database.
     await checkHomeIsFree(home);
@@ -70,17 +100,27 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   if (!existsSync(join(home, 'token')))
     context.note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
   context.note(
-    'tokens and nodes that were revoked after the backup are valid again; check das token list and das nodes',
+    `tokens and nodes have the state of ${toIsoString(manifest.createdAt)}: repeat later revocations, and let later machines join again`,
   );
+  context.note('stop the old cluster before the start; otherwise both clusters run the unfinished jobs');
   context.note('other machines find the cluster only at its old address, so give das up the old --bind');
-  await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`das up\``);
+  const start = formatShellWords(['das', ...(context.options.home === undefined ? [] : ['--home', home]), 'up']);
+  await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`${start}\``);
+}
+
+function noteKeptJobs({ note }: Context, kept: Awaited<ReturnType<typeof keepExpiredJobs>>): void {
+  if (kept === undefined) return;
+  const { jobs, from, to } = kept;
+  note(
+    `raised job-retention to ${to}, because the start would delete ${formatCount(jobs, 'ended job')}; \`das config set job-retention ${from}\` undoes this`,
+  );
 }
 
 async function prepareDatabase(context: Context): Promise<void> {
   const { url } = locateData(context);
   if (url === undefined)
     throw new UsageError('--database-only needs the restored database', { field: 'DAS_DATABASE_URL' });
-  await useDatabase(url, raiseFences);
+  await useDatabase(url, (db) => checkClusterIsStopped(db).then(() => raiseFences(db)));
   await context.print({ raised: true }, 'raised the fences of all locks; start the nodes now');
 }
 

@@ -6,9 +6,8 @@ import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
-/** Returns the home, the place of its objects, and the URL of its database if that is external. @throws UsageError. */
+/** Returns the home, the place of its objects, and the URL of its database if that is external. @throws HomeAccessError. */
 export function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
-  if (options.url !== undefined) throw new UsageError('this command works on a home, not on a URL', { field: '--url' });
   const [home, url] = [resolveHomes(options, io).up, readSecretSetting(io.env, 'DAS_DATABASE_URL')];
   checkHome(home);
   return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };

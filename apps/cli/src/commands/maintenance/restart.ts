@@ -23,11 +23,16 @@ const failedStartsMax = 2;
 /** `das restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
 export async function restartNodes(context: Context<GlobalOptions & { rolling?: boolean }>): Promise<void> {
   const { options, io } = context;
-  if (options.url !== undefined) throw new UsageError('only local nodes can be restarted', { field: '--url' });
   const home = resolveHome(options, io);
   const state = (await findSupervisor(home)) && (await readState(home));
-  if (state?.state !== 'ready')
-    throw new UsageError(`no cluster is ready in ${home}`, { hint: 'start it with `das up` or `das join`' });
+  if (state === undefined)
+    throw new UsageError(`no node runs in ${home}`, {
+      hint: 'run the command on the machine of the nodes, or start them with `das up` or `das join`',
+    });
+  if (state.state !== 'ready')
+    throw new UsageError(`the nodes in ${home} are ${state.state}, so they cannot be restarted`, {
+      hint: '`das status` shows the reason',
+    });
   const restarted: string[] = [];
   const restart = async (name: string): Promise<void> => {
     await restartNode(context, home, name);

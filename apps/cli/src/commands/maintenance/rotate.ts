@@ -1,8 +1,12 @@
+import { existsSync } from 'node:fs';
+import { formatList } from '@das/contracts';
 import { SecretBox, deriveVariablesKey } from '@das/platform/basics';
-import { type Reseal, replaceStoredSecrets, useDatabase } from '@das/store/backup';
-import { findSupervisor, getTokenFile, readServerRecord, replaceHomeSecrets } from '@das/supervisor';
+import { type Reseal, checkClusterIsStopped, listAccess, replaceStoredSecrets, useDatabase } from '@das/store/backup';
+import { findSupervisor, getTokenFile, readHomeRecord, readServerRecord, replaceHomeSecrets } from '@das/supervisor';
 import type { Context } from '../../context.js';
+import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
+import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 
@@ -18,16 +22,19 @@ const remainingSteps = {
 };
 
 /** `das authority rotate`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
-export async function rotateSecrets(given: Context): Promise<void> {
+export async function rotateSecrets(given: Context<ConfirmOptions>): Promise<void> {
   const context = await withSavedSettings(given);
   const [{ home, url }, { env }, now] = [locateData(context), context.io, context.clock.now()];
   await checkRotation(context, home);
   requireDatabase(home, url);
-  const unreadable = await runOnDatabase(context, (found) =>
-    replaceHomeSecrets({ home, env, now }, (oldToken, newToken) =>
+  if (url !== undefined) await checkHomeHasSecrets(home);
+  const unreadable = await runOnDatabase(context, async (found) => {
+    const access = await useDatabase(found, (db) => checkClusterIsStopped(db).then(() => listAccess(db)));
+    await confirmLoss(given, describeLoss(home, access));
+    return replaceHomeSecrets({ home, env, now }, (oldToken, newToken) =>
       useDatabase(found, (db) => replaceStoredSecrets(db, createReseal(oldToken, newToken), now)),
-    ),
-  );
+    );
+  });
   const tokenFile = getTokenFile(home);
   await context.print({ home, tokenFile }, `replaced the secrets of the cluster; its new token is in ${tokenFile}`);
   context.note('after `das up`, other machines must join again, and each user needs a new token');
@@ -51,6 +58,21 @@ async function checkRotation({ io }: Context, home: string): Promise<void> {
     throw new UsageError('DAS_TOKEN is set, so the next `das up` would bring that token back', {
       hint: 'unset it, also in the scripts that start the cluster, and repeat the command',
     });
+}
+
+/** In another home, the rotation would end the access of all users, but the token and the authority of the cluster would stay valid. */
+async function checkHomeHasSecrets(home: string): Promise<void> {
+  if (existsSync(getTokenFile(home)) || (await readHomeRecord(home)).up) return;
+  throw new UsageError(`${home} has no secrets of a cluster`, {
+    hint: 'run the command on the machine of `das up`, or set --home',
+  });
+}
+
+function describeLoss(home: string, { users, nodes }: Awaited<ReturnType<typeof listAccess>>): string {
+  const describe = (names: string[], what: string) =>
+    names.length === 0 ? [] : `${formatCount(names.length, what)} (${formatList(names)})`;
+  const losers = ['the admin token', describe(users, 'user'), describe(nodes, 'joined node')].flat();
+  return `this would end the access of ${formatList(losers)} to the cluster in ${home}`;
 }
 
 function createReseal(oldToken: string, newToken: string): Reseal {

@@ -75,8 +75,15 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
 async function ensureCluster(context: Context, home: string): Promise<void> {
   if (await waitForRunningCluster(context, home)) return;
   await prepareMachine((await withSavedSettings(context)).io, 'up');
+  // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
+  const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;
   try {
-    const { nodes } = await startSupervisor(context, home, ['up', '--home', home, '--stop-when-idle']);
+    const { nodes } = await startSupervisor({ ...context, io: { ...context.io, env } }, home, [
+      'up',
+      '--home',
+      home,
+      '--stop-when-idle',
+    ]);
     context.note(`started a cluster on this machine; it stops after ${idleStopMs / 60_000} minutes without work`);
     await warnOfWeakSandboxes(context, home, nodes);
     await warnOfNoexec(await withSavedSettings(context), home);

@@ -15,7 +15,7 @@ export function checkServerOptions({ io }: Context, bind: string | undefined): s
   if (other)
     throw new UsageError('a server machine runs its own NATS and Postgres', {
       field: other,
-      hint: `unset ${other}, and add --reset if the last start has saved it`,
+      hint: `put ${other}= before the command, so that the home forgets it too`,
     });
   if (bind !== undefined && serverAddressSchema.safeParse(bind).success && toLocalHost(bind) === bind) return bind;
   throw new UsageError('a server machine needs one fixed address', {

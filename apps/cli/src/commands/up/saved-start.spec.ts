@@ -35,7 +35,10 @@ describe('the options and settings of a start', () => {
   });
 
   it('cause a warning and are not saved if their name is unknown', async () => {
-    await start({ reset: true }, { DAS_SLOT: '1', DAS_COLOUR: 'red', DAS_NODE_PROGRAM: 'node.js', DAS_EMPTY: '' });
+    await start(
+      { reset: true, yes: true },
+      { DAS_SLOT: '1', DAS_COLOUR: 'red', DAS_NODE_PROGRAM: 'node.js', DAS_EMPTY: '' },
+    );
     expect(await start({})).toEqual([{}, {}]);
     expect(notes).toEqual([
       'warning: DAS_SLOT is not a setting and has no effect; did you mean DAS_SLOTS?',
@@ -44,20 +47,27 @@ describe('the options and settings of a start', () => {
   });
 
   it('cause a warning if DAS_BIND differs from --bind', async () => {
-    await start({ reset: true, bind: '0.0.0.0' }, { DAS_BIND: '0.0.0.0' });
-    await start({ reset: true }, { DAS_BIND: '0.0.0.0' });
+    await start({ reset: true, yes: true, bind: '0.0.0.0' }, { DAS_BIND: '0.0.0.0' });
+    await start({ reset: true, yes: true }, { DAS_BIND: '0.0.0.0' });
     expect(await start({})).toEqual([{}, {}]);
     expect(notes).toEqual([expect.stringMatching(/^warning: DAS_BIND .* 127\.0\.0\.1; use --bind 0\.0\.0\.0/)]);
   });
 
   it('include the port of the relay', async () => {
-    await start({ reset: true, relayPort: '7422' });
+    await start({ reset: true, yes: true, relayPort: '7422' });
     expect(await start({})).toEqual([{ relayPort: '7422' }, {}]);
     expect(notes).toEqual([expect.stringContaining(': --relay-port 7422 (')]);
   });
 
-  it('are forgotten after --reset', async () => {
+  it('are not forgotten without a confirmation if they name the database', async () => {
+    await expect(start({ reset: true })).rejects.toThrow('--reset would forget DAS_DATABASE_URL,');
+    await start({ reset: true }, { DAS_DATABASE_URL_FILE: '/url' });
+    await start({ reset: true }, { DAS_DATABASE_URL_FILE: '' });
     await start({ reset: true });
+  });
+
+  it('are forgotten after --reset', async () => {
+    await start({ reset: true, yes: true });
     expect([await start({}), notes]).toEqual([[{}, {}], []]);
   });
 });

@@ -2,7 +2,14 @@ import { getErrorMessage } from '@das/kernel';
 import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { describeIgnoredBind, describeUnknownSettings, listRecalled, selectSettings } from '../../core/saved-start.js';
+import {
+  describeForgottenData,
+  describeIgnoredBind,
+  describeUnknownSettings,
+  listRecalled,
+  selectSettings,
+} from '../../core/saved-start.js';
+import { confirmLoss } from '../safety/confirm-loss.js';
 import type { StartOptions } from './up-options.js';
 
 type Command = keyof Homes;
@@ -15,6 +22,7 @@ const withSettings = <Given extends Context>(context: Given, settings: SavedStar
 /**
  * Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them.
  * Warns of settings that have no effect.
+ * @throws UsageError if `--reset` would forget where the data is, and the user does not confirm this.
  */
 export async function recallStart<Options extends StartOptions>(
   context: Context<Options>,
@@ -22,6 +30,7 @@ export async function recallStart<Options extends StartOptions>(
   home: string,
 ): Promise<Context<Options>> {
   const { options, io } = context;
+  if (options.reset === true && options.supervised !== true && command === 'up') await confirmReset(context, home);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
   const ignored = describeIgnoredBind(io.env, options.bind ?? saved?.options.bind);
   for (const warning of [...describeUnknownSettings(io.env), ...ignored]) io.err(`warning: ${warning}`);
@@ -32,6 +41,13 @@ export async function recallStart<Options extends StartOptions>(
       `as at the last start: ${recalled.join(' ')} (give other values to change them, or --reset to forget them)`,
     );
   return withSettings({ ...context, options: { ...saved.options, ...options } }, saved.settings);
+}
+
+async function confirmReset(context: Context<StartOptions>, home: string): Promise<void> {
+  // `--reset` also replaces a record that is refused.
+  const record = await readHomeRecord(home).catch(() => undefined);
+  const loss = describeForgottenData(record?.up?.settings ?? {}, context.io.env);
+  if (loss !== undefined) await confirmLoss(context, loss);
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */

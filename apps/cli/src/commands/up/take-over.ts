@@ -9,7 +9,7 @@ import { printDetachedCluster } from './up-detached.js';
 import type { UpOptions } from './up-options.js';
 
 /** Options of `das up` that do not change the nodes. */
-const neutralOptions = ['home', 'json', 'detach'];
+const neutralOptions = ['home', 'json', 'detach', 'yes'];
 
 /**
  * Takes over a cluster that another command has started in the home. Stops an idle cluster, so that `das up` can start it with its own

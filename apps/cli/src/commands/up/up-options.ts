@@ -1,8 +1,8 @@
-import type { GlobalOptions } from '../../client/endpoint.js';
 import type { LifetimeOptions } from '../../core/lifetime.js';
+import type { ConfirmOptions } from '../safety/confirm-loss.js';
 
 /** Options of both commands that start nodes. */
-export interface StartOptions extends GlobalOptions {
+export interface StartOptions extends ConfirmOptions {
   readonly bind?: string | undefined;
   readonly port?: string;
   readonly relayPort?: string | undefined;

@@ -16,6 +16,7 @@ import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
+import { confirmOtherToken } from '../safety/confirm-start.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
@@ -51,6 +52,7 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
     await checkHomeIsFree(joinHome);
     await removeState(joinHome);
   }
+  if (options.supervised !== true) await confirmOtherToken(context, home);
   if (options.supervised !== true) await prepareMachine(context.io, known || options.replicas ? 'server' : 'up');
   const servers = known ?? (options.replicas ? await convertHome(context, home) : undefined);
   if (options.detach === true) return startDetached(context, home);

@@ -64,6 +64,6 @@ export class PolicyTable {
 const createUnconfirmedFault = (change: string, jobs: number): Fault =>
   new Fault(
     'DELETION_UNCONFIRMED',
-    `${change} would delete ${jobs} ended ${jobs === 1 ? 'job' : 'jobs'} with all results, so nothing was changed`,
-    { hint: `to confirm, run das config set ${change} --yes` },
+    `${change} would delete ${jobs} ended ${jobs === 1 ? 'job' : 'jobs'} with all results`,
+    { hint: 'nothing was changed; to confirm, repeat the request with mayDelete' },
   );
