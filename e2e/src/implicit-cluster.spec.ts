@@ -46,6 +46,15 @@ describe('commands without a running cluster', () => {
     expect([stdout, stderr]).toEqual([expect.stringMatching(`${id}.*succeeded`), expect.stringContaining(started)]);
   });
 
+  it('do not make DAS_TOKEN the token of an existing home', async () => {
+    await das('down');
+    const { ended } = startProcess([process.execPath, dasProgram, 'jobs'], folder, {
+      ...env,
+      DAS_TOKEN: 'x'.repeat(20),
+    });
+    expect((await ended).stderr).toContain('rejected the token from DAS_TOKEN');
+  });
+
   it('leave a busy cluster to das up, which does not restart it', async () => {
     const id = (await das('run wait.py --range 0:1 --detach')).stdout.trim();
     const before = await findSupervisor(home);

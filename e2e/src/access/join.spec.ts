@@ -123,6 +123,7 @@ describe('a machine that joins', () => {
     expect((await das('twin', 'join', url, invitation)).stderr).toMatch(/invitation .* is used up.*das node invite/s);
     expect((await das('first', 'token', 'list')).stdout).toMatch(/invitation +join +used up/);
     const again = await invite();
+    expect((await das('first', 'join', ...again)).stderr).toContain('already runs that cluster');
     for (const name of ['far', 'node-1'])
       expect((await das('twin', 'join', ...again, '--name', name)).stderr).toMatch(/already has a node.*--name/s);
   });

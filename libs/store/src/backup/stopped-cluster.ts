@@ -10,6 +10,8 @@ const graceDays = 7;
 /** The maximum of the policy `job-retention`. */
 const retentionDaysMax = 3_650;
 
+type Access = Record<'users' | 'nodes', string[]>;
+
 /** @throws BackupError unless the database belongs to a cluster, and no node of any machine uses it. */
 export async function checkClusterIsStopped(db: pg.Client): Promise<void> {
   if (!(await listTables(db)).some(({ name }) => name === migrationsTable))
@@ -24,14 +26,14 @@ export async function checkClusterIsStopped(db: pg.Client): Promise<void> {
 }
 
 /** Returns the names of the users with a valid token, and of the nodes that have joined with an invitation. */
-export async function listAccess(db: pg.Client): Promise<Record<'users' | 'nodes', string[]>> {
-  const { rows } = await db.query(
+export async function listAccess(db: pg.Client): Promise<Access> {
+  const { rows } = await db.query<Access>(
     `select array(select distinct user_name from tokens
          where id <> $1 and node_role is null and revoked_at is null and (expires_at < ${now}) is not true order by 1) as users,
        array(select name from nodes where invitation is not null and removed_at is null order by 1) as nodes`,
     [clusterToken.id],
   );
-  return rows[0];
+  return rows[0]!;
 }
 
 /**

@@ -15,14 +15,14 @@ describe('a command that destroys data', () => {
   let destroyed: number;
   beforeEach(() => {
     destroyed = 0;
-    stub.routes['DELETE /v1/jobs/j-1'] = (_, response) => (destroyed++, response.end('{"deleted":"j-1"}'));
-    stub.routes['PUT /v1/config/job-retention'] = async (request, response) => {
-      const problem = { type: 't', title: 't', status: 409, code: 'DELETION_UNCONFIRMED', detail: '2 ended jobs' };
-      if (!(await text(request)).includes('"mayDelete":true'))
-        return response.writeHead(409).end(JSON.stringify(problem));
-      destroyed++;
-      return response.end('{"value":"1d","expiredJobs":2}');
-    };
+    stub.routes['POST /v1/jobs/j-1/delete'] = (_, response) => (destroyed++, response.end('{"deleted":"j-1"}'));
+    stub.routes['PUT /v1/config/job-retention'] = (request, response) =>
+      void text(request).then((body) => {
+        const problem = { type: 't', title: 't', status: 409, code: 'DELETION_UNCONFIRMED', detail: '2 ended jobs' };
+        if (!body.includes('"mayDelete":true')) return response.writeHead(409).end(JSON.stringify(problem));
+        destroyed++;
+        return response.end('{"value":"1d","expiredJobs":2}');
+      });
   });
 
   describe.each([
@@ -99,7 +99,7 @@ describe('a command on the wrong machine', () => {
     ['server replace m2 --yes', 'on a machine that was started with --replicas 3'],
     ['alloc remove a', 'only on the machine of `das up`'],
   ])('das %s names the right one', async (line, hint) => {
-    const { code, err } = await stub.das(line.split(' '));
+    const { code, err } = await stub.das(line.split(' '), { DAS_URL: stub.url });
     expect([code, err, stub.requests]).toEqual([2, expect.stringContaining(hint), []]);
   });
 
