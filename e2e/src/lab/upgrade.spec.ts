@@ -84,7 +84,7 @@ it('das down and das up upgrade a home with a running job, and the old version t
   const before = await describeHome(join(folder, 'stopped'));
   installation.install('current');
   const others = { DAS_SLOTS: '2', DAS_TOKEN: 'another-token-of-the-old-version' };
-  const refused = await tryDas('stopped', ['up', '--detach'], others);
+  const refused = await tryDas('stopped', ['up', '--detach', '--yes'], others);
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(refusal) });
   expect(await describeHome(join(folder, 'stopped'))).toEqual(before);
 
