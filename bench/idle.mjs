@@ -69,7 +69,8 @@ async function startMachines(machines, cwd, signal) {
     const role = name === 'worker' ? [] : ['--server'];
     await boot(name, 'join', url, invitation, '--name', name, '--bind', addresses[name], ...role);
   }
-  while (!/standbys \S+, \S+/.test(await run([das, 'status'], place('server-1')))) await pause(2_000, null, { signal });
+  while (!/standbys \S+, \S+/.test(await run([das, 'status'], place('server-1')).catch(String)))
+    await pause(2_000, null, { signal });
 }
 
 async function measure(cwd, signal) {

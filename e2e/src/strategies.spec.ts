@@ -28,10 +28,10 @@ async function testLeaderFailure(running: TestCluster): Promise<void> {
 }
 
 /** Runs the command line `das` against one node, and returns its output. */
-async function das(running: TestCluster, rest: Rest, command: string): Promise<string> {
+async function das(running: TestCluster, rest: Rest, command: string, exitCode = 0): Promise<string> {
   const options = { env: { DAS_URL: rest.url } };
   const { code, stdout } = await startLine(running, running.home, `das ${command}`, [], options).ended;
-  expect(code).toBe(0);
+  expect(code).toBe(exitCode);
   return stdout;
 }
 
@@ -70,7 +70,7 @@ describe('raft without a majority', () => {
     expect(blocked).toContain('no leader: 2 of 3 voters (node-1, node-2, node-3) are needed, 1 agreed');
     for (const name of [leader, second]) expect(blocked).toContain(`${name} does not answer`);
     expect(await das(running, rest, 'leader')).toContain('no leader: 2 of 3 voters');
-    expect(await das(running, rest, 'status')).toContain('does not answer');
+    expect(await das(running, rest, 'status', 1)).toContain('does not answer');
     const ready = (await (await rest.raw('/health/ready')).json()) as { reasons: string[] };
     expect(ready.reasons.join()).toContain('no leader: 2 of 3 voters');
     await running.cluster.getNode(second).restart();

@@ -257,24 +257,6 @@ describe('das', () => {
     expect((await das(['--version'])).out).toMatch(/^\d+\.\d+\.\d+/);
   });
 
-  it('counts the running jobs on all pages of the list', async () => {
-    const page = '/v1/jobs?state=running&limit=1000';
-    routes['GET /v1/leader'] = (_, response) => response.end('{"leader":"node-1","term":1}');
-    routes[`GET ${page}`] = (_, response) =>
-      response.end(JSON.stringify({ jobs: Array(1000).fill(view('running')), next: '5.j-1' }));
-    routes[`GET ${page}&cursor=5.j-1`] = (_, response) => response.end(JSON.stringify({ jobs: [view('running')] }));
-    expect((await das(['status'])).out).toContain('jobs    1001 running');
-  });
-
-  it('says in the status that commits wait, without asking for the jobs', async () => {
-    const survival = { survives: false, commitsWait: true, reasons: ['no standby'], primary: 'm1', standbys: [] };
-    routes['GET /v1/leader'] = (_, response) => response.end('{"term":1}');
-    routes['GET /v1/survival'] = (_, response) => response.end(JSON.stringify(survival));
-    expect((await das(['status'])).out).toContain(
-      'jobs    unknown\nservers primary m1, standbys none\n        survives the loss of one machine: no\n        no standby',
-    );
-  });
-
   it('prints the past events of a running job, and all events of an ended one', async () => {
     expect((await das(['events', 'j-1'])).out.trim().split('\n')).toEqual([
       '1970-01-01T00:00:00.001Z  j-1  progress  1/3 items (33 %), 2 running, ETA 0.9 s',

@@ -149,8 +149,8 @@ function addStartCommands(program: Command, bound: Bind): void {
 function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('status')
-    .description('show the nodes, the leader and the number of running jobs')
-    .action(bound(async () => (await import('./commands/cluster.js')).printStatus));
+    .description('show the nodes and the jobs; during an outage, show the cause and the next step, and exit with 1')
+    .action(bound(async () => (await import('./commands/status/status.js')).printStatus));
   program
     .command('open')
     .description('open the web page of the cluster in the browser, and print its address')

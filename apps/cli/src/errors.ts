@@ -29,12 +29,16 @@ const suggestRestart = (home: Home): string =>
     ? `join the cluster again with ${formatCommand(home, 'join --detach')}`
     : `start it again with ${formatCommand(home, 'up')}`;
 
+const suggestStatus = (home: Home): string => `${formatCommand(home, 'status')} shows the cause and the next step`;
+
 /** Neither the options, the environment nor the home contain the address of a cluster. */
 export function createClusterUnknownError(home: Home | undefined): NoClusterError {
   if (home?.isWorker === true)
     return new NoClusterError('this machine is a worker, which only runs items and has no API', {
       hint: 'run `das token create USER` on the first machine, and the printed `das login` here',
     });
+  if (home?.isSupervised === true)
+    return new NoClusterError(`the cluster of this machine is not ready; ${suggestStatus(home)}`);
   if (home?.startedBy === 'join')
     return new NoClusterError(
       `no cluster runs here, because the node of this machine is stopped; ${suggestRestart(home)}, or start a separate one with ${formatCommand(home, 'up')}`,
@@ -52,7 +56,8 @@ export function createClusterSilentError(urls: readonly string[], reason: string
   const where = `${urls.join(', ')} (${reason})`;
   if (home === undefined)
     return new NoClusterError(`no cluster at ${where}; start one with \`das up\`, or set DAS_URL`);
-  return new NoClusterError(`the cluster of ${home.path} does not respond at ${where}; ${suggestRestart(home)}`);
+  const next = home.isSupervised === true ? suggestStatus(home) : suggestRestart(home);
+  return new NoClusterError(`the cluster of ${home.path} does not respond at ${where}; ${next}`);
 }
 
 /** The hint of an error after which the cluster may have created the job. */

@@ -165,9 +165,6 @@ export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node
 export const getNodeRecordFile = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'nodes', `${node}.json`);
 
-/** Returns the folder that exists while the supervisor of this node requests nodes (`das alloc`). */
-export const getAllocatorFolder = ({ DAS_HOME }: ExecutorConfig): string => resolve(DAS_HOME, 'allocators');
-
 /** Returns the directory for commands that run once: the claims that prevent a second run, and output that is not stored yet. */
 export const getCommandFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'commands', node);

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import process from 'node:process';
 import {
   AttemptLister,
@@ -19,7 +18,8 @@ import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } f
 import { countCores } from '@das/platform/basics';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
-import { ExecutorSettings, getAllocatorFolder, getSpoolFolder } from './config.js';
+import { ExecutorSettings, getSpoolFolder } from './config.js';
+import { SupervisorReports, describeNodeRequests } from './running/supervisor-link.js';
 import { EPOCH } from './epoch.js';
 import { ExecutorShell } from './attempts/attempt-manager.js';
 import { PendingOutputMonitor } from './output/pending-output-monitor.js';
@@ -40,6 +40,7 @@ type ParserField = 'folder' | 'venv' | 'python' | 'workspace';
 @Injectable()
 export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy {
   readonly #cancels: Cancel[] = [];
+  readonly #supervisor = new SupervisorReports();
   readonly #lister = new AttemptLister();
   #highestTerm = 0;
   #shell: ExecutorShell | undefined;
@@ -241,6 +242,12 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const { context, cgroupLimits, sandboxWarning } = this.resources;
     const pendingOutput = this.#outputMonitor?.look();
     const [workerFault] = this.checkReadiness();
+    const attempts = this.shell.listAttempts();
+    const warning = workerFault ?? pendingOutput?.warning;
+    this.#supervisor.report(
+      { isConnected: this.bus.connected, slots, attempts: attempts.length, warning },
+      this.clock.monotonic(),
+    );
     this.bus.publish(executorHeartbeat, {
       node: this.bus.node,
       epoch: this.epoch,
@@ -248,9 +255,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       draining,
       ...this.record.identity,
       ...(this.#retirement.isDraining && { drained: true }),
-      ...((this.settings.DAS_AUTOSCALED === 'true' || existsSync(getAllocatorFolder(this.settings))) && {
-        requestsNodes: true,
-      }),
+      ...describeNodeRequests(this.settings),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
       ...(knownNewOptions.length > 0 && { newOptions: [...knownNewOptions] }),
@@ -258,7 +263,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       workerMemoryBytes: context.limits.total.memoryBytes,
       gpus: context.pools.gpus,
       python: context.python,
-      ...this.#lister.list(this.shell.listAttempts()),
+      ...this.#lister.list(attempts),
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,
       pendingOutput,

@@ -3,6 +3,8 @@ export type Notice =
   | { readonly kind: 'started'; readonly rest: string | undefined }
   /** The NATS servers have announced these addresses. */
   | { readonly kind: 'brokers'; readonly addresses: readonly string[] }
+  /** The state of the executor has changed. The supervisor validates the report. */
+  | { readonly kind: 'report'; readonly report: unknown }
   /** The executor asks the supervisor to stop the node. */
   | { readonly kind: 'retired'; readonly message: string }
   /** `isFinal`: a restart cannot help. */

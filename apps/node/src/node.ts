@@ -1,3 +1,4 @@
+import { subscribe } from 'node:diagnostics_channel';
 import { getErrorMessage } from '@das/kernel';
 import {
   ConfigError,
@@ -7,6 +8,7 @@ import {
   createLogger,
   limitHeapGrowth,
   loadConfig,
+  localReportChannel,
   replyToPings,
 } from '@das/platform';
 import { sortByStartOrder, nodeConfig } from './config.js';
@@ -35,6 +37,7 @@ export async function runNode(env: Environment): Promise<void> {
   // Without them, this node cannot stop in an orderly way, so it exits immediately.
   onParentExit(() => process.exit(exitFailed));
   replyToPings();
+  subscribe(localReportChannel, (report) => void notifySupervisor({ kind: 'report', report }));
   limitHeapGrowth();
   let stopping = false;
   const signalled = new Promise<void>((resolve) => {

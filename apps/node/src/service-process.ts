@@ -60,7 +60,7 @@ export class ServiceProcess {
         if (notice.kind === 'failed' && notice.isFinal)
           return this.options.onRefused?.(new CredentialError(notice.message));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
-        if (notice.kind === 'retired' || notice.kind === 'brokers') return void notifySupervisor(notice);
+        if (['retired', 'brokers', 'report'].includes(notice.kind)) return void notifySupervisor(notice);
         if (notice.kind !== 'started') return;
         this.rest = notice.rest ?? this.rest;
         resolve();

@@ -111,7 +111,8 @@ describe('a machine that joins', () => {
   });
 
   it('explains how to submit jobs, and starts again with or without its arguments', async () => {
-    expect((await das('far', 'status')).stderr).toMatch(/is a worker.*das login/s);
+    expect((await das('far', 'jobs')).stderr).toMatch(/is a worker.*das login/s);
+    expect((await das('far', 'status')).stdout).toMatch(/far is ready; worker.*das login/s);
     expect((await das('far', 'doctor')).stdout).toMatch(/^ok +cluster: far is ready; /m);
     for (const words of [[], [url, invitation]]) {
       expect((await das('far', 'down')).stdout).toMatch(/^stopped /);

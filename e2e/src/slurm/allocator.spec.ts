@@ -28,7 +28,9 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     const job = await submit('--range 0:1 --gpus 1');
     await waitFor('das alloc list', /paused[^]*missing-module: command not found[^]*paused after 3 failures/);
     await expectNothingLeft();
-    await run(`touch repaired; das alloc resume ${id}`);
+    await waitFor(`das job ${job}`, /its allocator has paused/);
+    const [, step] = /allocator has paused.*`(das alloc resume \w+)`/.exec(await run('das status')) ?? [];
+    await run(`touch repaired; ${step}`);
     await waitFor('das alloc list', new RegExp(`active[^]*its nodes did not take job ${job}`));
     await expectNothingLeft();
     await run(`das cancel ${job}; das alloc remove ${id}`);

@@ -292,6 +292,11 @@ export const executorHeartbeat = defineAnnouncement(
       .optional()
       .describe('sandbox mode; omitted by nodes of an earlier version, which have no sandbox'),
     sandboxWarning: sandboxWarningSchema,
+    requestDelay: z
+      .string()
+      .max(250)
+      .optional()
+      .describe('with `requestsNodes`: why no new node arrives, and the next step'),
     sharesWritable: z.boolean().optional().describe('every job can write to some folders of the node'),
     cgroupLimits: cgroupLimitsSchema
       .optional()

@@ -43,3 +43,4 @@ export { type Health, checkHealth, createListenError, getBaseUrl } from './servi
 export { type StartOptions, startService } from './service/start-service.js';
 export { limitHeapGrowth } from './service/heap-growth.js';
 export { exitCodes, runMain, describeStartFailure } from './service/run-main.js';
+export { localReportChannel } from './service/service.js';

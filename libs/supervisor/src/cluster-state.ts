@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { access, link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nodeIdSchema } from '@das/contracts';
+import { nodeIdSchema, localReportSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { StartError, createId, readEnvironment, recordHome } from '@das/platform/basics';
 import { z } from 'zod';
@@ -19,7 +19,11 @@ import { waitUntil } from './wait-until.js';
 import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });
-const serverSchema = z.object({ url: z.string(), process: identitySchema.optional() });
+const serverSchema = z.object({
+  url: z.string(),
+  process: identitySchema.optional(),
+  logFile: z.string().optional().describe('only if the supervisor runs this server'),
+});
 
 /**
  * The content of `<home>/cluster.json`: the processes of the cluster that uses this home folder. The commands of `das` and the next start
@@ -40,6 +44,8 @@ const clusterStateSchema = z.object({
       rest: z.string().optional(),
       state: z.enum(['starting', 'ready', 'down', 'stopped']),
       process: identitySchema.optional(),
+      fault: z.string().optional().describe('why the last start has failed'),
+      report: localReportSchema.optional(),
     }),
   ),
 });

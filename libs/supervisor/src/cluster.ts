@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
-import { type CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
+import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
 import {
   type ClusterOptions,
   createNodeEnvironment,
@@ -13,7 +13,7 @@ import {
 } from './cluster-options.js';
 import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
-import { type HomeRecord, readHomeRecord } from './home/home-record.js';
+import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { type SecuredHome, secureHome } from './home/secured-home.js';
 import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
@@ -68,6 +68,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await unlessAborted(options.signal, cluster.start(), () => new StartAbortedError());
     return cluster;
   } catch (thrown) {
+    if (thrown instanceof CredentialError) await saveRefusal(cluster.home, thrown);
     await cluster.stop();
     throw thrown;
   }
@@ -120,7 +121,8 @@ class LocalCluster implements Cluster {
     return this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
   }
   get refusal(): Promise<CredentialError> {
-    return Promise.race([...this.nodes, this.#machine].flatMap((part) => part?.refusal ?? []));
+    const first = Promise.race([...this.nodes, this.#machine].flatMap((part) => part?.refusal ?? []));
+    return first.then((error) => saveRefusal(this.home, error).then(() => error));
   }
   get databaseUrl(): string | undefined {
     return this.options.databaseUrl === 'none' ? undefined : (this.options.databaseUrl ?? this.#ownDatabaseUrl);
@@ -164,6 +166,7 @@ class LocalCluster implements Cluster {
     await keepPorts(this.home, this.nodes, this.nats?.port).catch((thrown: unknown) =>
       this.#note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );
+    if (record.refusal) await saveRefusal(this.home, undefined);
     this.#phase = 'ready';
     await this.#save();
   }
@@ -339,7 +342,14 @@ class LocalCluster implements Cluster {
       etcd: await describeServer(undefined, this.#machine?.processes.running.etcd),
       patroni: await describeServer(undefined, this.#machine?.processes.running.patroni),
       nodes: await Promise.all(
-        this.nodes.map(async ({ name, rest, state, pid }) => ({ name, rest, state, process: await identify(pid) })),
+        this.nodes.map(async ({ name, rest, state, fault, report, pid }) => ({
+          name,
+          rest,
+          state,
+          fault,
+          report,
+          process: await identify(pid),
+        })),
       ),
     };
   }
@@ -347,7 +357,12 @@ class LocalCluster implements Cluster {
 
 const raise = (error: Error): Promise<never> => Promise.reject(error);
 
-async function describeServer(givenUrl: string | undefined, own: Server | undefined): Promise<ClusterState['nats']> {
+async function describeServer(
+  givenUrl: string | undefined,
+  own: WatchedServer | undefined,
+): Promise<ClusterState['nats']> {
   const url = givenUrl ?? own?.url;
-  return url === undefined ? undefined : { url: redactUrls(url), process: own && (await identify(own.pid ?? 0)) };
+  return url === undefined
+    ? undefined
+    : { url: redactUrls(url), process: own && (await identify(own.pid ?? 0)), logFile: own?.logFile };
 }

@@ -11,6 +11,7 @@ import { HomeAccessError, checkHome, isOwnHome } from './home/home-access.js';
 import { readHomeRecord } from './home/home-record.js';
 import { type Login, getLoginFile, readLogin } from './home/login.js';
 import { findHostFolder, getJoinHome } from './home/machine.js';
+import { isAlive } from './processes/process-identity.js';
 
 /** The values of `--home` and `--url`. They take precedence over the environment. */
 export interface EndpointOptions {
@@ -33,6 +34,8 @@ export interface Home {
   readonly startedBy?: 'up' | 'join' | undefined;
   /** True if this machine has joined as a worker, which has no API. */
   readonly isWorker?: boolean;
+  /** True if a supervisor runs in the home. Its nodes may still be starting, or waiting for other machines. */
+  readonly isSupervised?: boolean;
 }
 
 /** The addresses of a cluster, its token, and how to recognize its nodes. */
@@ -176,7 +179,9 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   const login = await findUsedLogin(options, io);
   if (login) return toEndpoint(login, env);
   const home = resolveHome(options, io);
-  const urls = (await readState(home))?.nodes.flatMap((node) => node.rest ?? []) ?? [];
+  const state = await readState(home);
+  const isSupervised = state !== undefined && (await isAlive(state.supervisor));
+  const urls = state?.nodes.flatMap((node) => node.rest ?? []) ?? [];
   if (urls.length === 0) await checkNotElsewhere(home);
   const homes = resolveHomes(options, io);
   const named = Boolean(options.home ?? env['DAS_HOME']);
@@ -184,7 +189,7 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   const startedBy = urls.length > 0 ? running : await findSavedStart(homes);
   const isWorker = startedBy === 'join' && (await readHomeRecord(homes.join)).joined?.role === 'worker';
   const trust = { ca: await readHomeCa(home), plainAgent: createHomeAgent(home) };
-  return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy, isWorker } };
+  return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy, isWorker, isSupervised } };
 }
 
 /** Returns the certificate of the CA of a home. A private cluster has none. */

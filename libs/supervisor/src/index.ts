@@ -59,6 +59,9 @@ export { withApiTunnel } from './relay/cluster-relay.js';
 export { readServerRecord } from './server-record.js';
 /** Loads the functions that create and remove server machines. They need the library for certificates, which loads slowly. */
 export const loadServerAdministration = () => import('./replication/administration.js');
+/** Loads the function that asks the other server machines for their state. */
+export const loadServerCheck = () => import('./replication/check-servers.js');
+export { AnnouncedServers } from './nats/announced-servers.js';
 export { setUpDeployment } from './setup/deployment.js';
 export { setUpKubernetes } from './setup/kubernetes.js';
 export { setUpOwnNats } from './setup/nats-files.js';

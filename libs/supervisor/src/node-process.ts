@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
-import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
+import { type LocalReport, localReportSchema } from '@das/contracts';
+import { type Cancel, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
@@ -21,6 +22,7 @@ const stopWithinMs = 15_000;
 const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
   z.object({ kind: z.literal('brokers'), addresses: z.unknown() }),
+  z.object({ kind: z.literal('report'), report: localReportSchema }),
   z.object({ kind: z.literal('retired'), message: z.string() }),
   z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
 ]);
@@ -83,6 +85,10 @@ export class NodeProcess implements NodeHandle {
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #onRetired!: (reason: string) => void;
   readonly retirement = new Promise<string>((resolve) => (this.#onRetired = resolve));
+  /** Why the last start has failed. Undefined after a successful one. */
+  fault: string | undefined;
+  /** The last report of the running process. */
+  report: LocalReport | undefined;
   #backoff: Backoff = noFailures;
   #cancelRestartPause: Cancel = () => undefined;
 
@@ -161,6 +167,11 @@ export class NodeProcess implements NodeHandle {
     );
     try {
       await Promise.race([started.then(() => this.#waitUntilReady(probe)), failed]);
+      this.fault = undefined;
+    } catch (thrown) {
+      this.fault = redactUrls(getErrorMessage(thrown));
+      if (this.#mustRun) this.options.onChange();
+      throw thrown;
     } finally {
       cancel();
       probe.stop();
@@ -189,7 +200,7 @@ export class NodeProcess implements NodeHandle {
         env: { ...createEnv(), ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
       });
       child.once('exit', () => {
-        if (this.#child === child) this.#child = undefined;
+        if (this.#child === child) [this.#child, this.report] = [undefined, undefined];
       });
       this.#child = child;
       this.options.onChange();
@@ -205,6 +216,7 @@ export class NodeProcess implements NodeHandle {
         const notice = noticeSchema.safeParse(message);
         if (!notice.success) return;
         if (notice.data.kind === 'brokers') return this.options.onBrokers?.(notice.data.addresses);
+        if (notice.data.kind === 'report') return this.#saveReport(notice.data.report);
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed')
           return reject(notice.data.isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
@@ -212,6 +224,12 @@ export class NodeProcess implements NodeHandle {
         resolve();
       });
     });
+  }
+
+  #saveReport(report: LocalReport): void {
+    this.report = report;
+    // A message can arrive after the stop, when the state file is already removed.
+    if (this.#mustRun) this.options.onChange();
   }
 
   #giveUp(message: string): CredentialError {

@@ -50,7 +50,7 @@ export class WatchedServer implements Server {
     readonly name: string,
     private readonly inner: Server,
     private readonly options: WatchOptions,
-    private readonly logFile: string,
+    readonly logFile: string,
   ) {
     this.#startedAt = options.clock.monotonic();
     this.#stopChecks = options.revive

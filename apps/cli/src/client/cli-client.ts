@@ -38,7 +38,7 @@ export class CliClient extends ClusterClient {
   protected override createNoClusterError(reason: string): NoClusterError {
     const { home, isLogin } = this.endpoint;
     const hint =
-      'these addresses come from `das login`; to use a cluster on this machine, run `das up` or `das logout`';
+      'these addresses come from `das login`, and `das status` shows the next step; to use a cluster on this machine, run `das up` or `das logout`';
     if (isLogin) return new NoClusterError(`no cluster at ${this.urls.join(', ')} (${reason})`, { hint });
     return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);
   }

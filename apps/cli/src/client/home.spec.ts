@@ -108,7 +108,8 @@ describe('a home that other users can write to', () => {
   it('does not prevent `das doctor` and `das status` if the address and the token are given', async () => {
     stub.routes['GET /health/ready'] = (_, response) => response.end('{}');
     stub.routes['GET /v1/leader'] = (_, response) => response.end('{"leader":"node-1","term":1}');
-    stub.routes['GET /v1/jobs?state=running&limit=1000'] = (_, response) => response.end('{"jobs":[]}');
+    stub.routes['GET /v1/jobs?*'] = (_, response) => response.end('{"rows":[]}');
+    stub.routes['GET /v1/session'] = (_, response) => response.end('{"scopes":["admin"]}');
     const env = { DAS_URL: stub.url, DAS_TOKEN: 'secret' };
     expect((await stub.das(['doctor'], env)).out).toMatch(/^ok {7}cluster: 0 of 0 nodes alive, leader node-1$/m);
     expect(await stub.das(['status'], env)).toMatchObject({ code: 0, out: expect.stringContaining('0 running') });

@@ -67,8 +67,9 @@ class WaitNotes {
       // The requests of the command itself report a node that refuses connections.
       const reason = await this.#findReason().catch((thrown: unknown) => (thrown === silence ? silence : last));
       if (signal.aborted) return;
-      if (reason !== undefined && reason.code !== last?.code)
-        (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
+      // The text of `placement` names the cause, such as an allocator that has paused.
+      const isNew = reason?.code !== last?.code || (reason?.code === 'placement' && reason.text !== last?.text);
+      if (reason !== undefined && isNew) (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
       last = reason;
     }
   }

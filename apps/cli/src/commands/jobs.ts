@@ -7,6 +7,7 @@ import type { Context } from '../context.js';
 import { formatChangeable, parseChanges } from '../core/changes.js';
 import { formatCount, formatDuration, formatNumber, formatTable } from '../core/format.js';
 import { UsageError, parseInteger } from '../core/parse.js';
+import { countOtherSlots } from '../core/status/job-lines.js';
 import { resumeService } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine } from '../output/event.js';
@@ -25,6 +26,8 @@ export interface FollowOptions extends GlobalOptions {
   readonly follow?: boolean;
 }
 
+/** `das jobs` waits this long for the load of the nodes (ms). */
+const otherJobsMs = 2_000;
 const columns = ['JOB', 'NAME', 'CODE', 'STATE', 'ITEMS', 'FAILED', 'CREATED', 'TOOK'];
 
 /** `das jobs`: lists jobs, newest first. */
@@ -52,6 +55,18 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
   ]);
   const added = [...(owner === undefined ? [] : ['OWNER']), ...(isAnyWaiting ? ['WAITING'] : [])];
   await context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
+  if (owner === undefined && state === undefined && list.next === undefined && context.options.json !== true)
+    await noteOtherJobs(context, client, list.jobs);
+}
+
+/** Without this note, a busy cluster would seem idle. `own` contains all jobs of the user. */
+async function noteOtherJobs({ note }: Context, client: ClusterClient, own: readonly JobView[]): Promise<void> {
+  const { nodes } = await client
+    .call(api.listNodes, {}, { signal: AbortSignal.timeout(otherJobsMs) })
+    .catch(() => ({ nodes: [] }));
+  const slots = countOtherSlots(nodes, own);
+  if (slots > 0)
+    note(`jobs of other users run in ${formatCount(slots, 'slot')}; operators list them with \`das jobs --all\``);
 }
 
 /** `das job ID`: prints a job. With `--report`, prints how the job used the slots. */

@@ -5,6 +5,7 @@ import {
   applyCluster,
   applyQueue,
   emptyLedger,
+  explainDelay,
   isUnjoined,
   planAllocations,
   recordFailure,
@@ -85,5 +86,32 @@ describe('an allocator', () => {
       'queued undefined',
     ]);
     expect(ended.map(isUnjoined)).toEqual([true, false, false]);
+  });
+});
+
+describe('the reason why no node arrives', () => {
+  const paused = [1, 2, 3].reduce((ledger, at) => recordFailure(ledger, 'a line of a log', at), emptyLedger);
+  const explain = (...ledgers: (Ledger & { problem?: string })[]) =>
+    explainDelay(
+      ledgers.map((ledger) => ({ rules, ledger })),
+      'login',
+    );
+
+  it.each([
+    [paused, /has paused.*on login.*`das alloc resume a`/],
+    [{ ...emptyLedger, problem: 'squeue fails' }, /cannot request one/],
+    [{ ...emptyLedger, waiting: [{ job: 'j', isUnfit: true }] }, /did not take it.*`das alloc resume a`/],
+    [{ ...emptyLedger, allocations: [{ job: '7', state: 'queued' as const, detail: 'Priority' }] }, /job 7: Priority/],
+  ])('names the cause, and quotes no log (%#)', (ledger, cause) => {
+    expect(explain(ledger)).toMatch(cause);
+    expect(explain(ledger)).not.toContain('of a log');
+  });
+
+  it('is omitted while any allocator makes progress', () => {
+    expect([explain(), explain(paused, withStates('starting')), explain(emptyLedger)]).toEqual([
+      undefined,
+      undefined,
+      undefined,
+    ]);
   });
 });

@@ -116,3 +116,29 @@ export function planAllocations(
   const hasRoom = allocations.filter(isUnjoined).length < rules.backlog && allocations.length < rules.max;
   return { mustRequest: isWanted && hasRoom && failures.every(({ at }) => now - at >= retryMs), cancel: [] };
 }
+
+/** An allocator with its state. `problem` is the reason why Slurm or the cluster cannot be asked. */
+export interface AllocatorState {
+  readonly rules: AllocatorRules;
+  readonly ledger: Ledger & { readonly problem?: string | undefined };
+}
+
+/**
+ * Explains to the owner of a waiting job why no node arrives. `host` runs the allocators. Returns undefined while one of them makes
+ * progress. All users read the text, so it quotes no log.
+ */
+export function explainDelay(allocators: readonly AllocatorState[], host: string): string | undefined {
+  const texts = allocators.map(({ rules, ledger }) => {
+    const resume = `on ${host}, \`das alloc list\` shows why, and \`das alloc resume ${rules.id}\` tries again`;
+    const { allocations, waiting, problem } = ledger;
+    if (listFailures(ledger, rules).length >= failuresMax)
+      return `its allocator has paused after ${failuresMax} failures; ${resume}`;
+    if (problem !== undefined) return `its allocator cannot request one; on ${host}, \`das alloc list\` shows why`;
+    if (waiting.length > 0 && waiting.every(({ isUnfit }) => isUnfit))
+      return `the nodes of its allocator did not take it; ${resume}`;
+    const [first] = allocations;
+    const isQueued = first?.detail && allocations.every(({ state }) => state === 'queued');
+    return isQueued ? `Slurm has queued the request as job ${first.job}: ${first.detail}` : undefined;
+  });
+  return texts.includes(undefined) ? undefined : texts[0];
+}

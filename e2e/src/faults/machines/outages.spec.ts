@@ -1,5 +1,6 @@
 // @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
+import { runDas, waitForFault } from '../../lab/status.js';
 import { expectSurvival } from './faults.js';
 import { createCheck, expectNoLoss } from './outage.js';
 import { listOthers, machines } from './servers.js';
@@ -18,7 +19,10 @@ describe('no acknowledged job is lost', () => {
       await servers.site.network.heal();
       const [first = '', second = ''] = listOthers(primary);
       servers.boot(first);
-      await pause(60_000);
+      const [{ cause, next }] = await Promise.all([waitForFault(servers.site, first, 'majority'), pause(60_000)]);
+      expect([cause, cause]).toEqual([expect.stringContaining(second), expect.stringContaining(primary)]);
+      expect((await runDas(servers.site, first, 'nodes')).text).toMatch(/not ready; .*status` shows the cause/);
+      expect(next).toContain('`das up --detach`');
       servers.boot(second);
       small.contacts = [first, second];
       await Promise.all([small.waitForNext(), pause(60_000)]);

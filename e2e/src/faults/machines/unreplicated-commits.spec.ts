@@ -1,6 +1,7 @@
 // @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
 import { dasProgram, until } from '../../harness.js';
+import { waitForFault } from '../../lab/status.js';
 import { faults } from './faults.js';
 import { blockDatabase, createCheck, expectNoLoss, interruptCommits, runStatement } from './outage.js';
 import { listOthers } from './servers.js';
@@ -29,9 +30,7 @@ describe('no acknowledged job is lost', () => {
     expectNoLoss(servers, primary, async () => {
       await servers.site.run(primary, ['nft', blockDatabase]);
       await servers.waitForSurvival(primary, 'commits wait', ({ reasons }) => reasons.join().includes('no standby'));
-      expect(await servers.site.run(primary, [process.execPath, dasProgram, 'status'])).toContain(
-        'no standby is ready, so commits wait',
-      );
+      expect((await waitForFault(servers.site, primary, 'standby')).next).toContain(`port 5432 of ${primary}`);
       await servers.site.run(primary, ['nft', 'delete table ip block']);
     }),
   );
@@ -49,6 +48,9 @@ describe('no acknowledged job is lost', () => {
       small.contacts = [first, second];
       const replacing = servers.site.run(first, [process.execPath, dasProgram, 'server', 'replace', primary, '--yes']);
       await expect(replacing).rejects.toThrow('may have the latest commits');
+      expect((await waitForFault(servers.site, first, 'primary')).cause).toMatch(
+        new RegExp(`${primary} .* is off.*last commits`),
+      );
       await faults['loses power'].end(servers, primary);
     }),
   );

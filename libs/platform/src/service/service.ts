@@ -69,3 +69,6 @@ export interface RunningService {
   readonly url: string | undefined;
   close(): Promise<void>;
 }
+
+/** The diagnostics channel on which an executor passes its reports to the process of its node. */
+export const localReportChannel = 'das.local-report';

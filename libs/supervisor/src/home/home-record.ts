@@ -1,7 +1,7 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { invitedRoleSchema } from '@das/contracts';
-import { replaceFile } from '@das/platform/basics';
+import { type CredentialError, replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
 import { HomeAccessError } from './home-access.js';
 
@@ -41,6 +41,10 @@ const homeRecordSchema = z.object({
   up: savedStartSchema.optional(),
   join: savedStartSchema.optional(),
   joined: joinedClusterSchema.optional(),
+  refusal: z
+    .object({ cause: z.string(), next: z.string() })
+    .optional()
+    .describe('why the cluster has refused this machine'),
 });
 export type HomeRecord = z.infer<typeof homeRecordSchema>;
 
@@ -78,4 +82,13 @@ export async function updateHomeRecord(home: string, changes: Partial<HomeRecord
   if (JSON.stringify(record) === JSON.stringify(old)) return;
   await mkdir(home, { recursive: true, mode: 0o711 });
   await replaceFile(getRecordFile(home), `${JSON.stringify(record, undefined, 2)}\n`);
+}
+
+/** Keeps the reason of a refusal for `das status`, because the supervisor exits. `undefined` deletes it. Never rejects. */
+export function saveRefusal(home: string, error: CredentialError | undefined): Promise<void> {
+  // The message of a node ends with its hint.
+  const [, cause = error?.message ?? '', next = ''] =
+    (error?.hint ? null : /^(.*); (.*)$/.exec(error?.message ?? '')) ?? [];
+  const refusal = error && { cause, next: error.hint ?? next };
+  return updateHomeRecord(home, { refusal }).catch(() => undefined);
 }

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { ProblemError } from '@das/client';
 import { type JobRows, api, isAvailable, rowLimits, temporaryLabel } from '@das/contracts';
@@ -13,6 +14,7 @@ import {
   applyCluster,
   applyQueue,
   emptyLedger,
+  explainDelay,
   isUnjoined,
   planAllocations,
   recordFailure,
@@ -27,6 +29,7 @@ import {
   listSbatchArguments,
   readAllocators,
   readLedgers,
+  saveDelay,
   saveLedger,
   toJobName,
 } from './allocator-files.js';
@@ -43,6 +46,8 @@ const invitationMs = 60 * 86_400_000;
 export class AllocationLoop {
   readonly #runs = new Map<string, AllocatorRun>();
   #problem: string | undefined;
+  /** It is empty at first, so that the first check replaces the text of an earlier supervisor. */
+  #delay: string | undefined = '';
 
   constructor(
     private readonly context: UpContext,
@@ -69,8 +74,11 @@ export class AllocationLoop {
       const isOver = allocator === undefined && ledger.allocations.length === 0;
       if (isOver) this.#runs.delete(id);
       if (isOver || run.hasChanged()) await saveLedger(home, id, isOver ? undefined : ledger);
+      return allocator ? [{ rules: allocator, ledger }] : [];
     });
-    await Promise.all(checks);
+    const delay = explainDelay((await Promise.all(checks)).flat(), hostname());
+    if (delay !== this.#delay) await saveDelay(home, delay);
+    this.#delay = delay;
   }
 }
 

@@ -57,6 +57,12 @@ export const readLedgers = (home: string): Promise<SavedLedger[]> =>
 export const saveLedger = (home: string, id: string, ledger: SavedLedger | undefined): Promise<void> =>
   save(getAllocatorFolders(home).ledgers, id, ledger);
 
+/** Saves why no node arrives. The executors of the home pass the text to the leader. */
+export function saveDelay(home: string, text: string | undefined): Promise<void> {
+  const file = join(home, 'allocation-delay');
+  return text === undefined ? rm(file, { force: true }) : replaceFile(file, text);
+}
+
 /** Returns the file with the output of an allocation. */
 export const getAllocationLog = (home: string, job: string): string => join(home, 'log', `slurm-${job}.log`);
 

@@ -14,13 +14,17 @@ import {
   readHomeRecord,
   readState,
 } from '@das/supervisor';
-import type { ClusterClient } from '@das/client';
+import { NoClusterError } from '@das/client';
 import { api, serverRecordName } from '@das/contracts';
-import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
+import { resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
+import type { Trouble } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { findNoexecWarning } from '../../output/cluster/noexec-warning.js';
-import { describeSurvival, listLeaderProblems, readSurvival } from '../cluster.js';
+import { describeSurvival, listLeaderProblems } from '../cluster.js';
+import type { ClusterView } from '../status/examine-cluster.js';
+import { examine, hasFault } from '../status/examine.js';
+import { describeOwnNodes, loginStep } from '../status/status.js';
 import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
@@ -50,7 +54,7 @@ export async function runDoctor(given: Context): Promise<void> {
     ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
     ...(await checkNatsServers(usedUrl, context.clock)),
     ...home.findings,
-    ...(await checkCluster(context, home.state)),
+    ...(await checkCluster(context)),
   ];
   const marks = { ok: 'ok     ', warning: 'warning', fault: 'fault  ' } as const;
   await context.print(
@@ -144,50 +148,58 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
   }
 }
 
-/** A machine that has joined gets no token, so it knows only the state of its own node. */
-const describeJoinedNodes = ({ nodes }: NonNullable<LocalState>): Finding[] =>
-  nodes.map(({ name, state }) => ({
-    level: state === 'ready' ? 'ok' : 'warning',
-    what: 'cluster',
-    says: `${name} is ${state}; to check the other nodes, run \`das token create USER\` on the first machine, and the printed \`das login\` here`,
-  }));
-
-async function checkCluster(context: Context, local: LocalState): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function checkCluster(context: Context): Promise<Finding[]> {
   try {
-    const { home, token } = await resolveEndpoint(context.options, context.io);
-    const hasJoined = home?.startedBy === 'join' && local !== undefined;
-    if (hasJoined && (token === undefined || home?.isWorker === true)) return describeJoinedNodes(local);
     const client = await context.createClient();
-    if (client.urls.length === 0)
+    const { machine, cluster, troubles } = await examine(context);
+    // A cluster that only this machine uses is often stopped, and that is no fault of the machine.
+    const isUnused = ({ code }: Trouble): boolean => code === 'stopped' && machine?.role === 'first';
+    const findings = troubles
+      .filter(({ code }) => code !== 'disk')
+      .map((one): Finding => ({
+        level: isUnused(one) ? 'warning' : one.level,
+        what: 'cluster',
+        says: `${one.cause}; ${one.next}`,
+      }));
+    if (cluster) findings.push(...describeCluster(cluster));
+    if (hasFault(troubles)) return findings;
+    if (cluster)
+      return [...findings, ...(await client.call(api.checkCluster, {}).catch(describeSkippedChecks)).findings];
+    const own = machine ? describeOwnNodes(machine) : [];
+    return [
+      ...findings,
+      ...own.map((line): Finding => ({ level: 'ok', what: 'cluster', says: `${line}; ${loginStep}` })),
+    ];
+  } catch (thrown) {
+    const isUnknown = thrown instanceof NoClusterError && (await context.createClient()).urls.length === 0;
+    if (isUnknown)
       return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];
-    findings.push(await checkSurvival(client));
-    await client.open(api.isReady, {});
-    const [{ nodes }, lead] = await Promise.all([client.call(api.listNodes, {}), client.call(api.getLeader, {})]);
-    const alive = nodes.filter(({ state }) => state === 'alive').length;
-    findings.push({
+    return [{ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) }];
+  }
+}
+
+function describeCluster({ nodes, leader, survival }: ClusterView): Finding[] {
+  const alive = nodes.filter(({ state }) => state === 'alive').length;
+  return [
+    {
+      level: survival.survives ? 'ok' : survival.commitsWait ? 'fault' : 'warning',
+      what: 'servers',
+      says: describeSurvival(survival).join('; '),
+    },
+    {
       level: alive === nodes.length ? 'ok' : 'warning',
       what: 'cluster',
-      says: `${alive} of ${nodes.length} nodes alive, leader ${lead.leader ?? 'none'}`,
-    });
-    findings.push(...checkSandboxes(nodes), ...checkLimits(nodes));
-    for (const says of listLeaderProblems(lead)) findings.push({ level: 'fault', what: 'election', says });
-    findings.push(...(await client.call(api.checkCluster, {}).catch(describeSkippedChecks)).findings);
-  } catch (thrown) {
-    findings.push({ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) });
-  }
-  return findings;
+      says: `${alive} of ${nodes.length} nodes alive, leader ${leader.leader ?? 'none'}`,
+    },
+    ...checkSandboxes(nodes),
+    ...checkLimits(nodes),
+    ...listLeaderProblems(leader).map((says): Finding => ({ level: 'fault', what: 'election', says })),
+  ];
 }
 
 const describeSkippedChecks = (thrown: unknown): { findings: Finding[] } => ({
   findings: [{ level: 'warning', what: 'checks', says: `the cluster was not checked: ${getErrorMessage(thrown)}` }],
 });
-
-async function checkSurvival(client: ClusterClient): Promise<Finding> {
-  const survival = await readSurvival(client);
-  const level = survival.survives ? 'ok' : survival.commitsWait ? 'fault' : 'warning';
-  return { level, what: 'servers', says: describeSurvival(survival).join('; ') };
-}
 
 async function checkTokenFile(file: string): Promise<Finding[]> {
   return access(file).then(

@@ -30,6 +30,8 @@ const heardMs = 1_500;
 export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
   state.lost.delete(heartbeat.node);
   if (heartbeat.requestsNodes === true) state.nodesRequestedAt = now;
+  if (heartbeat.requestDelay !== undefined) state.requestDelay = { node: heartbeat.node, text: heartbeat.requestDelay };
+  else if (state.requestDelay?.node === heartbeat.node) state.requestDelay = undefined;
   // Such a node only parses scripts.
   if (heartbeat.slots === 0) return deleteOldest(state.slotless.set(heartbeat.node, now), limits.nodesMax);
   const node = trackNode(state, heartbeat.node, now);

@@ -223,6 +223,8 @@ export class AssignerState {
   readonly watched = new Map<LiveAttempt, ItemProgress>();
   /** Time of the last heartbeat of a machine that requests nodes while jobs wait. */
   nodesRequestedAt = Number.NEGATIVE_INFINITY;
+  /** Why no new node arrives, and the node that has reported it. */
+  requestDelay: { readonly node: NodeId; readonly text: string } | undefined;
   readonly loads = new Set<JobId>();
   readonly rangeReads: RangeRead[] = [];
   readonly stops: StopRequest[] = [];

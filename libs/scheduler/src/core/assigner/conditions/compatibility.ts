@@ -5,6 +5,7 @@ import {
   type JobRecord,
   type NodeAttempt,
   type OpenPart,
+  type Waiting,
   explainNoneFits,
   fitsAnySlot,
   isLargeEnough,
@@ -377,3 +378,9 @@ export function notify(state: AssignerState, job: TrackedJob, message: string, l
 
 /** Cuts a message to the length that failures and notes permit. */
 export const truncateMessage = (message: string): string => message.slice(0, limits.messageChars);
+
+/** Returns the reason of a job that waits for requested nodes. */
+export const explainNewNodes = ({ requestDelay }: AssignerState): Waiting => ({
+  code: 'placement',
+  text: `It waits for a new node; ${requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests'}.`,
+});

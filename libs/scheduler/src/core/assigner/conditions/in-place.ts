@@ -3,6 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { AssignerState, Incompatibility, TrackedJob } from '../state.js';
 import {
   awaitsNewNodes,
+  explainNewNodes,
   failJob,
   isFinal,
   isSuitable,
@@ -67,11 +68,7 @@ export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => recor
 const isExpected = (job: TrackedJob, node: NodeId): boolean => job.ranOn.has(node) || listOwnNodes(job).includes(node);
 
 function findAwaited(state: AssignerState, job: TrackedJob, now: number): Waiting | undefined {
-  if (awaitsNewNodes(state, job, now) && !areNewNodesUseless(job))
-    return {
-      code: 'placement',
-      text: 'It waits for a new node; das alloc list or your autoscaler shows the requests.',
-    };
+  if (awaitsNewNodes(state, job, now) && !areNewNodesUseless(job)) return explainNewNodes(state);
   if (awaitsFirstHeartbeats(state, now))
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
   const expected = new Set([...listOwnNodes(job).filter((name) => mayBePermitted(job, name)), ...job.ranOn]);

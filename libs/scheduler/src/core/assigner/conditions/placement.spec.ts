@@ -75,6 +75,16 @@ describe('the placement of jobs', () => {
     expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([{ job: 'gpu' }]);
   });
 
+  it('reports why no new node arrives, as long as the requesting machine reports it', () => {
+    const explain = () => listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text;
+    heartbeat('login', { slots: 0, requestsNodes: true, requestDelay: 'the allocator has paused' });
+    heartbeat('other', { slots: 0, requestsNodes: true });
+    load('map', {});
+    expect(explain()).toBe('It waits for a new node; the allocator has paused.');
+    heartbeat('login', { slots: 0, requestsNodes: true });
+    expect(explain()).toContain('das alloc list or your autoscaler');
+  });
+
   it('does not count a node without slots', () => {
     heartbeat('login', { slots: 0 });
     expect(load('map', {}).attempts).toEqual([]);

@@ -2,6 +2,7 @@ import { type Waiting, calculateStartGapMs, explainPause } from '@das/contracts'
 import { type JobId, formatDuration } from '@das/kernel';
 import {
   awaitsNewNodes,
+  explainNewNodes,
   canAssign,
   canRun,
   explainNoneSuitable,
@@ -168,11 +169,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const [refusal] = job.incompatible.values();
   if (refusal !== undefined && isStorageAway(refusal))
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  if (refusal === undefined && awaitsNewNodes(state, job, now))
-    return {
-      code: 'placement',
-      text: 'It waits for a new node; das alloc list or your autoscaler shows the requests.',
-    };
+  if (refusal === undefined && awaitsNewNodes(state, job, now)) return explainNewNodes(state);
   const none = explainNoneSuitable(state, job);
   return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }

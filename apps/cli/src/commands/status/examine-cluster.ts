@@ -1,0 +1,86 @@
+import { type ClusterClient, ProblemError } from '@das/client';
+import { type JobRow, type ReplyOf, type Survival, api, hasScope, rowLimits, toHttpRequest } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { z } from 'zod';
+import type { ClusterFacts } from '../../core/status/facts.js';
+import type { OpenJobs } from '../../core/status/job-lines.js';
+import { probe } from './probe.js';
+
+/** `das status` reads at most this number of pages of open jobs. */
+const pagesMax = 20;
+const readinessSchema = z.object({ reasons: z.array(z.string().max(2_000)).max(20) });
+
+/** The state of a cluster that replies. */
+export interface ClusterView extends Pick<ReplyOf<typeof api.listNodes>, 'nodes' | 'summary'> {
+  readonly leader: ReplyOf<typeof api.getLeader>;
+  readonly survival: Survival;
+  /** Undefined while the database does not reply. */
+  readonly jobs: OpenJobs | undefined;
+}
+
+/**
+ * Lets the client use the first address that accepts a connection, and asks that node once why it is not ready. Sends no token.
+ * @throws the reason of `signal`.
+ */
+export async function checkReadiness(client: ClusterClient, signal: AbortSignal): Promise<ClusterFacts> {
+  const found = new AbortController();
+  const probes = client.urls.map(async (url) => ({ name: url, reach: await probe(url, found.signal) }));
+  const open = await Promise.any(
+    probes.map(async (one) => ((await one).reach === 'open' ? (await one).name : Promise.reject(new Error()))),
+  ).catch(() => undefined);
+  found.abort();
+  if (open === undefined) return { unreachable: await Promise.all(probes) };
+  while (client.current !== open) client.leaveNode(client.current);
+  const { method, target } = toHttpRequest(api.isReady.http, {});
+  try {
+    const reply = await client.request(`${open}${target}`, { method, signal });
+    return readinessSchema.parse(JSON.parse(await reply.text()));
+  } catch {
+    // The next request explains other errors, such as a foreign certificate.
+    return signal.aborted ? { unreachable: [{ name: open, reach: 'open' }] } : {};
+  }
+}
+
+/** Reads the nodes, the leader, the servers and the open jobs. @throws ProblemError, NoClusterError; the reason of `signal`. */
+export async function readCluster(
+  client: ClusterClient,
+  signal: AbortSignal,
+  isStoreAway: boolean,
+): Promise<ClusterView> {
+  const [{ nodes, summary }, leader, survival] = await Promise.all([
+    client.call(api.listNodes, {}, { signal }),
+    client.call(api.getLeader, {}, { signal }),
+    readSurvival(client, signal),
+  ]);
+  // The list of jobs does not reply while commits wait, and the other lines then matter most.
+  const jobs =
+    isStoreAway || survival.commitsWait ? undefined : await listOpenJobs(client, signal).catch(() => undefined);
+  return { nodes, summary, leader, survival, jobs };
+}
+
+/** Asks whether the cluster survives the loss of one machine. If the request fails, its error is the reason. */
+const readSurvival = (client: ClusterClient, signal: AbortSignal): Promise<Survival> =>
+  client.call(api.getSurvival, {}, { signal }).catch((thrown: unknown) => {
+    const reasons = [`the servers were not checked: ${getErrorMessage(thrown)}`];
+    return { survives: false, commitsWait: false, reasons, standbys: [] };
+  });
+
+async function listOpenJobs(client: ClusterClient, signal: AbortSignal): Promise<OpenJobs> {
+  const { scopes } = await client.call(api.getSession, {}, { signal });
+  const rows: JobRow[] = [];
+  let cursor: string | undefined;
+  for (let pages = 0; pages === 0 || (cursor !== undefined && pages < pagesMax); pages++) {
+    const page = await client.call(
+      api.listJobRows,
+      { state: 'running,waiting', limit: rowLimits.rowsMax, cursor },
+      { signal },
+    );
+    rows.push(...page.rows);
+    cursor = page.next;
+  }
+  return { rows, isComplete: cursor === undefined, isOwn: !hasScope(scopes, 'operate') };
+}
+
+/** Returns whether a request has failed because of an outage, and not because of the token or the certificate. */
+export const isOutage = (thrown: unknown, signal: AbortSignal): boolean =>
+  thrown instanceof ProblemError ? thrown.status >= 500 : signal.aborted;

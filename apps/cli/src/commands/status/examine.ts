@@ -1,0 +1,81 @@
+import { readHomeRecord } from '@das/supervisor';
+import { CliClient } from '../../client/cli-client.js';
+import { readHomeCa } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';
+import type { ClusterFacts, MachineFacts, Trouble } from '../../core/status/facts.js';
+import { createClusterUnknownError } from '../../errors.js';
+import { type ClusterView, checkReadiness, isOutage, readCluster } from './examine-cluster.js';
+import { examineMachine } from './examine-machine.js';
+
+/** Time for the replies of the API (ms). If the cause of an outage is already known, they only add details. */
+const askMs = { usual: 20_000, duringOutage: 4_000 };
+
+/** The facts that `das status` and `das doctor` show. */
+export interface Examination {
+  readonly machine?: MachineFacts | undefined;
+  /** Undefined during an outage, and on a machine without a token. */
+  readonly cluster?: ClusterView | undefined;
+  readonly troubles: readonly Trouble[];
+}
+
+/** Returns whether one of the troubles stops jobs. */
+export const hasFault = (troubles: readonly Trouble[]): boolean => troubles.some(({ level }) => level === 'fault');
+
+/**
+ * Asks this machine first, and then the cluster. An outage is a result, and no error.
+ * @throws NoClusterError if no cluster is known, or its certificate is refused; ProblemError if it refuses the token; the errors of the home.
+ */
+export async function examine(context: Context): Promise<Examination> {
+  const client = (await context.createClient()) as CliClient;
+  const { home, isLogin, token } = client.endpoint;
+  const machine = await findMachine(context, client);
+  if (machine === undefined && client.urls.length === 0) throw createClusterUnknownError(home);
+  // The user of a login may have stopped the node of this machine on purpose.
+  const excuse = (one: Trouble): Trouble => (isLogin && one.code === 'stopped' ? { ...one, level: 'warning' } : one);
+  const local = machine ? diagnoseMachine(machine).map(excuse) : [];
+  if (machine && !isLogin && (client.urls.length === 0 || machine.phase === 'stopped'))
+    return { machine, troubles: hasFault(local) ? local : [...local, ...(await askAdmittingNode(context, machine))] };
+  const signal = AbortSignal.timeout(hasFault(local) ? askMs.duringOutage : askMs.usual);
+  const facts = await checkReadiness(client, signal);
+  const isAnonymous = token === undefined && machine?.role === 'control';
+  const { cluster, ...more } = isAnonymous ? {} : await askCluster(client, facts, signal);
+  const remote = diagnoseCluster({ ...facts, ...more, survival: cluster?.survival }, isLogin ? undefined : machine);
+  return { machine, cluster, troubles: hasFault(local) ? local : [...local, ...remote] };
+}
+
+/** Returns the facts of this machine if it belongs to the cluster of the client. An address that the user gives may lead to another one. */
+async function findMachine(context: Context, { endpoint, urls }: CliClient): Promise<MachineFacts | undefined> {
+  if (endpoint.home === undefined && endpoint.isLogin !== true) return undefined;
+  const machine = await examineMachine(context).catch((thrown: unknown) => {
+    // The nodes of a home in another container reply, although their processes are invisible.
+    if (urls.length === 0) throw thrown;
+    return undefined;
+  });
+  return endpoint.isLogin && machine?.role === 'first' ? undefined : machine;
+}
+
+/** Reads the cluster, unless `facts` shows that it cannot reply. */
+async function askCluster(
+  client: CliClient,
+  facts: ClusterFacts,
+  usual: AbortSignal,
+): Promise<ClusterFacts & { cluster?: ClusterView }> {
+  const lacks = (part: string): boolean => facts.reasons?.some((reason) => reason.startsWith(part)) === true;
+  if (facts.unreachable || lacks('bus:')) return {};
+  const signal = lacks('store:') ? AbortSignal.timeout(askMs.duringOutage) : usual;
+  try {
+    return { cluster: await readCluster(client, signal, lacks('store:')) };
+  } catch (thrown) {
+    if (!isOutage(thrown, signal)) throw thrown;
+    return lacks('store:') ? {} : { unreachable: [{ name: client.current, reach: 'open' }] };
+  }
+}
+
+/** A worker has no API, so it asks the node that has admitted it. It does not need that node, so silence is no trouble. */
+async function askAdmittingNode({ clock }: Context, { home }: MachineFacts): Promise<Trouble[]> {
+  const { joined } = await readHomeRecord(home);
+  if (joined === undefined) return [];
+  const client = new CliClient({ urls: [joined.url], token: undefined, ca: await readHomeCa(home) }, clock);
+  return diagnoseCluster({ reasons: (await checkReadiness(client, AbortSignal.timeout(askMs.duringOutage))).reasons });
+}

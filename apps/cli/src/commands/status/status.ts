@@ -1,0 +1,82 @@
+import { limits } from '@das/contracts';
+import { readState } from '@das/supervisor';
+import { resolveOwnHome } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { formatCount } from '../../core/format.js';
+import type { MachineFacts, Trouble } from '../../core/status/facts.js';
+import { describeJobs } from '../../core/status/job-lines.js';
+import { toTerminalText } from '../../core/terminal-text.js';
+import { ExitError, exitCodes } from '../../errors.js';
+import { formatSummary } from '../../output/cluster/node-summary.js';
+import { describeSurvival, listLeaderProblems } from '../cluster.js';
+import { formatNodes, listWarnings } from '../nodes.js';
+import type { ClusterView } from './examine-cluster.js';
+import { examine, hasFault } from './examine.js';
+
+/** The next step on a machine that has joined, and therefore has no token. */
+export const loginStep =
+  'to see the whole cluster, run `das token create USER` on the first machine, and the printed `das login` here';
+
+const label = (name: string, lines: readonly string[]): string[] =>
+  lines.map((line, index) => `${(index === 0 ? name : '').padEnd(7)} ${toTerminalText(line)}`);
+
+/** `das status`: prints the cluster and this machine. During an outage, it ends with the cause and the next step, and exits with 1. */
+export async function printStatus(context: Context): Promise<void> {
+  const { machine, cluster, troubles } = await examine(context);
+  const home = machine?.home ?? resolveOwnHome(context.options, context.io);
+  const local = home === undefined || machine?.phase === 'stopped' ? undefined : await readState(home);
+  const { nodes, leader, survival, jobs } = cluster ?? {};
+  const runningJobs = jobs?.rows.filter(({ state }) => state === 'running').length;
+  const waitingJobs = jobs?.rows.flatMap(({ id, state, waiting }) => (state === 'waiting' ? [{ id, waiting }] : []));
+  const isHealthy = !hasFault(troubles);
+  const lines = [
+    ...(cluster ? formatCluster(cluster) : label('node', machine ? describeOwnNodes(machine) : [])),
+    ...(cluster || !isHealthy ? [] : label('cluster', [`reached; ${loginStep}`])),
+    ...(local ? [`home    ${home} (supervisor ${local.supervisor.pid}, ${local.state})`] : []),
+    ...troubles.flatMap(formatTrouble),
+  ];
+  const value = {
+    isHealthy,
+    troubles,
+    home,
+    role: machine?.role,
+    local,
+    nodes,
+    leader,
+    runningJobs,
+    waitingJobs,
+    survival,
+  };
+  await context.print(value, lines.join('\n'));
+  if (!isHealthy) throw new ExitError(exitCodes.failed);
+}
+
+const formatTrouble = ({ level, cause, next }: Trouble): string[] => [
+  ...label(level, [cause]),
+  ...label('next', [next]),
+];
+
+/** Returns a line for each node of this machine. */
+export const describeOwnNodes = ({ nodes, role }: MachineFacts): string[] =>
+  nodes.map(({ name, isReady, report }) => {
+    const facts = report
+      ? [
+          `version ${report.version}`,
+          formatCount(report.slots, 'slot'),
+          `${formatCount(report.attempts, 'part')} in work`,
+        ]
+      : [];
+    const kind = role === 'worker' || role === 'control' ? role : 'authority';
+    return `${name} is ${isReady ? 'ready' : 'not ready'}; ${[kind, ...facts].join(', ')}${report?.warning ? `; ${report.warning}` : ''}`;
+  });
+
+function formatCluster({ nodes, summary, leader, survival, jobs }: ClusterView): string[] {
+  return [
+    ...(nodes.length > limits.listedNodesMax
+      ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
+      : [formatNodes(nodes), ...listWarnings(nodes)]),
+    ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
+    ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),
+    ...label('servers', describeSurvival(survival)),
+  ];
+}
