@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
+import { type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
 import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
 import {
   type ClusterOptions,
@@ -11,7 +11,7 @@ import {
   nodeProgram,
   readMqttUrl,
 } from './cluster-options.js';
-import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
+import { type ClusterState, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { type SecuredHome, secureHome } from './home/secured-home.js';
@@ -24,10 +24,9 @@ import { ServerReaper } from './server-reaper.js';
 import { type NatsServerOptions, startNatsServer } from './nats/nats.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
 import { startPostgres } from './postgres/postgres.js';
-import { identify } from './processes/process-identity.js';
 import { type Server, type WatchOptions, WatchedServer } from './server-watch.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
-import { StateFile } from './state-file.js';
+import { StateFile, describeCluster } from './state-file.js';
 import { type StoredToken, ensureToken } from './token.js';
 import { removeUnusedFolders } from './home/unused-folders.js';
 
@@ -330,39 +329,11 @@ class LocalCluster implements Cluster {
     return this.#stateFile.save();
   }
 
-  async #collectState(): Promise<ClusterState> {
-    return {
-      version: 1,
-      state: this.#phase,
-      supervisor: await identifySelf(),
-      tokenFile: this.tokenFile,
-      nats: await describeServer(this.options.natsUrl, this.nats),
-      postgres:
-        this.options.databaseUrl === 'none' ? undefined : await describeServer(this.options.databaseUrl, this.postgres),
-      etcd: await describeServer(undefined, this.#machine?.processes.running.etcd),
-      patroni: await describeServer(undefined, this.#machine?.processes.running.patroni),
-      nodes: await Promise.all(
-        this.nodes.map(async ({ name, rest, state, fault, report, pid }) => ({
-          name,
-          rest,
-          state,
-          fault,
-          report,
-          process: await identify(pid),
-        })),
-      ),
-    };
+  #collectState(): Promise<ClusterState> {
+    const { nodes, nats, postgres, tokenFile, options } = this;
+    const servers = { nats, postgres, ...this.#machine?.processes.running };
+    return describeCluster({ state: this.#phase, tokenFile, nodes, servers }, options);
   }
 }
 
 const raise = (error: Error): Promise<never> => Promise.reject(error);
-
-async function describeServer(
-  givenUrl: string | undefined,
-  own: WatchedServer | undefined,
-): Promise<ClusterState['nats']> {
-  const url = givenUrl ?? own?.url;
-  return url === undefined
-    ? undefined
-    : { url: redactUrls(url), process: own && (await identify(own.pid ?? 0)), logFile: own?.logFile };
-}

@@ -1,5 +1,9 @@
-import type { Cancel, Clock } from '@das/kernel';
-import { type ClusterState, claimHome, removeState, restoreState, writeState } from './cluster-state.js';
+import { type Cancel, type Clock, redactUrls } from '@das/kernel';
+import type { ClusterOptions } from './cluster-options.js';
+import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
+import type { NodeProcess } from './node-process.js';
+import { identify } from './processes/process-identity.js';
+import type { WatchedServer } from './server-watch.js';
 
 /**
  * Interval between checks that the state file still exists (ms). If the file was deleted, the command line cannot find the cluster until
@@ -52,4 +56,36 @@ export class StateFile {
     await this.#writing;
     await removeState(this.home).finally(this.#releaseHome);
   }
+}
+
+interface ClusterParts extends Pick<ClusterState, 'state' | 'tokenFile'> {
+  readonly nodes: readonly NodeProcess[];
+  readonly servers: Partial<Record<'nats' | 'postgres' | 'etcd' | 'patroni', WatchedServer | undefined>>;
+}
+
+/** Returns the content of the state file. */
+export async function describeCluster(
+  { nodes, servers, ...cluster }: ClusterParts,
+  { natsUrl, databaseUrl }: ClusterOptions,
+): Promise<ClusterState> {
+  return {
+    version: 1,
+    ...cluster,
+    supervisor: await identifySelf(),
+    nats: await describeServer(natsUrl, servers.nats),
+    postgres: databaseUrl === 'none' ? undefined : await describeServer(databaseUrl, servers.postgres),
+    etcd: await describeServer(undefined, servers.etcd),
+    patroni: await describeServer(undefined, servers.patroni),
+    nodes: await Promise.all(nodes.map(describeNode)),
+  };
+}
+
+async function describeNode({ name, rest, state, fault, report, pid }: NodeProcess) {
+  return { name, rest, state, fault, report, process: await identify(pid) };
+}
+
+async function describeServer(givenUrl: string | undefined, own: WatchedServer | undefined) {
+  const url = givenUrl ?? own?.url;
+  if (url === undefined) return undefined;
+  return { url: redactUrls(url), process: own && (await identify(own.pid ?? 0)), logFile: own?.logFile };
 }
