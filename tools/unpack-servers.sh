@@ -11,7 +11,7 @@ folder=$(realpath -m "${1:-$folder}")
 [ -z "$(ls -A "$folder" 2>/dev/null)" ] || [ -e "$folder/.das-servers" ] || fail "$folder contains other files; choose another folder"
 
 suite=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-case $suite in bookworm | trixie) ;; *) fail 'this script needs Debian 12 or 13' ;; esac
+case $suite in bookworm | trixie) ;; *) fail "this script needs Debian 12 or 13; see $(realpath -m "$0/../../docs/guides/cluster/replication.md")" ;; esac
 [ -x /usr/bin/python3 ] || fail 'Patroni needs the Python of Debian; as root, run: apt-get install python3'
 
 work=$(mktemp -d)

@@ -25,7 +25,7 @@ const findHeading = (id) => Object.values(headings).at(modules.findIndex((module
 
 const introduction = `# The REST API
 
-Every node serves this API, and \`das status\` shows the addresses. \`GET /openapi.json\` returns the same operations as an OpenAPI document, from which you can generate a client.
+Every node except a worker serves this API, and \`das status\` shows the addresses. \`GET /openapi.json\` returns the same operations as an OpenAPI document, from which you can generate a client.
 
 - **Token.** Send the token of the cluster in the header \`Authorization: Bearer TOKEN\`. It is in the file \`token\` in the home of the cluster.
 - **Jobs.** In a path, \`{id}\` is the ID of a job, or \`last\` for the newest one.

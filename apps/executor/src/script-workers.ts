@@ -14,6 +14,7 @@ import {
   type GpuAllocator,
   InPlacePool,
   InPlaceRuntimes,
+  NodeIncompatibleError,
   NodeRuntime,
   PythonRuntime,
   type StartOptions,
@@ -48,6 +49,8 @@ export class ScriptWorkers {
     readonly folders: FolderAccess,
     /** Confines the programs that the node runs for a job, such as pip. */
     readonly tools: ToolSandbox,
+    /** Why scripts do not run in the strongest sandbox. Undefined if they do, or if the node needs none. */
+    readonly sandboxWarning: string | undefined,
   ) {}
 
   /**
@@ -77,7 +80,8 @@ export class ScriptWorkers {
       const start = { clock, createId, reaper, scratch, onFault, gpus, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
       sandbox = await openSandboxFor(context, config, folder, python, forPython);
-      logSandbox(context, sandbox, { python: python.path, version: python.version, slots, ...node });
+      const warning = isSandboxOptional(config) ? undefined : describeWeakSandbox(sandbox);
+      logSandbox(context, sandbox, warning, { python: python.path, version: python.version, slots, ...node });
       const { launcher } = sandbox;
       const folders = await openFolderAccess(config, env, context.node, sandbox.layer);
       const pool = new WorkerPool({ ...forPython, launcher, slots });
@@ -90,12 +94,12 @@ export class ScriptWorkers {
         families,
         clock,
         onFault,
-        createVenvPools(start, sandbox, folders, slots),
+        createVenvPools(start, sandbox, folders, slots, config),
         new InPlacePool({ ...start, slots }, new InPlaceRuntimes(python)),
         gpus.all.length,
       );
       await pools.open();
-      return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher });
+      return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher }, warning);
     } catch (error) {
       await pools?.close();
       await sandbox?.close();
@@ -117,23 +121,35 @@ export class ScriptWorkers {
   }
 }
 
+/** A node without slots only parses scripts, which runs none of their code. It still uses a sandbox that works. */
+const isSandboxOptional = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean =>
+  DAS_SLOTS === 0 && DAS_SANDBOX === 'auto';
+
+/** Any user may have created the Python of an environment, so it must not run without a sandbox unless the operator has chosen that. */
+async function refuseVenv(folder: string): Promise<Venv> {
+  const message = `this node has no sandbox in which the Python of ${folder} could parse the script`;
+  throw new NodeIncompatibleError('VENV_UNAVAILABLE', message, 'submit the job while a node with a sandbox runs');
+}
+
 /**
  * Creates the pools for virtual environments. The pool of an environment starts with the first job that needs it. Scripts can use only
  * environments that they can read in the sandbox, or that the node permits for `--read`.
  */
 function createVenvPools(
   start: Omit<StartOptions, 'runtime' | 'launcher'> & { readonly gpus: GpuAllocator },
-  { launcher, readable }: Sandbox,
+  { launcher, readable, layer }: Sandbox,
   folders: FolderAccess,
   slots: number,
+  config: ExecutorConfig,
 ): VenvPools {
+  const isRefused = layer === 'none' && isSandboxOptional(config);
   const toStartOptions = (venv: Venv): StartOptions => ({
     ...start,
     launcher: withVenvFolders(launcher, venv, folders),
     runtime: new VenvRuntime(venv),
   });
   return new VenvPools({
-    find: (folder) => findPermittedVenv(folder, readable, folders),
+    find: isRefused ? refuseVenv : (folder) => findPermittedVenv(folder, readable, folders),
     createPool: (venv) => new WorkerPool({ ...toStartOptions(venv), gpus: start.gpus, slots, atRest: 0 }),
     probe: (venv, signal) => probeWorker(toStartOptions(venv), signal),
     clock: start.clock,
@@ -152,6 +168,7 @@ async function openSandboxFor(
   await mkdir(codeRoot, { recursive: true, mode: 0o711 });
   return openSandbox({
     choice,
+    isOptional: isSandboxOptional(config),
     python,
     loadModules: getWorkerModules,
     root,
@@ -162,15 +179,19 @@ async function openSandboxFor(
   });
 }
 
-function logSandbox({ log }: WorkersContext, sandbox: Sandbox, about: Record<string, unknown>): void {
+function logSandbox(
+  { log }: WorkersContext,
+  sandbox: Sandbox,
+  warning: string | undefined,
+  about: Record<string, unknown>,
+): void {
   const fields = { ...about, sandbox: sandbox.layer, refused: sandbox.refused };
-  const warning = describeWeakSandbox(sandbox);
   if (warning === undefined) log.info(fields, 'executor starts workers');
   else log.warn(fields, warning);
 }
 
 /** Returns why scripts do not run in the strongest sandbox. Returns undefined if they do. */
-export function describeWeakSandbox({ layer, refused, advice }: Sandbox): string | undefined {
+function describeWeakSandbox({ layer, refused, advice }: Sandbox): string | undefined {
   if (layer === 'bwrap') return undefined;
   if (layer === 'none') return 'scripts run without a sandbox (DAS_SANDBOX=none)';
   if (refused.length === 0) return 'scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)';

@@ -12,14 +12,30 @@ def map(n):
     return {'n': n, 'node': das.node}
 `;
 
-/** A user with Slurm and a cluster without slots. The constructor adds the hooks that start and stop both. */
+/**
+ * Runs its arguments as on a login node that has neither namespaces nor Landlock. A seccomp filter fails `unshare`, `clone3`,
+ * `landlock_create_ruleset`, and `clone` with CLONE_NEWUSER.
+ */
+const restricted = `import ctypes, os, struct, sys
+clone, unshare = {'x86_64': (56, 272), 'aarch64': (220, 97)}[os.uname().machine]
+load, equals, has_bit, reply = 0x20, 0x15, 0x45, 0x06
+rules = [(load, 0, 0, 0), (equals, 5, 0, unshare), (equals, 4, 0, 435), (equals, 3, 0, 444), (equals, 0, 3, clone),
+    (load, 0, 0, 16), (has_bit, 0, 1, 0x10000000), (reply, 0, 0, 0x50000 | 38), (reply, 0, 0, 0x7FFF0000)]
+code = ctypes.create_string_buffer(b''.join(struct.pack('HBBI', *rule) for rule in rules))
+prctl = ctypes.CDLL(None).prctl
+assert prctl(38, 1, 0, 0, 0) == 0 and prctl(22, 2, struct.pack('HP', len(rules), ctypes.addressof(code))) == 0
+os.execvp(sys.argv[1], sys.argv[1:])
+`;
+
+/** A user with Slurm, and a cluster without slots on a login node that can create no sandbox. The constructor adds the hooks that start and stop both. */
 export class SlurmUser {
   terminal!: Terminal;
 
   constructor() {
     afterAll(() => stopSlurm(this.terminal));
     const openTerminal = machineForTests(
-      'DAS_INITIAL_CONFIG="sandbox=on $DAS_INITIAL_CONFIG" DAS_SLOTS=0 DAS_TLS=on das up --detach',
+      `cat > ~/restricted.py <<'END'\n${restricted}END
+      DAS_INITIAL_CONFIG="sandbox=on $DAS_INITIAL_CONFIG" DAS_SLOTS=0 DAS_TLS=on python3 ~/restricted.py das up --detach &> ~/started`,
     );
     beforeAll(async () => {
       this.terminal = openTerminal();

@@ -9,6 +9,15 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
   const { run, waitFor, listWorkers, waitForBusyWorkers, addAllocator, submit, finish, expectNothingLeft } =
     new SlurmUser();
 
+  it('needs no sandbox on the login node, and runs no code of a submitter there', async () => {
+    expect(await run('das nodes --json')).toMatch(/"sandbox": ?"none"/);
+    const printed = await run('cat ~/started; python3 ~/restricted.py das doctor; true');
+    expect(printed).toMatch(/ok +python:/);
+    expect(printed).not.toMatch(/sandbox|bubblewrap|landlock|copies:|limits:/i);
+    await run('python3 -m venv --without-pip shared/venv');
+    expect(await run('das run gated.py --range 0:1 --venv shared/venv --detach 2>&1; true')).toContain('no sandbox');
+  });
+
   it('starts two nodes for a waiting job, loses nothing if an allocation ends, and lets the nodes leave', async () => {
     const job = await submit('--range 0:6 --items-per-part 1');
     await waitFor(`das job ${job}`, /no node is available/);

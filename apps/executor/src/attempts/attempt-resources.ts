@@ -33,7 +33,7 @@ import { connectForInput } from '../files/connect-for-input.js';
 import { readNodeLimits } from '../node-limits.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { StartTimes } from '../rate/start-times.js';
-import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
+import { ScriptWorkers } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
 import { ScriptVariables } from '../variables/script-variables.js';
@@ -83,7 +83,7 @@ export class AttemptResources {
 
   /** Why scripts do not run in the strongest sandbox. Undefined if they do. */
   get sandboxWarning(): string | undefined {
-    return this.#workers && describeWeakSandbox(this.#workers.sandbox);
+    return this.#workers?.sandboxWarning;
   }
 
   /**

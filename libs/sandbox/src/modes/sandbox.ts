@@ -18,6 +18,8 @@ export type SandboxChoice = SandboxMode | 'auto';
 
 export interface SandboxOptions {
   readonly choice: SandboxChoice;
+  /** With `auto`, the mode `none` is the last candidate. @default false */
+  readonly isOptional?: boolean;
   readonly python: FoundPython;
   /** The modules of Python workers. */
   readonly loadModules: ModuleLoader;
@@ -91,8 +93,9 @@ function listReadable(layer: SandboxMode, { python, shared }: SandboxOptions): r
 }
 
 function listCandidateModes(options: SandboxOptions): CandidateMode[] {
-  const { choice } = options;
-  const isWanted = (layer: SandboxMode): boolean => choice === layer || (choice === 'auto' && layer !== 'none');
+  const { choice, isOptional = false } = options;
+  const isWanted = (layer: SandboxMode): boolean =>
+    choice === layer || (choice === 'auto' && (isOptional || layer !== 'none'));
   const all: CandidateMode[] = [
     { layer: 'bwrap', name: 'bwrap', open: () => openBubblewrap(options, true) },
     { layer: 'bwrap', name: 'bwrap without /proc', open: () => openBubblewrap(options, false) },

@@ -34,10 +34,11 @@ describe('findServerPrograms', () => {
     await expect(find()).rejects.toThrow(message);
   });
 
-  it('names every missing program, and a script that exists', async () => {
+  it('names every missing program, and a script and a guide that exist', async () => {
     for (const name of ['etcd', 'nats-server']) rmSync(join(bin, name));
     const error = (await find().catch((thrown: unknown) => thrown)) as StartError;
     expect(error.message).toContain(`etcd is missing in ${bin}; nats-server is missing in ${bin}`);
     expect(existsSync(/^sh '(.+?)' && export DAS_SERVER_BIN=/.exec(error.hint ?? '')?.[1] ?? '')).toBe(true);
+    expect(existsSync(error.hint?.split(' see ')[1] ?? '')).toBe(true);
   });
 });

@@ -18,6 +18,7 @@ const required = {
 export type ServerPrograms = Readonly<Record<keyof typeof required, string>>;
 
 const script = fileURLToPath(new URL('../../../../tools/unpack-servers.sh', import.meta.url));
+const guide = fileURLToPath(new URL('../../../../docs/guides/cluster/replication.md', import.meta.url));
 const versionMaxMs = 60_000;
 
 /** The default folders of the script, for root and for other users. */
@@ -46,7 +47,7 @@ export async function findServerPrograms(env: Env): Promise<ServerPrograms> {
   if (text === '') return Object.fromEntries(found) as ServerPrograms;
   const command = `sh '${script}'${bin ? ` && export DAS_SERVER_BIN='${getOwnFolder(env)}'` : ''}`;
   throw new StartError(`this machine cannot be one of three servers: ${text}`, {
-    hint: `${command}  # for Debian 12 and 13; on other systems, install the current versions from their makers`,
+    hint: `${command}  # for Debian 12 and 13; for every Linux, see ${guide}`,
   });
 }
 

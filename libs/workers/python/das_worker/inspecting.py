@@ -17,6 +17,8 @@ TEXT_CHARS = 300
 NO_LITERAL = 'PARAMS can only contain texts, numbers, True, False, None, lists and dicts, because it is read without running the script'
 # Maximum length of a message (characters). A message can contain a long name from the script.
 MESSAGE_CHARS = 1_000
+# Python quotes the faulty line from the file of this name, if it exists. So the submitter must not choose the name.
+NO_FILE = '<script>'
 
 
 # Maximum number and total size of the other files of a bundle that are parsed. Syntax errors in further files are found
@@ -76,10 +78,10 @@ def python_files(folder: str) -> list[str]:
 
 def inspect_script(text: str, filename: str, folder: str | None) -> JsonObject:
     try:
-        tree = ast.parse(text, filename)
+        tree = ast.parse(text, NO_FILE)
         # The compiler finds some errors that the parser misses, such as `return` outside a function. The code does not
         # run.
-        compile(text, filename, 'exec', dont_inherit=True)
+        compile(text, NO_FILE, 'exec', dont_inherit=True)
     except SyntaxError as fault:
         return {'fault': syntax_fault(fault, text)}
     except (ValueError, RecursionError, MemoryError) as fault:

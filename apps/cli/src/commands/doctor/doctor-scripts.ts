@@ -7,6 +7,7 @@ import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
 import type { Finding } from './finding.js';
 
 const run = promisify(execFile);
@@ -20,7 +21,8 @@ const uidBase = 64_000;
  */
 export async function checkScriptTools(context: Context): Promise<Finding[]> {
   const owner = await findNodeUser(context);
-  return [await checkPython(context, owner === 0), await checkBubblewrap(context), await checkCopies(context)];
+  const python = await checkPython(context, owner === 0);
+  return hasSlots(context.io.env) ? [python, await checkBubblewrap(context), await checkCopies(context)] : [python];
 }
 
 async function checkCopies({ io, clock }: Context): Promise<Finding> {
@@ -67,9 +69,9 @@ async function checkBubblewrap({ io: { env } }: Context): Promise<Finding> {
   );
 }
 
-/** Reports the sandbox mode of each node. */
+/** Reports the sandbox mode of each node that needs one. */
 export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
-  const alive = nodes.filter(({ state }) => state === 'alive');
+  const alive = nodes.filter(({ state, slots, sandboxWarning }) => state === 'alive' && (slots > 0 || sandboxWarning));
   const findNodes = (mode: NodeView['sandbox']): string[] =>
     alive.filter(({ sandbox }) => sandbox === mode).map(({ name }) => name);
   const [strong, weak, open] = [findNodes('bwrap'), findNodes('landlock'), findNodes('none')];
@@ -90,7 +92,9 @@ const formatNames = (names: readonly string[]): string => shortenList(names).joi
 
 /** Reports how each node enforces the limits of a job. The weakest enforcement comes last. */
 export function checkLimits(nodes: readonly NodeView[]): Finding[] {
-  const known = nodes.filter(({ state, cgroupLimits }) => state === 'alive' && cgroupLimits !== undefined);
+  const known = nodes.filter(
+    ({ state, slots, cgroupLimits }) => state === 'alive' && slots > 0 && cgroupLimits !== undefined,
+  );
   const findNodes = (...limits: readonly CgroupLimit[]): string =>
     formatNames(
       known

@@ -8,6 +8,7 @@ import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import { checkNotOwnCluster, confirmOtherCluster } from '../safety/confirm-start.js';
+import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
@@ -65,7 +66,7 @@ function planPermit(env: Env): NodePermit {
 }
 
 async function warnOfMissingView({ io, clock }: Context<JoinOptions>): Promise<void> {
-  const warning = await findCopyWarning(io.env, clock);
+  const warning = hasSlots(io.env) ? await findCopyWarning(io.env, clock) : undefined;
   if (warning !== undefined) io.err(`warning: ${warning}`);
 }
 

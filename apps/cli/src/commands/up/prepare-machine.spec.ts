@@ -23,6 +23,12 @@ describe('prepareMachine', () => {
     expect(installPackages.mock.calls).toEqual([[['nats-server', 'postgresql', 'bubblewrap']]]);
   });
 
+  it('asks for no bubblewrap on a machine without slots', async () => {
+    const env = { HOME: createTestFolder(), DAS_SLOTS: '0' };
+    hidePrograms();
+    await expect(prepareMachine({ env }, 'up')).rejects.toThrow('lacks nats-server and Postgres;');
+  });
+
   it('needs no server to join, or if the settings name other servers', async () => {
     hidePrograms();
     await prepareMachine({ env: {} }, 'join');

@@ -10,6 +10,7 @@ import {
 } from '@das/platform/basics';
 import { findPostgres } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
+import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
 import type { ProcessIo } from '../../process-io.js';
 
 /** The types of Node.js lack this global. */
@@ -71,7 +72,7 @@ export async function listMissingPrograms(env: Env, command: Command): Promise<P
       isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE', 'DAS_PG_BIN') ||
       (await succeeds(findPostgres({ path, further }))),
     Python: isSet('DAS_PYTHON') || (await hasPython(path)),
-    bubblewrap: ['landlock', 'none'].includes(env['DAS_SANDBOX'] ?? '') || isFound('bwrap'),
+    bubblewrap: !hasSlots(env) || ['landlock', 'none'].includes(env['DAS_SANDBOX'] ?? '') || isFound('bwrap'),
   };
   return (Object.keys(programs) as Program[]).filter((name) => !isReady[name]);
 }

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
+import type { Env } from '@das/platform/basics';
 import { waitUntil } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { readHomeCa, resolveToken } from '../../client/endpoint.js';
@@ -8,6 +9,9 @@ import type { Context } from '../../context.js';
 
 /** Maximum time until the first heartbeats of ready nodes have arrived (ms). They are sent every second. */
 const heartbeatsWithinMs = 5_000;
+
+/** Returns false if the nodes of this machine run no items. They then need neither a sandbox nor a view for copies. */
+export const hasSlots = (env: Env): boolean => env['DAS_SLOTS'] !== '0';
 
 /** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */
 export async function warnOfWeakSandboxes(
@@ -37,6 +41,6 @@ export async function warnOfWeakSandboxes(
 export async function repeatSandboxWarning({ io }: Context, home: string, node: string): Promise<void> {
   const log = await readFile(join(home, 'log', `${node}.log`), 'utf8').catch(() => '');
   const [line] = log.match(/^\{.*"sandbox":"\w+","refused":.*\}$/gm)?.slice(-1) ?? [];
-  const { sandbox = 'bwrap', message } = JSON.parse(line ?? '{}') as { sandbox?: string; message?: string };
-  if (sandbox !== 'bwrap') io.err(`warning: ${message}`);
+  const { level, message } = JSON.parse(line ?? '{}') as { level?: string; message?: string };
+  if (level === 'warn') io.err(`warning: ${message}`);
 }

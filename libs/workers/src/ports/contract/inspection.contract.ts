@@ -28,5 +28,12 @@ export function inspectionRules({ it, fresh, code }: StartHarness, scripts: Runt
         message: expect.stringContaining('SyntaxError'),
       });
     });
+
+    it('quotes the script, and never a file of the node that has its name', async () => {
+      const { worker } = await fresh();
+      const script = code(scripts.brokenSyntax);
+      const { fault } = await worker.inspect({ ...script, filename: '/etc/passwd' });
+      expect(fault?.text).toBe((await worker.inspect(script)).fault?.text);
+    });
   });
 }
