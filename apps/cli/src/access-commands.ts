@@ -10,7 +10,7 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('login <url> [token]')
     .summary('use a cluster on other machines; `das token create` prints the complete command')
     .description(
-      'Use a cluster on other machines whenever no cluster runs on this one. Without the token, read it from standard input or ask for it, which keeps it out of process lists and the history of the shell.',
+      'Use a cluster on other machines whenever no cluster runs on this one. Without the token, read it from standard input or ask for it, which keeps it out of process lists and the history of the shell. An empty token keeps the stored one, for a cluster with a new address.',
     )
     .action(bound(async () => (await loadLogin()).logIn));
   program

@@ -115,7 +115,7 @@ function addStartCommands(program: Command, bound: Bind): void {
     .command('join [url] [invitation]')
     .summary('add this machine to a cluster as a node; `das node invite` prints the complete command')
     .description(
-      'Add this machine to a cluster as a node. `das up --bind` and `das node invite` print the complete command. The invitation - means standard input. Without arguments, start the node of this machine again.',
+      'Add this machine to a cluster as a node. `das up --bind` and `das node invite` print the complete command. The invitation - means standard input. Without arguments, start the node of this machine again. With only the URL, follow its cluster to a new address.',
     )
     .option(
       '--invitation-file <file>',

@@ -4,6 +4,7 @@ import { SystemClock } from '@das/platform/basics';
 import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
+import { refreshLogin } from './client/refresh-login.js';
 import type { ProcessIo } from './process-io.js';
 
 /** The environment, options and helpers of a command. */
@@ -28,7 +29,7 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
     io,
     options,
     clock,
-    createClient: async () => new CliClient(await resolveEndpoint(options, io), clock, note),
+    createClient: async () => new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, note),
     note,
     print: (value, text) => io.out(`${isJson ? JSON.stringify(value) : text}\n`),
   };

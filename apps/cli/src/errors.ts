@@ -9,7 +9,7 @@ import { OutputClosedError, OutputError } from './process-io.js';
 /**
  * Exit codes. They are documented, so scripts may rely on them. `notRun` is used only by `das exec`: the command could not run, or it was
  * lost. `timeout` and `docker run` use the same number for their own errors. `refused` is only for service managers: the
- * credential of the node has expired or was revoked.
+ * credential of the node was revoked.
  */
 export const exitCodes = {
   succeeded: 0,

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import type { KeysView, MembersView } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { findLocalAddress } from './client/local-address.js';
+import { findLocalAddress } from '@das/supervisor';
 import { StubCluster } from './testing/stub-cluster.js';
 
 const member = {

@@ -4,7 +4,7 @@ import { type Authority, createAuthority } from './authority.js';
 import { createClientKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
 import { toNatsKey } from './nats-keys.js';
 import { issueNodeCredential } from './node-credentials.js';
-import { createRenewalRequest, renewNodeCredential } from './renewal.js';
+import { createRenewal, renewNodeCredential } from './renewal.js';
 import { enrolNode, terms } from './testing/enrol-node.js';
 import { createPrivateKeyPem, createRequest } from './x509.js';
 
@@ -63,9 +63,9 @@ it('gives a client credentials that name its token, expire with it, and cannot s
 
 it('renews with the same hosts, and only for the known key', async () => {
   const b = await enrolNode(authority, 'b', 'control');
-  const request = createRenewalRequest(a.credential, now);
+  const { request, open } = createRenewal(a.credential, now);
   const renewed = new X509Certificate(
-    (await renewNodeCredential(authority, request, a.known, terms)).certificate ?? '',
+    open(await renewNodeCredential(authority, request, a.known, terms)).tls?.certificate ?? '',
   );
   expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', [serverAuth]]);
   for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
@@ -77,9 +77,36 @@ it('renews with the same hosts, and only for the known key', async () => {
 });
 
 it('renews neither for an old request nor with the certificate of another CA', async () => {
-  const old = createRenewalRequest(a.credential, now - 600_001);
+  const old = createRenewal(a.credential, now - 600_001).request;
   await expect(renewNodeCredential(authority, old, a.known, terms)).rejects.toThrow('more than 10 minutes');
-  const request = createRenewalRequest(a.credential, now);
+  const { request } = createRenewal(a.credential, now);
   const other = await createAuthority(now);
   await expect(renewNodeCredential(other, request, a.known, terms)).rejects.toThrow('has issued to a');
+});
+
+it('renews years after the end of a credential, also for other hosts', async () => {
+  const later = { ...terms, now: now + 3 * 365 * 86_400_000 };
+  const certificateRequest = await createRequest(a.credential.tls!.key, 'a', ['10.0.0.9']);
+  const { request, open } = createRenewal(a.credential, later.now, certificateRequest);
+  const renewed = open(await renewNodeCredential(authority, request, a.known, later));
+  expect(renewed.expiresAt).toBeGreaterThan(later.now);
+  expect(new X509Certificate(renewed.tls!.certificate).subjectAltName).toBe('DNS:a, IP Address:10.0.0.9');
+});
+
+it('gives nothing to an observer who repeats or changes a request', async () => {
+  const { request } = createRenewal(a.credential, now);
+  const observer = createRenewal((await enrolNode(authority, 'b', 'worker')).credential, now);
+  const repeated = await renewNodeCredential(authority, request, a.known, terms);
+  expect(Buffer.from(repeated.sealed, 'base64').toString()).not.toContain(a.credential.variablesKey);
+  expect(() => observer.open(repeated)).toThrow('another request');
+  const certificateRequest = await createRequest(createPrivateKeyPem(), 'a', []);
+  for (const change of [{ replyKey: observer.request.replyKey }, { certificateRequest }, { at: now + 1 }])
+    await expect(renewNodeCredential(authority, { ...request, ...change }, a.known, terms)).rejects.toThrow('key');
+});
+
+it('accepts no renewed credential of another CA', async () => {
+  const { credential, known } = await enrolNode(authority, 'w', 'worker');
+  const { request, open } = createRenewal(credential, now);
+  const forged = await renewNodeCredential(await createAuthority(now), request, known, terms);
+  expect(() => open(forged)).toThrow('another cluster');
 });

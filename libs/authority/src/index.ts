@@ -6,6 +6,6 @@ export { issueBusIdentity, issueRouteIdentity, readStoredAccounts, renderNatsAcc
 export { createServerCa, issueServerIdentity, listRevokedKeys } from './nats-server.js';
 export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
-export { createRenewalRequest, renewNodeCredential } from './renewal.js';
+export { createRenewal, renewNodeCredential } from './renewal.js';
 export { formatCreds } from './nats-claims.js';
 export { recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';

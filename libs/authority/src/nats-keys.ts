@@ -1,4 +1,5 @@
-import { createAccount, createOperator, createUser, fromPublic, fromSeed } from '@nats-io/nkeys';
+import type { SealedCredential } from '@das/contracts';
+import { createAccount, createCurve, createOperator, createUser, fromPublic, fromSeed } from '@nats-io/nkeys';
 
 const creators = { operator: createOperator, account: createAccount, user: createUser };
 
@@ -30,4 +31,24 @@ export function verifyText(key: string, text: string, signature: string): boolea
   } catch {
     return false;
   }
+}
+
+/** Encrypts a text for the owner of a key from {@link createReplyKeys}. @throws Error if the key is invalid. */
+export function sealText(text: string, replyKey: string): SealedCredential {
+  const sender = createCurve();
+  const sealed = Buffer.from(sender.seal(Buffer.from(text), replyKey)).toString('base64');
+  return { senderKey: sender.getPublicKey(), sealed };
+}
+
+/** Creates the keys for one encrypted reply (X25519). `open` throws an Error if the reply is not for these keys. */
+export function createReplyKeys(): { readonly publicKey: string; open(reply: SealedCredential): string } {
+  const pair = createCurve();
+  return {
+    publicKey: pair.getPublicKey(),
+    open({ sealed, senderKey }) {
+      const text = pair.open(Buffer.from(sealed, 'base64'), senderKey);
+      if (text === null) throw new Error('the reply belongs to another request');
+      return Buffer.from(text).toString();
+    },
+  };
 }

@@ -1,38 +1,53 @@
 import {
   Fault,
-  type IssuedCredential,
   type NodeCredential,
   type RegisteredNode,
-  type RequestOf,
-  type renewCredential,
+  type RenewalRequest,
+  type SealedCredential,
+  issuedCredentialSchema,
 } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { Authority } from './authority.js';
-import { signText, verifyText } from './nats-keys.js';
-import { type Terms, issueNodeCredential } from './node-credentials.js';
-
-type RenewalRequest = RequestOf<typeof renewCredential>;
+import { createReplyKeys, sealText, signText, verifyText } from './nats-keys.js';
+import { type Terms, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 
 /** A request is valid for this time before and after it was signed (ms). Clocks may differ by half of it. */
 const requestMs = 600_000;
-const formatProof = (node: string, at: number): string => `das renew ${node} ${at}`;
 
-/** Creates the request with which a node renews its credential. `at`: ms since 1970. */
-export const createRenewalRequest = ({ name, natsSeed, tls }: NodeCredential, at: number): RenewalRequest => ({
-  node: parseNodeId(name),
-  at,
-  signature: signText(natsSeed, formatProof(name, at)),
-  certificate: tls?.certificate,
-});
+const formatProof = ({ node, at, replyKey, certificateRequest = '' }: Omit<RenewalRequest, 'signature'>): string =>
+  `das renew ${node} ${at} ${replyKey} ${certificateRequest}`;
 
-/** Renews a credential. Key and role come from `known`, the record of the node in the database. @throws Fault UNAUTHORIZED. */
+/** One try of a node to renew its credential. */
+interface Renewal {
+  readonly request: RenewalRequest;
+  /** Returns the new credential. @throws Error if the reply belongs to another request, node or CA. */
+  readonly open: (reply: SealedCredential) => NodeCredential;
+}
+
+/** Starts a renewal, also of an expired credential. `at`: ms since 1970. `certificateRequest` must have the key of the credential. */
+export function createRenewal(current: NodeCredential, at: number, certificateRequest?: string): Renewal {
+  const { name, natsSeed, tls, ca } = current;
+  const keys = createReplyKeys();
+  const signed = { node: parseNodeId(name), at, replyKey: keys.publicKey, certificateRequest };
+  const open = (reply: SealedCredential): NodeCredential => {
+    const issued = issuedCredentialSchema.parse(JSON.parse(keys.open(reply)));
+    // A removed control node keeps a valid certificate for some time. It must not move this node to a cluster of its own.
+    if (issued.ca !== ca || issued.name !== name) throw new Error('the new credential is for another cluster or node');
+    return toNodeCredential(issued, { natsSeed, tlsKey: tls?.key });
+  };
+  const signature = signText(natsSeed, formatProof(signed));
+  return { request: { ...signed, signature, certificate: tls?.certificate }, open };
+}
+
+/** Renews a credential. Key and role come from `known`, the row of the node in the database. @throws Fault UNAUTHORIZED, NODE_MISMATCH. */
 export async function renewNodeCredential(
   authority: Authority,
-  { node, at, signature, certificate }: RenewalRequest,
+  request: RenewalRequest,
   known: RegisteredNode | undefined,
   terms: Terms,
-): Promise<IssuedCredential> {
-  if (known === undefined || !verifyText(known.natsKey, formatProof(node, at), signature))
+): Promise<SealedCredential> {
+  const { node, at, signature, certificate, certificateRequest } = request;
+  if (known === undefined || !verifyText(known.natsKey, formatProof(request), signature))
     throw new Fault('UNAUTHORIZED', `${node} was removed from the cluster, or has another key than when it joined`, {
       hint: 'run `das node invite` in the cluster, and then the printed `das join` on this machine',
     });
@@ -42,8 +57,9 @@ export async function renewNodeCredential(
       hint: `remove ${node} with \`das node remove\`, and invite it again`,
     });
   if (Math.abs(terms.now - at) > requestMs)
-    throw new Fault('UNAUTHORIZED', `the clocks of ${node} and the authority differ by more than 10 minutes`, {
+    throw new Fault('NODE_MISMATCH', `the clocks of ${node} and the authority differ by more than 10 minutes`, {
       hint: 'set the wrong clock, for example with timedatectl set-ntp true',
     });
-  return issueNodeCredential(authority, { ...known, certificate }, terms);
+  const issued = await issueNodeCredential(authority, { ...known, certificate, certificateRequest }, terms);
+  return sealText(JSON.stringify(issued), request.replyKey);
 }

@@ -8,5 +8,5 @@ export class StartError extends DasError {
   readonly retryable = true;
 }
 
-/** The credential of a node that has joined has expired or was revoked. Only a new invitation helps, so the node is not restarted. */
+/** The credential of a node that has joined has expired or was revoked. Its supervisor renews an expired one, and otherwise gives up. */
 export class CredentialError extends StartError {}

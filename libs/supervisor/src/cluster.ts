@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import { type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
+import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
 import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
 import {
   type ClusterOptions,
@@ -12,10 +12,12 @@ import {
   readMqttUrl,
 } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
+import { followAddress } from './home/follow-address.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { type SecuredHome, secureHome } from './home/secured-home.js';
 import { HomeWatch } from './home-watch.js';
+import { JoinedNode } from './joined/joined-node.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
@@ -99,12 +101,15 @@ class LocalCluster implements Cluster {
   #machine: ServerMachine | undefined;
   #relay: ClusterRelay | undefined;
   #stopped: Promise<void> | undefined;
+  #unfollowAddress: Cancel | undefined;
+  readonly #joined: JoinedNode | undefined;
   readonly #stateFile: StateFile;
   readonly #clock: Clock;
 
   constructor(private readonly options: ClusterOptions) {
     this.home = resolve(options.home);
     this.#clock = options.clock ?? new SystemClock();
+    this.#joined = options.joined && new JoinedNode(options.joined, { ...options, home: this.home, clock: this.#clock });
     this.#stateFile = new StateFile(this.home, this.#clock, () => this.#collectState());
   }
 
@@ -117,7 +122,8 @@ class LocalCluster implements Cluster {
     return this.nodes.flatMap((node) => node.rest ?? []);
   }
   get natsUrl(): string {
-    return this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
+    if (this.#joined?.verifiesBroker) return this.#announced?.putFirst(this.#joined.brokerUrl) ?? this.#joined.brokerUrl;
+    return this.#joined?.brokerUrl ?? this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
   }
   get refusal(): Promise<CredentialError> {
     const first = Promise.race([...this.nodes, this.#machine].flatMap((part) => part?.refusal ?? []));
@@ -187,7 +193,7 @@ class LocalCluster implements Cluster {
     const { options, home } = this;
     if (options.via === undefined && options.relayPort === undefined) return;
     const servers = {
-      listApiUrls: () => [...this.urls, ...(options.joined ? [options.joined.url] : [])],
+      listApiUrls: () => [...this.urls, ...(this.#joined ? [this.#joined.url] : [])],
       listBrokerUrls: () => [this.natsUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
     };
     const name = options.nodes[0] ?? 'relay';
@@ -203,6 +209,9 @@ class LocalCluster implements Cluster {
       saveState: () => (this.#stateFile.isSaved ? Promise.resolve() : this.#save()),
     });
     this.#watch.start();
+    const parts = { clock: this.#clock, findGossipBind: this.#joined?.findGossipBind };
+    const getRunning = () => (this.#phase === 'ready' ? this : undefined);
+    this.#unfollowAddress = followAddress(this.options, { ...parts, getRunning });
   }
 
   stop(): Promise<void> {
@@ -214,6 +223,8 @@ class LocalCluster implements Cluster {
     const wasReady = this.#phase === 'ready';
     this.#phase = 'stopping';
     this.#watch?.stop();
+    this.#unfollowAddress?.();
+    this.#joined?.stop();
     this.#stateFile.stopRestoring();
     // A server that is still starting cannot be stopped yet. So first wait until it has started.
     await this.#servers;
@@ -304,12 +315,15 @@ class LocalCluster implements Cluster {
     const createEnv = () => {
       const bus = { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl };
       const env = createNodeEnvironment(this.options, node, { ...bus, databaseUrl: this.databaseUrl });
-      return { ...env, ...this.#relay?.nodeEnv, ...this.#machine?.nodeEnv };
+      return { ...env, ...this.#joined?.nodeEnv, ...this.#relay?.nodeEnv, ...this.#machine?.nodeEnv };
     };
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;
-    const onBrokers = (addresses: unknown) => this.#announced?.record(addresses);
-    return new NodeProcess({ name, program, createEnv, logFile, onBrokers, ...this.#watchOptions });
+    const onBrokers = (addresses: unknown): void => {
+      this.#announced?.record(addresses);
+      this.#joined?.learnServers(this.#announced?.addresses ?? []);
+    };
+    return new NodeProcess({ name, program, createEnv, logFile, onBrokers, joined: this.#joined, ...this.#watchOptions });
   }
 
   async #createFolder(name: string, mode = 0o711): Promise<string> {

@@ -54,6 +54,9 @@ export {
 } from './endpoint.js';
 export { getLoginFile, readLogin, removeLogin, writeLogin, writePrivateFile } from './home/login.js';
 export type { JoinedCluster } from './home/home-record.js';
+export { JoinedNode } from './joined/joined-node.js';
+export { findLocalAddress } from './joined/local-address.js';
+export { toReachableUrls } from './joined/renewal.js';
 export { replaceKeyring } from './home/gossip-keyring.js';
 export { withApiTunnel } from './relay/cluster-relay.js';
 export { readServerRecord } from './server-record.js';

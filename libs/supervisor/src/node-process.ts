@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type LocalReport, localReportSchema } from '@das/contracts';
-import { type Cancel, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
+import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
@@ -38,7 +38,7 @@ export interface NodeHandle {
   /** Base URL of the REST API. Undefined until it is known. It does not change when the node restarts. */
   readonly rest: string | undefined;
   readonly logFile: string;
-  /** Resolves if the credential of the node has expired or was revoked. The node then exits, and is not restarted. */
+  /** Resolves if the credential of the node was revoked. The node then exits, and is not restarted. */
   readonly refusal: Promise<CredentialError>;
   /** Resolves with the reason if the node is idle or its time is over. The caller must then stop it. */
   readonly retirement: Promise<string>;
@@ -61,6 +61,8 @@ export interface NodeOptions extends WatchOptions {
   readonly logFile: string;
   /** Receives the addresses that the NATS servers have announced to the node. They are not validated. */
   readonly onBrokers?: (addresses: unknown) => void;
+  /** For a node that has joined. `prepare` runs before each start, and renews the credential while `needsRenewal` is true. */
+  readonly joined?: { prepare(): Promise<void>; needsRenewal(): boolean } | undefined;
 }
 
 /** Tells a node that Postgres runs. Stays pending if Postgres fails, because that is not a failure of the node. */
@@ -148,9 +150,23 @@ export class NodeProcess implements NodeHandle {
     await this.start();
   }
 
+  /** Asks the process to stop. It is then started again, until it is ready. */
+  requestRestart(): void {
+    this.#child?.kill('SIGTERM');
+  }
+
+  async #prepare(): Promise<void> {
+    await this.options.joined?.prepare().catch((thrown: unknown) => {
+      const message = [getErrorMessage(thrown), thrown instanceof DasError && thrown.hint].filter(Boolean).join('; ');
+      throw thrown instanceof CredentialError ? this.#giveUp(message) : new Error(message);
+    });
+    if (!this.#mustRun) throw new Error('it was stopped');
+  }
+
   async #startOnce(database?: Promise<void>): Promise<void> {
-    const { clock } = this.options;
+    const { clock, joined } = this.options;
     this.#setState('starting');
+    if (joined) await this.#prepare();
     const child = this.#spawn(database ? ['--wait-for-database'] : []);
     const failed = new Promise<never>((_, reject) => {
       child.once('error', reject);
@@ -218,8 +234,10 @@ export class NodeProcess implements NodeHandle {
         if (notice.data.kind === 'brokers') return this.options.onBrokers?.(notice.data.addresses);
         if (notice.data.kind === 'report') return this.#saveReport(notice.data.report);
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
-        if (notice.data.kind === 'failed')
-          return reject(notice.data.isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
+        if (notice.data.kind === 'failed') {
+          const isFinal = notice.data.isFinal && !this.options.joined?.needsRenewal();
+          return reject(isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
+        }
         this.rest = notice.data.rest;
         resolve();
       });

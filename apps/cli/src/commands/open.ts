@@ -25,7 +25,7 @@ export async function open(context: Context<GlobalOptions & { readonly credentia
 }
 
 /**
- * Returns the output of `das open --credentials`. Starts the local cluster if necessary, but sends no token to a node.
+ * Returns the output of `das open --credentials`. Starts the local cluster if necessary, and updates the addresses of a login.
  * @throws NoClusterError if no cluster runs and none may be started.
  */
 async function describeCredentials(context: Context): Promise<Credentials> {

@@ -37,7 +37,7 @@ describe('the API', () => {
     const passed: string[] = [];
     for (const route of [...routes, 'OPTIONS /v1/jobs']) {
       const [method, path] = route.replace(/\{\w+\}/g, 'x').split(' ');
-      const hasSecretInBody = ['POST /v1/session', 'POST /v1/nodes/join', 'POST /v1/servers/join'].includes(route);
+      const hasSecretInBody = /^POST \/v1\/(session|nodes\/(join|renew)|servers\/join)$/.test(route);
       const sent = httpRequest(`${api.url}${path}`, {
         method,
         headers: { 'Content-Length': hasSecretInBody ? 0 : 10 },
@@ -54,6 +54,7 @@ describe('the API', () => {
       'GET /health/ready',
       'GET /v1/ca',
       'POST /v1/nodes/join',
+      'POST /v1/nodes/renew',
       'POST /v1/servers/join',
       'POST /v1/session',
     ]);

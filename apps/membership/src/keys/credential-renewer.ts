@@ -31,9 +31,9 @@ export class CredentialRenewer implements OnModuleInit, OnModuleDestroy {
     const { path } = file;
     if (path === undefined || this.settings.DAS_AUTHORITY !== undefined) return;
     this.#cancel = keepRenewed(file, { clock, log }, async (current) => {
-      const { createRenewalRequest, toNodeCredential } = await import('@das/authority');
-      const { body: issued } = await this.bus.request(renewCredential, createRenewalRequest(current, clock.now()));
-      await writeCredential(path, toNodeCredential(issued, { natsSeed: current.natsSeed, tlsKey: current.tls?.key }));
+      const { createRenewal } = await import('@das/authority');
+      const { request, open } = createRenewal(current, clock.now());
+      await writeCredential(path, open((await this.bus.request(renewCredential, request)).body));
     });
   }
 

@@ -5,6 +5,7 @@ import {
   type RequestOf,
   checkFit,
   expelNode,
+  forwardRenewal,
   invitedRoleSchema,
   issueCredential,
   renewCredential,
@@ -49,6 +50,7 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     await this.store.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
     await this.bus.handle(issueCredential, (request) => this.#admit(path, request));
     await this.bus.handle(renewCredential, (request) => this.#renew(path, request));
+    await this.bus.handle(forwardRenewal, (request) => this.#renew(path, request));
     await this.bus.handle(expelNode, (request) => this.#expel(path, request));
     await this.bus.handle(revokeTokenKey, async ({ id }) => {
       const { token } = await this.store.findToken({ id });
@@ -84,9 +86,12 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   async #renew(path: string, request: RequestOf<typeof renewCredential>): Promise<ReplyOf<typeof renewCredential>> {
-    const { loadAuthority, renewNodeCredential } = await import('@das/authority');
+    const { loadAuthority, recordRevokedKeys, renewNodeCredential } = await import('@das/authority');
     const { node } = await this.store.findNode({ name: request.node });
-    return renewNodeCredential(await loadAuthority(path), request, node, this.#createTerms());
+    // A backup from before a removal brings the row back.
+    const revoked = await recordRevokedKeys(join(this.settings.DAS_HOME, 'nats'), []).catch((): string[] => []);
+    const known = node && revoked.includes(node.natsKey) ? undefined : node;
+    return renewNodeCredential(await loadAuthority(path), request, known, this.#createTerms());
   }
 
   #createTerms() {

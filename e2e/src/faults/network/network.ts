@@ -19,6 +19,8 @@ export type Fault = 'cut' | { readonly delayMs?: number; readonly lossPercent?: 
 export class Network {
   readonly #waiting: Array<(line: string) => void> = [];
   readonly #spaces = new Map<string, string>();
+  readonly #moved = new Map<string, string>();
+  #moves = 0;
 
   private constructor(
     readonly hosts: readonly string[],
@@ -44,7 +46,15 @@ export class Network {
   }
 
   address(host: string): string {
-    return addressAt(this.hosts.indexOf(host));
+    return this.#moved.get(host) ?? addressAt(this.hosts.indexOf(host));
+  }
+
+  /** Gives a host an address that no host has had, as DHCP does. Its faults end. Returns the address. */
+  async changeAddress(host: string): Promise<string> {
+    const address = addressAt(this.hosts.length + this.#moves++);
+    await this.#sendCommand(`move ${host} ${address}`);
+    this.#moved.set(host, address);
+    return address;
   }
 
   /** Returns the path of the network namespace of a host. */

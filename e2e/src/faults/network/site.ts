@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
-import { chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
@@ -21,6 +21,9 @@ export const root = 'node-1';
 /** Each boot gets its own shared memory, so that a killed Postgres leaves none behind. */
 const freshMemory = ['unshare', '--ipc', '--mount', 'sh', '-c', 'mount -t tmpfs shm /dev/shm && exec "$@"', 'sh'];
 
+/** Runs a command with the file in the first argument as /etc/hosts. */
+const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"'];
+
 /** Hosts on which a test types `das up`, `das join` and other commands. No host forwards packets. */
 export class Site {
   /** A client of the node {@link root}. It exists after {@link up}. */
@@ -31,6 +34,7 @@ export class Site {
   readonly #started = new Map<ChildProcess, string>();
   readonly #disks = new Map<string, Disk>();
   readonly #supervisors = new Map<string, Command>();
+  readonly #names = new Map<string, string>();
   #joinWords: string[] = [];
   #user: User | undefined;
 
@@ -60,7 +64,26 @@ export class Site {
     return join(this.folder, host, this.#disks.has(host) ? 'home' : '');
   }
 
-  start(host: string, command: readonly string[]): Command {
+  /** Gives a host a name, which all later commands of all hosts resolve. */
+  async nameHost(host: string, name: string): Promise<void> {
+    this.#names.set(host, name);
+    await this.#writeNames();
+  }
+
+  /** Gives a host a new address, also while it runs, and returns it. Its name follows. */
+  async changeAddress(host: string): Promise<string> {
+    const address = await this.network.changeAddress(host);
+    await this.#writeNames();
+    return address;
+  }
+
+  #writeNames(): Promise<void> {
+    const lines = [...this.#names].map(([host, name]) => `${this.network.address(host)} ${name}\n`);
+    return writeFile(join(this.folder, 'names'), `127.0.0.1 localhost\n${lines.join('')}`);
+  }
+
+  start(host: string, words: readonly string[]): Command {
+    const command = this.#names.size === 0 ? words : [...withNames, join(this.folder, 'names'), ...words];
     const [file = '', ...args] = this.network.on(host, this.#disks.get(host)?.on(command, this.folder) ?? command);
     const env = {
       ...process.env,

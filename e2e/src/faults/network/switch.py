@@ -12,6 +12,7 @@ The program first prints a line `HOST PATH` for each host. `nsenter --net=PATH` 
 all hosts exist, it prints `ready`. Then its standard input accepts these commands. It replies to each with one line:
     set FROM TO DELAY_MS LOSS_PERCENT      delays and loses packets in this direction
     cut FROM TO                            blocks all packets in this direction
+    move HOST ADDRESS                      gives the host another address
     heal                                   removes all faults
     count                                  replies `carried N lost N cut N`
 """
@@ -71,6 +72,7 @@ class Switch:
         self.selector = selectors.DefaultSelector()
         self.devices = {}
         self.names = {}
+        self.spaces = {}
         home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         for name, address in places:
             space, device = make_host(address, home)
@@ -78,7 +80,8 @@ class Switch:
             self.names[name] = packed
             self.devices[packed] = device
             self.selector.register(device, selectors.EVENT_READ, packed)
-            print(name, f"/proc/{os.getpid()}/fd/{space}", flush=True)
+            self.spaces[name] = f"/proc/{os.getpid()}/fd/{space}"
+            print(name, self.spaces[name], flush=True)
         self.pending = b""
         os.set_blocking(0, False)
         self.selector.register(0, selectors.EVENT_READ, None)
@@ -134,7 +137,18 @@ class Switch:
             print(self.perform(line.decode().split()), flush=True)
         return text != b""
 
+    def move(self, name, address):
+        for words in ("-4 addr flush dev das0", f"addr add {address}/24 dev das0"):
+            subprocess.run(["nsenter", f"--net={self.spaces[name]}", "ip", *words.split()], check=True)
+        device = self.devices.pop(self.names[name])
+        packed = self.names[name] = socket.inet_aton(address)
+        self.devices[packed] = device
+        self.selector.modify(device, selectors.EVENT_READ, packed)
+        return "done"
+
     def perform(self, words):
+        if words[0] == "move":
+            return self.move(words[1], words[2])
         if words[0] == "count":
             return " ".join(f"{name} {value}" for name, value in self.counts.items())
         if words[0] == "heal":

@@ -7,6 +7,7 @@ import {
   bootstrapGossipFrom,
   createToken,
   expelNode,
+  forwardRenewal,
   issueCredential,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
@@ -38,6 +39,7 @@ import { checkRemovable, listRemainingAccess } from './removal.js';
 import { checkFreePlace, readServers } from './servers.controller.js';
 
 const gossipKeyBytes = 32;
+const renewalUrlsMax = 16;
 const serverInvitationMsMax = 3_600_000;
 
 /** Passes requests to join and to remove nodes to a node with the authority. */
@@ -97,7 +99,23 @@ export class JoiningController {
     writeAudit(this.log, actor, { action: 'node.join', object: request.name, detail: { role: credential.role } });
     const { body } = await this.bus.request(bootstrapGossipFrom, { node: this.node }, { node: this.node });
     const gossip = { label: body.label, edition: body.edition, keys: body.keys };
-    return { credential, brokerUrl: this.common.DAS_MQTT_URL ?? this.common.DAS_NATS_URL, gossip };
+    return { credential, brokerUrl: this.#brokerUrl, gossip };
+  }
+
+  @Serves(api.renewNode)
+  async renew(request: RequestOf<typeof api.renewNode>, @Req() http: Request) {
+    this.#requireCredential();
+    const credential = await this.logins.count(http.res!, askAuthority(this.bus, forwardRenewal, request));
+    writeAudit(this.log, { address: http.ip }, { action: 'node.renew', object: request.node });
+    const { nodes } = await this.cluster.readNodes();
+    const urls = nodes.flatMap(({ role, restUrl }) =>
+      role === 'authority' && restUrl?.startsWith('https:') ? restUrl : [],
+    );
+    return { credential, brokerUrl: this.#brokerUrl, urls: urls.slice(0, renewalUrlsMax) };
+  }
+
+  get #brokerUrl(): string {
+    return this.common.DAS_MQTT_URL ?? this.common.DAS_NATS_URL;
   }
 
   /** Revokes the credential first, so that the node cannot request the new gossip key. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { serverAddressSchema } from '../access/servers.js';
+import { renewalRequestSchema, sealedCredentialSchema } from '../bus/renewal.js';
 import { invitedRoleSchema } from '../store/nodes.js';
 import { joinReplySchema, joinRequestSchema, serverSecretsSchema } from './join-messages.js';
 import { nodeIdSchema } from '../values/ids.js';
@@ -48,6 +49,21 @@ export const joinNode = defineRoute({
   request: joinRequestSchema,
   reply: joinReplySchema,
   statuses: { 201: 'joined' },
+});
+
+export const renewNode = defineRoute({
+  summary:
+    'Renew the credential of a listed node with a proof of its key, also after it has expired. `das join` sends this request. ' +
+    'Only the creator of the request can read the credential.',
+  http: 'POST /v1/nodes/renew',
+  scope: 'open',
+  bodyBytesMax: 48 * 1_024,
+  request: renewalRequestSchema,
+  reply: z.object({
+    credential: sealedCredentialSchema,
+    brokerUrl: joinReplySchema.shape.brokerUrl,
+    urls: z.array(text).describe('REST addresses of the nodes with the authority'),
+  }),
 });
 
 export const joinServer = defineRoute({

@@ -14,6 +14,9 @@ const checkEveryMs = 1_000;
 /** The next step for a node whose credential is not valid. */
 export const joinAgainHint = 'run `das node invite` in the cluster, and then the printed `das join` on this machine';
 
+/** The next step for a node whose credential has expired. */
+export const renewHint = '`das join` renews it';
+
 /** Returns the path of the node's credential, or undefined in private mode. */
 export const getCredentialPath = (
   config: Pick<CommonConfig, 'DAS_CREDENTIAL_FILE' | 'DAS_AUTHORITY' | 'DAS_HOME' | 'DAS_NODE'>,
@@ -92,7 +95,7 @@ export function checkCredential({ current }: CredentialFile, node: string, now: 
 }
 
 const createExpiredError = ({ name, expiresAt }: NodeCredential): CredentialError =>
-  new CredentialError(`the credential of ${name} expired at ${toIsoString(expiresAt)}`, { hint: joinAgainHint });
+  new CredentialError(`the credential of ${name} expired at ${toIsoString(expiresAt)}`, { hint: renewHint });
 
 /** Calls the listener each second while the credential is expired. A node with the authority renews its own, even after that. */
 export function watchExpiry(file: CredentialFile, clock: Clock, listener: (error: CredentialError) => void): Cancel {

@@ -1,7 +1,7 @@
 import type { NodeCredential } from '@das/contracts';
 import { type Cancel, type Clock, DasError, getErrorMessage, toIsoString } from '@das/kernel';
 import type { Logger } from '../logging.js';
-import { type CredentialFile, joinAgainHint } from './credential-file.js';
+import { type CredentialFile, renewHint } from './credential-file.js';
 
 /** Longest time between two looks at the clock (ms). Timers stand still while a machine sleeps. */
 const checkEveryMsMax = 60_000;
@@ -33,7 +33,7 @@ export function keepRenewed(
 }
 
 function describeFailure(error: unknown, expiresAt: number, now: number): string {
-  if (expiresAt <= now) return `the credential of this node expired at ${toIsoString(expiresAt)}; ${joinAgainHint}`;
+  if (expiresAt <= now) return `the credential of this node expired at ${toIsoString(expiresAt)}; ${renewHint}`;
   const hint = (error instanceof DasError && error.hint) || 'start a node that has the authority';
   return `the credential of this node expires at ${toIsoString(expiresAt)} and was not renewed: ${getErrorMessage(error)}; ${hint}`;
 }

@@ -84,7 +84,7 @@ export async function connectToNats(
       if (tokenRejected.test(reason)) throw createRejectedTokenError(url, reason);
       if (notTrusted.test(reason)) throw createUntrustedServerError(url, reason);
       if (clock.monotonic() + connectAgainMs > deadline)
-        throw createUnreachableError(url, reason, config.DAS_CONNECT_TIMEOUT_MS);
+        throw createUnreachableError(url, reason, config.DAS_CONNECT_TIMEOUT_MS, credential?.current);
       await sleep(clock, connectAgainMs);
     }
   }
@@ -133,9 +133,12 @@ export async function watchBrokers(
   for await (const { type } of bus.connection.status()) if (type === 'update' || type === 'reconnect') report();
 }
 
-const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>
+const createUnreachableError = (url: string, reason: string, waitedMs: number, own?: NodeCredential): StartError =>
   new StartError(`cannot reach NATS at ${url} (${reason}; tried for ${waitedMs / 1000} s)`, {
-    hint: 'start nats-server there, or set DAS_NATS_URL to its address',
+    hint:
+      own && own.role !== 'authority'
+        ? 'start the first machine; if it has a new address, run `das join NEW_URL` here, without an invitation'
+        : 'start nats-server there, or set DAS_NATS_URL to its address',
   });
 
 const createRejectedTokenError = (url: string, reason: string): StartError =>

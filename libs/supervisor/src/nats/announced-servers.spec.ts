@@ -26,6 +26,16 @@ describe('the servers that a NATS cluster announces', () => {
     expect(await runNodes(home, 'nats://one:1')).toBe('nats://new:4,nats://two:2');
   });
 
+  it('come before a given server that was replaced', () => {
+    const natsUrl = 'tls://10.0.0.1:1,tls://10.0.0.2:1';
+    const servers = new AnnouncedServers({ home: createTestFolder(), natsUrl, note: () => undefined });
+    expect(servers.putFirst(natsUrl)).toBe(natsUrl);
+    servers.record(['10.0.0.2:1', '10.0.0.4:1']);
+    expect(servers.putFirst(natsUrl)).toBe('tls://10.0.0.2:1,tls://10.0.0.4:1,tls://10.0.0.1:1');
+    expect(servers.putFirst('tls://name:1')).toBe('tls://name:1');
+    return servers.flush();
+  });
+
   it('are not used for another cluster', async () => {
     const home = createTestFolder();
     await runNodes(home, 'nats://one:1', all);

@@ -40,6 +40,19 @@ export class AnnouncedServers {
     return others.map((address) => `${scheme}://${address}`).join(',') || undefined;
   }
 
+  get addresses(): readonly string[] {
+    return this.#announced;
+  }
+
+  /** Returns `natsUrl` with the announced servers first, so that a node does not wait for a server that was replaced. */
+  putFirst(natsUrl: string): string {
+    const given = natsUrl.split(',');
+    // A host name outlasts the addresses behind it.
+    if (this.#announced.length < 2 || given.some((url) => /\/\/[^[]*[a-z]/i.test(url))) return natsUrl;
+    const announced = this.#announced.map((address) => `tls://${address}`);
+    return [...new Set([...given.filter((url) => announced.includes(url)), ...announced, ...given])].join(',');
+  }
+
   /** Reads the saved addresses. Never rejects. */
   async load(): Promise<void> {
     const saved = await readFile(this.#file, 'utf8')

@@ -1,17 +1,21 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { api } from '@das/contracts';
+import { computePin } from '@das/platform/basics';
 import { findUsedLogin, getLoginFile, readLogin, removeLogin, resolveEndpoint, writeLogin } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { warnOfSecretArgument } from '../../output/secret-words.js';
 
-/** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. */
+/** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. Without a token, it keeps the stored one. */
 export async function logIn(context: Context, url: string, [, given]: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
   if (given !== undefined) warnOfSecretArgument(io, 'token', 'das login URL');
-  const text = (given ?? (await askForToken(context))).trim();
+  const { token, ca } = (await readLogin(io.env).catch(() => undefined)) ?? {};
+  // With the pin, the stored token goes only to its own cluster.
+  const stored = token && ca && `${token}.${computePin(ca)}`;
+  const text = (given ?? (await askForToken(context, Boolean(stored)))).trim() || (stored ?? '');
   if (!/^[!-~]+$/.test(text))
     throw new UsageError('the token is empty or has invalid characters', {
       hint: 'copy the line that `das token create` printed',
@@ -35,9 +39,9 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
 }
 
 /** Reads one line. A terminal does not show it. */
-async function askForToken({ io }: Context): Promise<string> {
+async function askForToken({ io }: Context, hasStored: boolean): Promise<string> {
   const terminal = !io.piped && io.terminal;
-  if (terminal) io.err('Paste the token, and press Enter. It is not shown.');
+  if (terminal) io.err(`Paste the token, and press Enter. It is not shown.${hasStored ? ' Enter alone keeps your token.' : ''}`);
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: io.stdin, output, terminal });
   try {

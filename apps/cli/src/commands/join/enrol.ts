@@ -3,15 +3,14 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { ProblemError } from '@das/client';
 import { type NodeCredential, type NodePermit, nodeCredentialSchema, temporaryLabel } from '@das/contracts';
-import { getErrorMessage, toIsoString } from '@das/kernel';
+import { getErrorMessage } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
-import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
+import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, toReachableUrls, updateHomeRecord } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import type { JoinOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
-import { isLoopback } from '../../output/cluster/join-command.js';
 import { isRemovedKey, requestCredential } from './request-credential.js';
 
 /** The name and the keys of a node that is not admitted yet. They are saved first, so that a lost reply does not use up the invitation. */
@@ -37,18 +36,16 @@ const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined>
 export const readCredential = (home: string, name: string): Promise<NodeCredential | undefined> =>
   readJson(getFile(home, name), nodeCredentialSchema);
 
-/** Returns the cluster that the home has joined. @throws UsageError if there is none; CredentialError if the credential is missing or expired. */
-export async function recallCluster({ options, clock }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
+/** Returns the cluster that the home has joined. @throws UsageError if there is none; CredentialError if the credential is missing. */
+export async function recallCluster({ options }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });
   if (options.name !== undefined && options.name !== joined.name)
     throw new UsageError(`the credential of this machine is for the name ${joined.name}`, {
       hint: `omit --name, or ${inviteHint}`,
     });
-  const credential = await readCredential(home, joined.name);
-  if (credential && credential.expiresAt > clock.now()) return joined;
-  const reason = credential ? `expired at ${toIsoString(credential.expiresAt)}` : 'is missing or damaged';
-  throw new CredentialError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
+  if (await readCredential(home, joined.name)) return joined;
+  throw new CredentialError(`the credential of ${joined.name} is missing or damaged`, { hint: inviteHint });
 }
 
 /**
@@ -84,7 +81,7 @@ async function enrol(
   const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
   const old = await readCredential(home, name);
   // A temporary node has lost its credential at its last stop.
-  const isValid = old && old.expiresAt > context.clock.now() && !(temporaryLabel in permit.labels);
+  const isValid = old && !(temporaryLabel in permit.labels);
   if (last?.invitation === invitation.id && last.name === name && isValid) return last;
   // The cluster recognizes a node by its key. So a node that keeps its key can keep its name.
   let candidate = saved?.name === name ? saved : await createCandidate(context, home, name, old?.natsSeed);
@@ -131,17 +128,6 @@ async function createCandidate(
   await mkdir(join(home, 'credentials'), { recursive: true, mode: 0o700 });
   await replaceFile(getFile(home, candidateName), JSON.stringify(candidate));
   return candidate;
-}
-
-/** A node reaches a broker on its own machine over loopback. Other machines reach that broker at the host of the node. */
-function toReachableUrls(brokerUrls: string, nodeUrl: string): string {
-  const host = new URL(nodeUrl).hostname;
-  const replaceHost = (url: string, { hostname: given } = new URL(url)): string =>
-    isLoopback(given) || ['0.0.0.0', '[::]'].includes(given) ? url.replace(given, host) : url;
-  return brokerUrls
-    .split(',')
-    .map((url) => replaceHost(url))
-    .join(',');
 }
 
 /** Returns the host name with a random suffix, so that two machines with the same host name become different nodes. */

@@ -50,7 +50,8 @@ async function readText({ io, options }: Context<JoinOptions>, word: string | un
   }
 }
 
-function parseJoinUrl(address: string): string {
+/** Returns the base URL in the first argument of `das join`. @throws UsageError. */
+export function parseJoinUrl(address: string): string {
   if (/^https:\/\/[^\s/,@?#]+\/?$/.test(address) && URL.canParse(address)) return new URL(address).origin;
   // The message omits the text, which can be the invitation or contain a password.
   throw new UsageError('the first argument is not the address of a cluster', {

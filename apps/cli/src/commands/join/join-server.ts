@@ -1,8 +1,7 @@
 import { api } from '@das/contracts';
 import { computePin } from '@das/platform/basics';
-import { createHome, loadServerAdministration, readHomeCa, readServerRecord } from '@das/supervisor';
+import { createHome, findLocalAddress, loadServerAdministration, readHomeCa, readServerRecord } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
-import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';

@@ -1,10 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { type NodePermit, labelsSetting, limits, nodePermitSchema } from '@das/contracts';
 import { type Env, loadConfig, readSecretSetting } from '@das/platform/basics';
-import { type JoinedCluster, readServerRecord, startCluster } from '@das/supervisor';
+import { type JoinedCluster, readHomeRecord, readServerRecord, startCluster } from '@das/supervisor';
 import { z } from 'zod';
 import { resolveHomes } from '../../client/endpoint.js';
-import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import { checkNotOwnCluster, confirmOtherCluster } from '../safety/confirm-start.js';
@@ -13,29 +12,34 @@ import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
 import { recallStart } from '../up/saved-start.js';
-import { checkStart } from '../up/up-checks.js';
+import { checkSavedBind, checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
 import type { JoinOptions } from '../up/up-options.js';
 import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
 import { type Stay, planStay, withAllocationHome } from './allocation.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
-import { readInvitation } from './invitation.js';
+import { parseJoinUrl, readInvitation } from './invitation.js';
 import { joinAsServer } from './join-server.js';
+import { followCluster } from './move.js';
 
-/** `das join [URL INVITATION]`: runs a node of an existing cluster on this machine. */
+/** `das join [URL [INVITATION]]`: runs a node of an existing cluster on this machine. */
 export const joinCluster = (given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> =>
   url ? withAllocationHome(given, (context) => joinInHome(context, url, all)) : joinInHome(given, url, all);
 
 async function joinInHome(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
   const homes = resolveHomes(given.options, given.io);
   const home = homes.join;
-  const invitation = url ? await readInvitation(given, url, all[1]) : undefined;
+  const hasOnlyUrl = Boolean(url) && all[1] === undefined && given.options.invitationFile === undefined;
+  const hasMoved = hasOnlyUrl && !given.options.server && (await readHomeRecord(home)).joined !== undefined;
+  const invitation = url && !hasMoved ? await readInvitation(given, url, all[1]) : undefined;
   if (given.options.server || (!invitation && (await readServerRecord(homes.up))))
     return joinAsServer(given, homes, invitation);
   const context = await recallStart(withNodeSettings(given), 'join', home);
   const { options, io } = context;
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
+  if (given.options.bind === undefined) await checkSavedBind(options.bind, 'join');
+  if (hasMoved && (await followCluster(context, home, parseJoinUrl(url)))) return;
   const stay = await planStay(context);
   const permit = planPermit({ ...io.env, ...stay.env });
   await checkStart(home, options.bind, listWantedPorts(context));
@@ -85,12 +89,6 @@ async function serveJoinedNode(
 ): Promise<void> {
   const { options, io } = context;
   const relay = parseRelayOptions(options);
-  const { hostname, port } = new URL(joined.url);
-  // Other nodes must be able to connect to the gossip port of this node. So without `--bind`, gossip uses an external address. This is
-  // safe, because gossip is encrypted. REST uses a loopback address in this case.
-  const needsAddress = options.bind === undefined && !relay.via && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
-  const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  const gossipBind = needsAddress ? await findLocalAddress(host, Number(port || 443)) : undefined;
   const start = (signal: AbortSignal) =>
     startCluster({
       home,
@@ -98,7 +96,6 @@ async function serveJoinedNode(
       joined,
       bind: options.bind,
       port: parseRestPort(context),
-      gossipBind,
       ...relay,
       natsUrl: joined.brokerUrl,
       databaseUrl: 'none',

@@ -55,7 +55,7 @@ export function formatUnit({ command, home, node, program, env, scope }: Unit): 
     'StandardError=journal',
     'SyslogIdentifier=das',
     'Restart=on-failure',
-    '# A node that was removed, or whose credential has expired, needs a new invitation.',
+    '# A node that was removed needs a new invitation.',
     `RestartPreventExitStatus=${exitCodes.refused}`,
     `RestartSec=${restartSeconds}`,
     '# The exit code after a stop during the start.',

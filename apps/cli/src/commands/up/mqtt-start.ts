@@ -1,4 +1,4 @@
-import { findLocalAddress } from '../../client/local-address.js';
+import { findLocalAddress } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import type { UpOptions } from './up-options.js';

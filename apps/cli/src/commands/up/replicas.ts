@@ -2,9 +2,9 @@ import { type ServerRecord, serverAddressSchema, limits } from '@das/contracts';
 import { toLocalHost } from '@das/kernel';
 import { loadServerAdministration, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
-import { formatCount } from '../../core/format.js';
+import { formatCount, formatShellWords } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
-import { parsePort } from './up-checks.js';
+import { isOwnAddress, parsePort } from './up-checks.js';
 import type { UpOptions } from './up-options.js';
 
 const otherServers = ['DAS_NATS_URL', 'DAS_MQTT_URL', 'DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE'];
@@ -24,9 +24,19 @@ export function checkServerOptions({ io }: Context, bind: string | undefined): s
   });
 }
 
+/** @throws UsageError if the machine has lost the address by which the other servers know it. */
+async function checkServerAddress(home: string, { name, address, members }: ServerRecord): Promise<void> {
+  if (await isOwnAddress(address)) return;
+  const replace = `, or replace it: run \`das server replace ${name}\` on another server machine; here, run \`${formatShellWords(['rm', '-r', home])}\` after that, and then the printed line`;
+  throw new UsageError(`the server ${name} needs the address ${address}, which this machine no longer has`, {
+    hint: `give the machine this address again${members.length < limits.serverMachines ? '' : replace}`,
+  });
+}
+
 /** Adds the address of a server machine to its options. @throws UsageError if they contradict what the other machines know. */
-export function withServerOptions(context: Context<UpOptions>, home: string, record: ServerRecord): Context<UpOptions> {
+export async function withServerOptions(context: Context<UpOptions>, home: string, record: ServerRecord): Promise<Context<UpOptions>> {
   const { options, io } = context;
+  await checkServerAddress(home, record);
   const fixed = [
     ['--bind', options.bind, record.address],
     ['--nats-port', options.natsPort, String(record.natsPort)],

@@ -71,10 +71,20 @@ function checkDistinct(ports: readonly { readonly port: number; readonly option:
   }
 }
 
+/** Returns whether a server can listen on this address or host name. */
+export const isOwnAddress = async (bind: string): Promise<boolean> => (await tryListen(0, bind)) === undefined;
+
+/** Checks the address of the last start. @throws UsageError if the machine no longer has it. */
+export async function checkSavedBind(bind: string | undefined, command: 'up' | 'join'): Promise<void> {
+  if (bind === undefined || (await isOwnAddress(bind))) return;
+  const others = '; then give the URL that it prints to `das join NEW_URL` and `das login NEW_URL` on other machines';
+  throw new UsageError(`the last start used --bind ${bind}, which is no longer an address of this machine`, {
+    hint: `run \`das ${command} --bind ADDR\` with its new address, or better its host name${command === 'up' ? others : ''}`,
+  });
+}
+
 async function checkBind(bind: string | undefined): Promise<void> {
-  if (bind === undefined) return;
-  const fault = await tryListen(0, bind);
-  if (fault !== undefined)
+  if (bind !== undefined && !(await isOwnAddress(bind)))
     throw createValueError(
       bind,
       'an address of this machine',

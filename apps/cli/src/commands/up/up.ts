@@ -26,7 +26,7 @@ import { convertHome, withServerOptions } from './replicas.js';
 import { recallStart, saveStart } from './saved-start.js';
 import { serveAllocators } from './serve-allocators.js';
 import { takeOverCluster } from './take-over.js';
-import { type WantedPort, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
+import { type WantedPort, checkSavedBind, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
 import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';
 
@@ -42,8 +42,9 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   await checkValues(given.options.bind, listWantedPorts(given));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const [recalled, known] = [await recallStart(given, 'up', home), await readServerRecord(home)];
-  const context = known ? withServerOptions(recalled, home, known) : recalled;
+  const context = known ? await withServerOptions(recalled, home, known) : recalled;
   const { options } = context;
+  if (given.options.bind === undefined) await checkSavedBind(options.bind, 'up');
   checkMqttChoice(context);
   const count = parseNodeCount(options);
   await checkStart(home, options.bind, listWantedPorts(context));

@@ -1,0 +1,60 @@
+import { lookup } from 'node:dns/promises';
+import { networkInterfaces } from 'node:os';
+import { type Cancel, type Clock, toLocalHost } from '@das/kernel';
+
+const checkEveryMs = 2_000;
+
+interface Options {
+  readonly clock: Clock;
+  /** Returns the IP address that the nodes would use after a start. */
+  readonly find: () => Promise<string | undefined>;
+  /** Called when the machine has lost the address, and has no other one for it yet. */
+  readonly onLost: (address: string) => void;
+  /** Called when the nodes need a restart. It returns false to be called again later. */
+  readonly onMoved: (address: string) => boolean;
+  readonly listOwn?: () => readonly string[];
+}
+
+const listInterfaces = () => Object.values(networkInterfaces()).flatMap((list) => list ?? []);
+const listOwnAddresses = (): string[] => listInterfaces().map(({ address }) => address);
+const isOwn = (address: string, own: readonly string[]): boolean => address.startsWith('127.') || own.includes(address);
+
+/** Returns the IP address at which other machines reach a server that listens on `bind`. */
+export async function findBoundAddress(bind: string): Promise<string | undefined> {
+  if (toLocalHost(bind) === bind) return (await lookup(bind).catch(() => undefined))?.address;
+  return listInterfaces().find(({ internal, family }) => !internal && family === 'IPv4')?.address;
+}
+
+/** Notices when this machine gets another address, for example from DHCP. It calls `find` only while something has changed. */
+export function watchAddress({ clock, find, onLost, onMoved, listOwn = listOwnAddresses }: Options): Cancel {
+  let used: string | undefined;
+  let settled: string | undefined;
+  let [isFirst, isBusy, isLost, isCancelled] = [true, false, false, false];
+  const check = async (): Promise<void> => {
+    const own = listOwn();
+    if (own.join() === settled) return;
+    settled = undefined;
+    const found = await find();
+    if (isCancelled) return;
+    if (isFirst) [used, isFirst] = [found, false];
+    if (found !== undefined && found !== used && isOwn(found, own)) {
+      if (!onMoved(found)) return;
+      used = found;
+    }
+    // A name often gets its new address later than the machine, so the search goes on while the address is lost.
+    if (used === undefined || isOwn(used, own)) settled = own.join();
+    else if (!isLost) onLost(used);
+    isLost = settled === undefined;
+  };
+  const checkOnce = (): void => {
+    if (isBusy) return;
+    isBusy = true;
+    // Some sandboxes do not list their interfaces.
+    void check()
+      .catch(() => undefined)
+      .finally(() => (isBusy = false));
+  };
+  checkOnce();
+  const cancel = clock.callEvery(checkEveryMs, checkOnce);
+  return () => ((isCancelled = true), cancel());
+}
