@@ -29,7 +29,8 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
     io,
     options,
     clock,
-    createClient: async () => new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, note),
+    createClient: async () =>
+      new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, note),
     note,
     print: (value, text) => io.out(`${isJson ? JSON.stringify(value) : text}\n`),
   };

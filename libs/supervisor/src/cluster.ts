@@ -109,7 +109,8 @@ class LocalCluster implements Cluster {
   constructor(private readonly options: ClusterOptions) {
     this.home = resolve(options.home);
     this.#clock = options.clock ?? new SystemClock();
-    this.#joined = options.joined && new JoinedNode(options.joined, { ...options, home: this.home, clock: this.#clock });
+    this.#joined =
+      options.joined && new JoinedNode(options.joined, { ...options, home: this.home, clock: this.#clock });
     this.#stateFile = new StateFile(this.home, this.#clock, () => this.#collectState());
   }
 
@@ -122,7 +123,8 @@ class LocalCluster implements Cluster {
     return this.nodes.flatMap((node) => node.rest ?? []);
   }
   get natsUrl(): string {
-    if (this.#joined?.verifiesBroker) return this.#announced?.putFirst(this.#joined.brokerUrl) ?? this.#joined.brokerUrl;
+    if (this.#joined?.verifiesBroker)
+      return this.#announced?.putFirst(this.#joined.brokerUrl) ?? this.#joined.brokerUrl;
     return this.#joined?.brokerUrl ?? this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
   }
   get refusal(): Promise<CredentialError> {
@@ -323,7 +325,15 @@ class LocalCluster implements Cluster {
       this.#announced?.record(addresses);
       this.#joined?.learnServers(this.#announced?.addresses ?? []);
     };
-    return new NodeProcess({ name, program, createEnv, logFile, onBrokers, joined: this.#joined, ...this.#watchOptions });
+    return new NodeProcess({
+      name,
+      program,
+      createEnv,
+      logFile,
+      onBrokers,
+      joined: this.#joined,
+      ...this.#watchOptions,
+    });
   }
 
   async #createFolder(name: string, mode = 0o711): Promise<string> {

@@ -2,10 +2,7 @@ import { FakeClock } from '@das/testing';
 import { type CredentialFile, watchExpiry } from './credential-file.js';
 
 it.each([
-  [
-    'worker',
-    [{ message: expect.stringContaining('of far expired'), hint: expect.stringContaining('das join') }],
-  ],
+  ['worker', [{ message: expect.stringContaining('of far expired'), hint: expect.stringContaining('das join') }]],
   ['authority', []],
 ])('tells a running %s whether it must stop for its expired credential', (role, expected) => {
   const [clock, errors] = [new FakeClock(), [] as Error[]];

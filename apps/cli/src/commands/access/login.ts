@@ -41,7 +41,8 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
 /** Reads one line. A terminal does not show it. */
 async function askForToken({ io }: Context, hasStored: boolean): Promise<string> {
   const terminal = !io.piped && io.terminal;
-  if (terminal) io.err(`Paste the token, and press Enter. It is not shown.${hasStored ? ' Enter alone keeps your token.' : ''}`);
+  if (terminal)
+    io.err(`Paste the token, and press Enter. It is not shown.${hasStored ? ' Enter alone keeps your token.' : ''}`);
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: io.stdin, output, terminal });
   try {

@@ -5,7 +5,14 @@ import { ProblemError } from '@das/client';
 import { type NodeCredential, type NodePermit, nodeCredentialSchema, temporaryLabel } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
-import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, toReachableUrls, updateHomeRecord } from '@das/supervisor';
+import {
+  type JoinedCluster,
+  readHomeCa,
+  readHomeRecord,
+  replaceKeyring,
+  toReachableUrls,
+  updateHomeRecord,
+} from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';

@@ -34,7 +34,11 @@ async function checkServerAddress(home: string, { name, address, members }: Serv
 }
 
 /** Adds the address of a server machine to its options. @throws UsageError if they contradict what the other machines know. */
-export async function withServerOptions(context: Context<UpOptions>, home: string, record: ServerRecord): Promise<Context<UpOptions>> {
+export async function withServerOptions(
+  context: Context<UpOptions>,
+  home: string,
+  record: ServerRecord,
+): Promise<Context<UpOptions>> {
   const { options, io } = context;
   await checkServerAddress(home, record);
   const fixed = [
