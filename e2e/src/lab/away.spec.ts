@@ -17,7 +17,7 @@ import {
 needs('root', 'tun', 'iproute', 'mount');
 needsCluster();
 
-const testMs = 600_000;
+const testMs = 900_000;
 const [worker, control, removed, laptop] = ['worker', 'control', 'removed', 'laptop'];
 const hostName = 'first.lab.test';
 

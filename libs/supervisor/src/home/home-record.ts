@@ -76,8 +76,17 @@ async function parseRecord(file: string): Promise<HomeRecord> {
   }
 }
 
+/** The last update of this process. Two at the same time would lose the changes of one. */
+let updated: Promise<unknown> = Promise.resolve();
+
 /** Changes the given settings and keeps all others. Does not write the file if nothing changes. @throws HomeAccessError; Error of the file system. */
-export async function updateHomeRecord(home: string, changes: Partial<HomeRecord>): Promise<void> {
+export function updateHomeRecord(home: string, changes: Partial<HomeRecord>): Promise<void> {
+  const update = updated.then(() => writeChanges(home, changes));
+  updated = update.catch(() => undefined);
+  return update;
+}
+
+async function writeChanges(home: string, changes: Partial<HomeRecord>): Promise<void> {
   const old = await readHomeRecord(home);
   const record = { ...old, ...changes, restPorts: { ...old.restPorts, ...changes.restPorts } };
   if (JSON.stringify(record) === JSON.stringify(old)) return;
