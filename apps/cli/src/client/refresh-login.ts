@@ -16,7 +16,7 @@ const urlsMax = 64;
 
 /**
  * Puts a node that responds first among the addresses of a login, adds the current nodes, and saves them. So no command waits for a machine
- * that is gone. Only nodes with a certificate of the cluster's CA get the token. Returns any other endpoint unchanged.
+ * that is unavailable. Only nodes with a certificate of the cluster's CA get the token. Returns any other endpoint unchanged.
  */
 export async function refreshLogin(endpoint: Endpoint, env: Env, clock: Clock): Promise<Endpoint> {
   const login = endpoint.isLogin && endpoint.ca !== undefined ? await readLogin(env) : undefined;

@@ -41,7 +41,7 @@ export function watchAddress({ clock, find, onLost, onMoved, listOwn = listOwnAd
       if (!onMoved(found)) return;
       used = found;
     }
-    // A name often gets its new address later than the machine, so the search goes on while the address is lost.
+    // A name often gets its new address later than the machine, so the search continues while the address is lost.
     if (used === undefined || isOwn(used, own)) settled = own.join();
     else if (!isLost) onLost(used);
     isLost = settled === undefined;

@@ -10,7 +10,7 @@ import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '../home/ho
 import { findLocalAddress } from './local-address.js';
 import { type Access, type Renewed, requestRenewal, toReachableUrls } from './renewal.js';
 
-/** The broker may refuse a credential so long before its end, because clocks differ (ms). */
+/** The broker may refuse a credential for up to this time before it expires, because clocks differ (ms). */
 const marginMs = 600_000;
 /** The pause between two requests for the address of a new server doubles within these limits (ms). */
 const learnMs = { first: 2_000, last: 3_600_000 };
