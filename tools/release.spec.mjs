@@ -2,11 +2,12 @@
 // Tests the release in a temporary repository that has the manifests of this one, and lints the workflows.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { addRelease, readSection } from './release/changelog.mjs';
+import { recordFolder } from './release/record-folder.mjs';
 import { needs } from './test/needs.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -39,7 +40,7 @@ before(() => {
   }
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'CHANGELOG.md'), changelog);
-  writeFileSync(join(folder, '.gitignore'), '.*\nnode_modules\n');
+  writeFileSync(join(folder, '.gitignore'), '.*\nartifacts\nnode_modules\n');
   writeFileSync(join(folder, '.gitconfig'), '[user]\nname = test\nemail = test@example.com\n');
   run('git', 'init');
   run('git', 'add', '.');
@@ -67,9 +68,14 @@ test('a dry run shows the new version and changes nothing', () => {
   assert.equal(run('git', 'status', '--porcelain') + run('git', 'tag'), '');
 });
 
-test('nx release commits and tags the version in all files that contain it', () => {
+test('nx release commits and tags the version in all files that contain it, and the record of the release', () => {
+  const backup = Buffer.from([0x1f, 0x8b, 0xff]);
+  mkdirSync(join(folder, recordFolder), { recursive: true });
+  writeFileSync(join(folder, recordFolder, 'backup.tar.gz'), backup);
   run('node_modules/.bin/nx', 'release', '99.0.0', '--skip-publish');
   assert.equal(run('git', 'describe', '--exact-match', '--dirty'), 'v99.0.0');
+  assert.equal(run('git', 'ls-files', 'e2e'), 'e2e/releases/99.0.0/backup.tar.gz');
+  assert.deepEqual(readFileSync(join(folder, 'e2e/releases/99.0.0/backup.tar.gz')), backup);
   for (const file of versioned) assert.match(read(file), /["']99\.0\.0["']/, file);
   assert.equal(read('package-lock.json').match(/"99\.0\.0"/g).length, manifests.length + 1);
   assert.equal(readSection(read('CHANGELOG.md'), '99.0.0'), '### Added\n\n- New.');

@@ -88,7 +88,7 @@ Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has pr
 
 ### \`DAS_PG_BIN\`
 
-Folder with \`initdb\` and \`postgres\` for \`das up\`. Default: the newest version in \`/usr/lib/postgresql\`, then \`PATH\`, then the folders of conda and Homebrew.
+Folder with \`initdb\` and \`postgres\` for \`das up\`, which converts a home of another major version. Default: the version of the home, or else the newest version, in \`/usr/lib/postgresql\`, then \`PATH\`, then the folders of conda and Homebrew.
 
 ### \`DAS_SERVER_BIN\`
 

@@ -1,6 +1,8 @@
-// `npm run release -- VERSION [--dry-run]`: sets the version, commits, tags and builds the packages. It pushes and publishes nothing.
+// `npm run release -- VERSION [--dry-run]`: records the schema, sets the version, commits, tags and builds the packages.
+// It pushes and publishes nothing.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { recordFolder } from './record-folder.mjs';
 
 const root = join(import.meta.dirname, '..', '..');
 const args = process.argv.slice(2);
@@ -27,6 +29,9 @@ if (!isDryRun) {
   }
   const { prepareBuild } = await import('../prepare.mjs');
   await prepareBuild();
+  if (!runNode('tools/release/record.mjs', recordFolder)) {
+    fail('the migrations and the backup of this release were not recorded', 'check that `./das up` works here');
+  }
 }
 const nx = join(root, 'node_modules', '.bin', 'nx');
 if (!runNode(nx, 'release', specifier, '--skip-publish', ...(isDryRun ? ['--dry-run'] : []))) process.exit(1);

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { VersionActions } from 'nx/release';
 import { addRelease } from './changelog.mjs';
+import { recordFolder } from './record-folder.mjs';
 
 const changeJson = (change) => (text) => {
   const value = JSON.parse(text);
@@ -26,6 +27,12 @@ function listChanges(root, version) {
   ];
 }
 
+/** Adds the files of record.mjs to the commit of the release. A dry run has none. */
+function addRecord(tree, version) {
+  for (const name of tree.children(recordFolder))
+    tree.write(`e2e/releases/${version}/${name}`, tree.read(`${recordFolder}/${name}`));
+}
+
 /** Nx creates one instance for each of the `release.projects` in nx.json. It writes the files only after all instances have succeeded. */
 export default class WorkspaceVersionActions extends VersionActions {
   validManifestFilenames = ['package.json'];
@@ -38,6 +45,7 @@ export default class WorkspaceVersionActions extends VersionActions {
   async updateProjectVersion(tree, version) {
     const changes = listChanges(this.projectGraphNode.data.root, version).filter(([file]) => tree.exists(file));
     for (const [file, change] of changes) tree.write(file, change(tree.read(file, 'utf8')));
+    if (this.projectGraphNode.data.root === '.') addRecord(tree, version);
     return changes.map(([file]) => `Wrote ${version} to ${file}`);
   }
 

@@ -14,6 +14,9 @@ const condaFolder = join(root, '.ci/programs');
 /** The oldest and the newest Python that sdk/python/pyproject.toml declares. A folder has the version as its name, so none gets outdated. */
 const [oldestVersion, newestVersion] = ['3.9', '3.15'];
 const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
+/** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
+const otherPostgresVersion = '14';
+const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
 
 /**
  * The variables through which the tests find the installed programs. Other versions of Python and NATS are not on PATH, so that the other
@@ -22,6 +25,7 @@ const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(ch
 export const programEnv = {
   PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin')])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
+  DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
 };
@@ -103,6 +107,10 @@ export const table = {
   'python-newest': {
     paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
     conda: fromConda([`python=${newestVersion}`, 'cloudpickle', 'joblib', 'numpy', 'pytest', 'tqdm'], newest),
+  },
+  'postgres-other': {
+    paths: [join(programEnv.DAS_TEST_OTHER_PG_BIN, 'initdb')],
+    conda: fromConda([`postgresql=${otherPostgresVersion}`], otherPostgres),
   },
   mypy: { programs: ['mypy'], conda: fromConda(['mypy']) },
   minio: { programs: ['minio'], conda: fromConda(['minio-server']) },

@@ -30,17 +30,30 @@ export async function useHomeDatabase<T>(
     const socketFolder = encodeURIComponent(await realpath(join(dir, 'socket')));
     return work(`postgres://${nodeRole}:${password}@/postgres?host=${socketFolder}`);
   }
+  return holdHome(home, clock, () => usePostgres({ dir, ...options }, work));
+}
+
+/** Takes a stopped home while `work` runs. @throws HomeInUseError, HomeAccessError. */
+export async function holdHome<T>(home: string, clock: Clock, work: () => Promise<T>): Promise<T> {
   const state = { version: 1, state: 'starting', tokenFile: getTokenFile(home) } as const;
   const release = await claimHome(home, { ...state, supervisor: await identifySelf(), nodes: [] }, clock);
+  try {
+    return await work();
+  } finally {
+    await removeState(home).finally(release);
+  }
+}
+
+/** Runs `work` with the URL of a server that runs for this time. The server stops even if this process is killed. */
+export async function usePostgres<T>(options: PostgresOptions, work: (url: string) => Promise<T>): Promise<T> {
   const reaper = new ServerReaper();
   try {
-    await mkdir(dir, { recursive: true, mode: 0o711 });
-    const server = await startPostgres({ dir, socketFolder: await openSocketFolder(dir), ...options });
-    reaper.watch([{ pid: server.pid, signal: 'INT' }]);
+    await mkdir(options.dir, { recursive: true, mode: 0o711 });
+    const onSpawn = (pid: number): void => reaper.watch([{ pid, signal: 'INT' }]);
+    const server = await startPostgres({ socketFolder: await openSocketFolder(options.dir), onSpawn, ...options });
     return await work(server.url).finally(() => server.stop());
   } finally {
     await reaper.dismiss();
-    await removeSocketFolder(dir);
-    await removeState(home).finally(release);
+    await removeSocketFolder(options.dir);
   }
 }

@@ -34,6 +34,8 @@ export { type Server } from './server-watch.js';
 export { isHomeLocked } from './home/home-lock.js';
 export { hasStaleLock } from './postgres/lock.js';
 export { useHomeDatabase } from './home-database.js';
+export { convertPostgres, findHomePostgres, planPostgresConversion } from './postgres-conversion.js';
+export { hasPostgresData } from './postgres/data-folder.js';
 export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
 export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';

@@ -2,14 +2,14 @@ import { accessSync, constants, lstatSync, statSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import type { Env } from '../config.js';
 import { getUserFolder } from './private-places.js';
-import { condaPrefix, programs } from './programs.js';
+import { condaPrefix, getPostgresPrefix, programs } from './programs.js';
 
 /** Debian installs servers in `sbin` folders, which are not on the PATH of ordinary users. */
 const systemFolders = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/sbin'];
 
 /** Returns the folders in which package managers put programs, and which the PATH often lacks. */
 export function listProgramFolders(env: Env = process.env): string[] {
-  return [...systemFolders, ...listCondaFolders(env), ...listBrewFolders(env)];
+  return [...systemFolders, ...listCondaFolders(env, condaPrefix), ...listBrewFolders(env)];
 }
 
 /** Returns the folders of Homebrew. The usual prefix counts only for its owner, who could otherwise run programs as every other user. */
@@ -27,9 +27,13 @@ function isOwnedBy(path: string, uid: number | undefined): boolean {
   }
 }
 
-function listCondaFolders(env: Env): string[] {
+/** Returns the folder in which the command of `suggestPostgresInstall` puts the programs, unless the user has no home folder. */
+export const listPostgresFolders = (version: number, env: Env = process.env): string[] =>
+  listCondaFolders(env, getPostgresPrefix(version));
+
+function listCondaFolders(env: Env, prefix: string): string[] {
   try {
-    return [join(getUserFolder(env), condaPrefix, 'bin')];
+    return [join(getUserFolder(env), prefix, 'bin')];
   } catch {
     // The user of a container may have no home folder.
     return [];

@@ -3,14 +3,30 @@ import { join } from 'node:path';
 import type { Env } from '../config.js';
 import { findProgram } from './find-program.js';
 import { getUserFolder } from './private-places.js';
-import { type Program, type System, condaPrefix, formatInstallCommand, installers } from './programs.js';
+import {
+  type Program,
+  type System,
+  condaPrefix,
+  formatInstallCommand,
+  formatPostgresCommand,
+  installers,
+} from './programs.js';
 
 const releaseFile = '/etc/os-release';
 
 /** Returns the shell command that installs the programs on this machine. Where the command needs a missing tool, a comment says so. */
 export function suggestInstall(missing: readonly Program[], env: Env = process.env): string {
   const system = readSystem(env);
-  const command = formatInstallCommand(missing, system);
+  return noteMissingTool(formatInstallCommand(missing, system), system);
+}
+
+/** Like {@link suggestInstall}, for one major version of Postgres. */
+export function suggestPostgresInstall(version: number, env: Env = process.env): string {
+  const system = readSystem(env);
+  return noteMissingTool(formatPostgresCommand(version, system), system);
+}
+
+function noteMissingTool(command: string, system: System): string {
   const lacksTool = command.startsWith('micromamba') && !system.installers.includes('micromamba');
   return lacksTool ? `${command}  # install micromamba first: https://mamba.readthedocs.io` : command;
 }

@@ -10,6 +10,9 @@ export type Program = keyof typeof programs;
 /** The environment for the packages of conda-forge, relative to the home folder of the user. */
 export const condaPrefix = '.local/share/das/programs';
 
+/** Returns the environment for one major version of Postgres, like {@link condaPrefix}. It only serves data of that version. */
+export const getPostgresPrefix = (version: number): string => `.local/share/das/postgres-${version}`;
+
 /** The facts that decide how a user installs programs on a machine. */
 export interface System {
   /** The text of /etc/os-release. */
@@ -35,7 +38,7 @@ const withoutNats = /^\w+_CODENAME="?(?:buster|bullseye|bionic|focal|jammy)\b/m;
 export function formatInstallCommand(missing: readonly Program[], system: System): string {
   const list = (manager: keyof (typeof programs)[Program]): string =>
     missing.map((name) => programs[name][manager]).join(' ');
-  const conda = condas.find((name) => system.installers.includes(name));
+  const conda = findConda(system);
   if (!system.isRoot && conda === undefined && system.installers.includes('brew'))
     return `brew install ${list('brew')}`;
   if (system.isRoot || (conda === undefined && system.installers.includes('sudo'))) {
@@ -47,5 +50,14 @@ export function formatInstallCommand(missing: readonly Program[], system: System
   }
   // `create` would delete the programs of an earlier command.
   const verb = system.hasCondaPrefix ? 'install' : 'create';
-  return `${conda ?? 'micromamba'} ${verb} -y -p ~/${condaPrefix} --override-channels -c conda-forge ${list('conda')}`;
+  return formatCondaCommand(system, verb, condaPrefix, list('conda'));
 }
+
+/** Returns the shell command that installs one major version of Postgres. Unlike most systems, conda-forge keeps all versions. */
+export const formatPostgresCommand = (version: number, system: System): string =>
+  formatCondaCommand(system, 'create', getPostgresPrefix(version), `${programs.Postgres.conda}=${version}`);
+
+const findConda = (system: System): string | undefined => condas.find((name) => system.installers.includes(name));
+
+const formatCondaCommand = (system: System, verb: string, prefix: string, packages: string): string =>
+  `${findConda(system) ?? 'micromamba'} ${verb} -y -p ~/${prefix} --override-channels -c conda-forge ${packages}`;

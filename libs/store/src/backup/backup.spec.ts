@@ -6,10 +6,12 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { createTestFolder } from '@das/testing/folder';
-import { migrations } from '../database/migrations.js';
+import { type Migration, migrations } from '../database/migrations.js';
 import { type Entry, packEntries, readEntries } from './archive.js';
+import { copyDatabase } from './copy-database.js';
 import { replaceStoredSecrets } from './replace-secrets.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
+import { createTables } from './schema.js';
 import { listTables, useDatabase } from './session.js';
 import { checkClusterIsStopped, keepExpiredJobs, listAccess } from './stopped-cluster.js';
 import { writeBackup } from './write-backup.js';
@@ -18,7 +20,7 @@ const large = randomBytes(5_000_000);
 const createKey = (letter: string): string => 'U'.padEnd(56, letter);
 const rows = `
   create table das_migrations (id serial primary key, "timestamp" bigint not null, name varchar not null);
-  insert into das_migrations ("timestamp", name) values (1, '${migrations[0]?.name}');
+  insert into das_migrations ("timestamp", name) values ${migrations.map(({ name }) => `(1, '${name}')`).join()};
   insert into jobs (id, state, sealed, items, retries, reduces, code, spec, finished_at)
     values ('a', 'running', true, 1, 0, false, 'code', '{}', null), ('b', 'succeeded', true, 1, 0, false, 'old', '{}', 1);
   insert into job_objects values (1, 'input');
@@ -36,18 +38,18 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => postgres?.close());
 
-async function backUp(allObjects = false) {
+async function backUp(allObjects = false, url = source) {
   const folder = createTestFolder();
   const [file, storage] = [join(folder, 'backup.tar.gz'), join(folder, 'old')];
   mkdirSync(storage);
   for (const key of ['code', 'input', 'old']) writeFileSync(join(storage, key), key === 'input' ? large : key);
   const secrets = new Map([['gossip/node-1.keyring', Buffer.from('key')]]);
-  const counts = await useDatabase(source, (db) => writeBackup(db, { file, storage, allObjects, secrets }));
+  const counts = await useDatabase(url, (db) => writeBackup(db, { file, storage, allObjects, secrets }));
   return { file, counts, home: join(folder, 'home'), storage: join(folder, 'home/objects') };
 }
-async function restore(url: string, places: { file: string; home: string; storage: string }) {
-  const manifest = await checkBackup(places.file);
-  return useDatabase(url, (db) => restoreBackup(db, { ...places, manifest }));
+async function restore(url: string, places: { file: string; home: string; storage: string }, known = migrations) {
+  const manifest = await checkBackup(places.file, known);
+  return useDatabase(url, (db) => restoreBackup(db, { ...places, manifest }, known));
 }
 async function rewrite(file: string, change: (entries: Entry[]) => Entry[]): Promise<void> {
   const [entries, chunks]: [Entry[], Buffer[]] = [[], []];
@@ -142,7 +144,7 @@ it('leaves no table and no file if the database rejects rows', async () => {
   expect([await useDatabase(url, listTables), readdirSync(backup.home)]).toEqual([[], []]);
 });
 
-it('refuses truncated and changed files, hostile names, and the tables of another version', async () => {
+it('refuses truncated and changed files, and hostile names', async () => {
   const { file } = await backUp();
   await rewrite(file, (entries) => entries.slice(0, 3));
   const good = readFileSync(file);
@@ -156,9 +158,66 @@ it('refuses truncated and changed files, hostile names, and the tables of anothe
     await rewrite(file, (entries) => [...entries, { name, data: Buffer.from('x') }]);
     await expect(checkBackup(file)).rejects.toThrow(`it contains "${name}"`);
   }
-  writeFileSync(file, good);
-  await rewrite(file, ([first]) => [{ ...first!, data: Buffer.from(String(first?.data).replace('Initial', 'Other')) }]);
-  await expect(checkBackup(file)).rejects.toThrow('does not know');
+});
+
+describe('other versions', () => {
+  const addMigration = (...statements: string[]): Migration[] => [
+    ...migrations,
+    { name: 'Next_9000000000000', statements },
+  ];
+  const next = addMigration('alter table jobs add column title text', 'update jobs set title = upper(id)');
+
+  it('migrates the rows of an older backup, and records the migration', async () => {
+    const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+    await restore(url, backup, next);
+    expect(await queryOnce(url, 'select title from jobs order by no')).toEqual([{ title: 'A' }, { title: 'B' }]);
+    const recorded = await queryOnce(url, 'select name, "timestamp" from das_migrations order by id');
+    expect(recorded.slice(migrations.length)).toEqual([{ name: 'Next_9000000000000', timestamp: '9000000000000' }]);
+    await expect(checkBackup((await backUp(false, url)).file)).rejects.toThrow('does not know');
+  });
+
+  it('leaves no table and no file if a migration fails', async () => {
+    const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+    await expect(restore(url, backup, addMigration('select 1 / 0'))).rejects.toThrow('division by zero');
+    expect([await useDatabase(url, listTables), existsSync(backup.home)]).toEqual([[], false]);
+  });
+
+  it.each([{ format: 2, tables: 'other' }, { migrations: ['Other'] }])(
+    'names the version that wrote %j',
+    async (other) => {
+      const { file } = await backUp();
+      await rewrite(file, ([first]) => {
+        const manifest = { ...JSON.parse(String(first?.data)), ...other, version: '9.0.0' };
+        return ['manifest.json', 'new-entry'].map((name) => ({ name, data: Buffer.from(JSON.stringify(manifest)) }));
+      });
+      await expect(checkBackup(file)).rejects.toMatchObject({ hint: expect.stringContaining('install version 9.0.0') });
+    },
+  );
+
+  it.each(migrations.map(({ name }, index) => [name, index + 1] as const))(
+    'backs up the tables of %s',
+    async (_, count) => {
+      const [{ url }, applied] = [await postgres.freshDatabase(), migrations.slice(0, count)];
+      await useDatabase(url, (db) => createTables(db, applied));
+      for (const { name } of applied) await queryOnce(url, `insert into das_migrations values (default, 1, '${name}')`);
+      await checkBackup((await backUp(true, url)).file, applied);
+    },
+  );
+});
+
+it('copies every row and sequence unchanged, and refuses unknown tables', async () => {
+  const [{ url }, empty] = [await postgres.freshDatabase(), await postgres.freshDatabase()];
+  const copy = (fromUrl: string, toUrl: string) =>
+    useDatabase(fromUrl, (from) => useDatabase(toUrl, (to) => copyDatabase(from, to)));
+  await copy(empty.url, url);
+  await copy(source, url);
+  const tables = (await useDatabase(source, listTables)).map(({ name }) => name);
+  for (const name of [...tables, '(select sequencename, last_value from pg_sequences)']) {
+    const digests = `select md5(t::text) from ${name} t order by 1`;
+    expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
+  }
+  await queryOnce(url, `insert into das_migrations values (default, 1, 'Next')`);
+  await expect(copy(url, empty.url)).rejects.toThrow('does not know');
 });
 
 it('replaces the secrets although a job is damaged', async () => {

@@ -4,14 +4,33 @@ import { z } from 'zod';
 const identifier = z.string().regex(/^[a-z_][a-z0-9_]{0,62}$/);
 const port = z.int().min(1).max(65_535);
 
-/** The first entry of a backup. */
-export const manifestSchema = z.object({
-  format: z.literal(1),
+/** The description of a database, without its rows. */
+export const contentsSchema = z.object({
   createdAt: z.number().describe('ms since 1970, by the clock of the database'),
   postgres: z.string().describe('version of the server'),
   migrations: z.array(z.string()).min(1),
   tables: z.array(z.object({ name: identifier, columns: z.array(identifier) })),
   sequences: z.array(z.object({ name: identifier, value: z.string().regex(/^\d+$/) })),
+});
+export type Contents = z.infer<typeof contentsSchema>;
+
+/** The fields that the manifests of all versions must have. With them, an older version can explain why it refuses a backup. */
+export const originSchema = z.object({
+  format: z.int(),
+  version: z
+    .string()
+    .regex(/^[\w.+-]{1,100}$/)
+    .describe('version of DAS Node that wrote the backup'),
+  migrations: contentsSchema.shape.migrations,
+});
+
+/** The format of the entries that this version writes. */
+export const backupFormat = 1;
+
+/** The first entry of a backup. */
+export const manifestSchema = z.object({
+  ...originSchema.shape,
+  ...contentsSchema.shape,
   storage: z.string().describe('DAS_OBJECTS of the cluster'),
   natsPort: port.optional(),
   restPorts: z.record(z.string(), port).optional().describe('by the name of the node'),

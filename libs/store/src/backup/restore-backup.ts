@@ -2,14 +2,24 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { natsKeySchema } from '@das/contracts';
+import { natsKeySchema, softwareVersion } from '@das/contracts';
 import { replaceFile } from '@das/durable';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
-import { migrations, migrationsTable } from '../database/migrations.js';
+import type { z } from 'zod';
+import { migrations } from '../database/migrations.js';
 import { BackupError, type Entry, createDamageError, readEntries } from './archive.js';
-import { type Manifest, entryNames, formatTable, manifestName, manifestSchema } from './manifest.js';
-import { listOuterObjects, listTables, recordBackup } from './session.js';
+import {
+  type Manifest,
+  backupFormat,
+  entryNames,
+  formatTable,
+  manifestName,
+  manifestSchema,
+  originSchema,
+} from './manifest.js';
+import { areKnown, createTables, migrate, setSequences } from './schema.js';
+import { listOuterObjects, recordBackup } from './session.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;
@@ -17,24 +27,25 @@ const fenceStep = 1_000_000;
 const temporaryKeysMax = 5_000;
 
 /** Reads a whole backup, and writes nothing. @throws BackupError if the file is damaged, or if this version cannot restore it. */
-export async function checkBackup(file: string, signal?: AbortSignal): Promise<Manifest> {
-  let manifest: Manifest | undefined;
-  for await (const { name, data } of readEntries(file)) {
-    signal?.throwIfAborted();
-    if (manifest === undefined) manifest = parseManifest(file, { name, data });
-    else if (!Object.values(entryNames).some((pattern) => pattern.test(name)))
-      throw createDamageError(file, `it contains ${JSON.stringify(name)}`);
-  }
-  if (manifest === undefined) throw createDamageError(file, 'it is empty');
-  if (manifest.migrations.every((name, index) => migrations[index]?.name === name)) return manifest;
-  throw new BackupError(`${file} has tables that this version of DAS Node does not know`, {
-    hint: 'restore it with the version that wrote it',
-  });
+export async function checkBackup(file: string, known = migrations): Promise<Manifest> {
+  let first: Entry | undefined;
+  let stranger: string | undefined;
+  for await (const entry of readEntries(file))
+    if (first === undefined) first = entry;
+    else if (!Object.values(entryNames).some((pattern) => pattern.test(entry.name))) stranger ??= entry.name;
+  // A newer version may write other fields and entries. They are no damage, so the version is checked first.
+  const origin = parseManifest(file, first, originSchema);
+  if (origin.format !== backupFormat || !areKnown(origin.migrations, known))
+    throw new BackupError(`${file} has a format or tables that DAS Node ${softwareVersion} does not know`, {
+      hint: `nothing was restored; install version ${origin.version}, which wrote it, or a newer one`,
+    });
+  if (stranger !== undefined) throw createDamageError(file, `it contains ${JSON.stringify(stranger)}`);
+  return parseManifest(file, first, manifestSchema);
 }
 
-function parseManifest(file: string, { name, data }: Entry): Manifest {
+function parseManifest<T>(file: string, entry: Entry | undefined, schema: z.ZodType<T>): T {
   try {
-    return manifestSchema.parse(name === manifestName && JSON.parse(data.toString()));
+    return schema.parse(entry?.name === manifestName && JSON.parse(entry.data.toString()));
   } catch {
     throw createDamageError(file, 'it has no valid manifest');
   }
@@ -51,18 +62,24 @@ export interface RestoreOptions {
 }
 
 /**
- * Restores a backup in one transaction. The next start of a results-store runs newer migrations. Returns the numbers of objects that are
+ * Restores a backup and runs the newer ones of the `known` migrations, in one transaction. Returns the numbers of objects that are
  * neither in the backup nor in the storage: all of them, and those that unfinished jobs need.
  * @throws BackupError if the database has tables. After any error, the database is unchanged and the new files are removed.
  */
-export async function restoreBackup(db: pg.Client, options: RestoreOptions): Promise<{ lost: number; needed: number }> {
+export async function restoreBackup(
+  db: pg.Client,
+  options: RestoreOptions,
+  known = migrations,
+): Promise<{ lost: number; needed: number }> {
   const { manifest, storage } = options;
   await db.query('begin');
-  await createTables(db, manifest);
+  await createTables(db, known.slice(0, manifest.migrations.length));
   const created = new Set<string>();
   try {
     await loadEntries(db, options, created);
-    for (const { name, value } of manifest.sequences) await db.query('select setval($1, $2)', [name, value]);
+    await setSequences(db, manifest);
+    // The later steps are written for the current tables.
+    await migrate(db, known.slice(manifest.migrations.length));
     await raiseFences(db);
     await restoreRevocations(db, options.home, created);
     await recordBackup(db, manifest.createdAt);
@@ -73,21 +90,6 @@ export async function restoreBackup(db: pg.Client, options: RestoreOptions): Pro
     for (const path of created) await rm(path, { recursive: true, force: true });
     throw thrown;
   }
-}
-
-async function createTables(db: pg.Client, manifest: Manifest): Promise<void> {
-  const [used] = await listTables(db);
-  if (used !== undefined)
-    throw new BackupError(`the database is in use: it has the table ${used.name}`, {
-      hint: 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started',
-    });
-  await db.query(
-    `create table ${migrationsTable} (id serial primary key, "timestamp" bigint not null, name varchar not null)`,
-  );
-  for (const { statements } of migrations.slice(0, manifest.migrations.length))
-    for (const statement of statements) await db.query(statement);
-  // Migrations insert some rows, which the backup also has.
-  await db.query(`truncate ${(await listTables(db)).map(({ name }) => `"${name}"`).join()}`);
 }
 
 async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<string>): Promise<void> {

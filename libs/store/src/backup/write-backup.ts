@@ -3,13 +3,14 @@ import { open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { softwareVersion } from '@das/contracts';
 import { moveIntoPlace } from '@das/durable';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
-import { migrationsTable, now } from '../database/migrations.js';
 import { BackupError, type Entry, packEntries, splitStream } from './archive.js';
-import { type Manifest, formatTable, manifestName, manifestSchema } from './manifest.js';
-import { listOuterObjects, listTables, recordBackup } from './session.js';
+import { type Manifest, backupFormat, formatTable, manifestName } from './manifest.js';
+import { readContents } from './schema.js';
+import { listOuterObjects, recordBackup } from './session.js';
 
 export interface BackupOptions {
   readonly file: string;
@@ -29,15 +30,17 @@ export type ObjectCounts = Record<'included' | 'omitted' | 'missing', number>;
 
 /**
  * Writes one snapshot of all tables to a new file (0600). The file gets its name only when it is complete.
+ * The tables may come from any earlier release, so every statement here must work on all of them.
  * @throws BackupError; errors of the database and of the file system.
  */
 export async function writeBackup(db: pg.Client, options: BackupOptions): Promise<ObjectCounts> {
-  const { file, signal } = options;
+  const { file, storage, ports, signal } = options;
   if (existsSync(file)) throw new BackupError(`${file} exists already`, { hint: 'choose another name' });
   if (!existsSync(dirname(file)))
     throw new BackupError(`the folder ${dirname(file)} does not exist`, { hint: 'create it, or choose another path' });
   await db.query('begin isolation level repeatable read read only');
-  const manifest = await readManifest(db, options);
+  const origin = { format: backupFormat, version: softwareVersion };
+  const manifest = { ...origin, ...(await readContents(db)), storage, ...ports };
   const counts = { included: 0, omitted: 0, missing: 0 };
   const partial = `${file}.${process.pid}.partial`;
   try {
@@ -52,19 +55,6 @@ export async function writeBackup(db: pg.Client, options: BackupOptions): Promis
   }
   await recordBackup(db, manifest.createdAt);
   return counts;
-}
-
-async function readManifest(db: pg.Client, { storage, ports }: BackupOptions): Promise<Manifest> {
-  const tables = await listTables(db);
-  if (!tables.some(({ name }) => name === migrationsTable))
-    throw new BackupError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
-  const { rows } = await db.query<object>(
-    `select ${now}::float8 as "createdAt", current_setting('server_version') as postgres,
-       array(select name::text from ${migrationsTable} order by id) as migrations,
-       array(select json_build_object('name', sequencename, 'value', last_value::text) from pg_sequences
-         where schemaname = current_schema() and last_value is not null) as sequences`,
-  );
-  return manifestSchema.parse({ format: 1, ...rows[0], tables, storage, ...ports });
 }
 
 async function* listEntries(

@@ -160,8 +160,14 @@ const up = [
   `create index events_stored_at on events (stored_at)`,
 ];
 
+/** One change of the schema. Its name ends with its time (ms since 1970). */
+export interface Migration {
+  readonly name: string;
+  readonly statements: readonly string[];
+}
+
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
-export const migrations: readonly { readonly name: string; readonly statements: readonly string[] }[] = [
+export const migrations: readonly Migration[] = [
   // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
   { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
 ];

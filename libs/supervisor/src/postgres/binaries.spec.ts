@@ -1,27 +1,40 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { findPostgres } from './binaries.js';
+import { findPostgres, findPostgresOfVersion } from './binaries.js';
 
 describe('findPostgres', () => {
   let dir: string;
   const install = async (folder: string, programs = ['initdb', 'postgres']): Promise<string> => {
     const bin = join(dir, folder);
     await mkdir(bin, { recursive: true });
-    for (const program of programs) await writeFile(join(bin, program), '', { mode: 0o755 });
+    const script = `#!/bin/sh\necho 'postgres (PostgreSQL) ${/\d+/.exec(folder)?.[0]}.1'`;
+    for (const program of programs) await writeFile(join(bin, program), script, { mode: 0o755 });
     return bin;
   };
 
   beforeEach(() => void (dir = createTestFolder()));
 
-  it('prefers the version that created the data, then the newest one, then the PATH', async () => {
+  it('prefers DAS_PG_BIN, then the newest version, then the PATH', async () => {
     const [nine, sixteen, other] = [await install('9/bin'), await install('16/bin'), await install('other')];
     const search = { installed: dir, path: other };
-    expect(await findPostgres({ ...search, version: '9' })).toBe(nine);
-    expect(await findPostgres({ ...search, version: '18' })).toBe(sixteen);
+    expect(await findPostgres(search)).toBe(sixteen);
     expect(await findPostgres({ ...search, installed: join(dir, 'none') })).toBe(other);
     expect(await findPostgres({ installed: join(dir, 'none'), further: [other] })).toBe(other);
     expect(await findPostgres({ ...search, bin: nine })).toBe(nine);
+  });
+
+  it('finds the version of the data in any place, and names the command that installs a missing one', async () => {
+    const folders = ['bin-7', '9/bin', 'path-5', 'further-4'];
+    const [bin, debian, path, further] = await Promise.all(folders.map((folder) => install(folder)));
+    const broken = await install('8/bin');
+    await writeFile(join(broken, 'postgres'), '#!/bin/sh\nexit 127');
+    const find = (version: number) =>
+      findPostgresOfVersion(version, { bin, installed: dir, path, further: [further!] });
+    expect(await Promise.all([7, 9, 5, 4].map(find))).toEqual([bin, debian, path, further]);
+    await expect(find(8)).rejects.toMatchObject({
+      hint: expect.stringMatching(/ create .*postgres-8 .* postgresql=8/),
+    });
   });
 
   it('skips folders without initdb, and follows links on the PATH', async () => {

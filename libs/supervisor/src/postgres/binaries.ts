@@ -1,49 +1,74 @@
 import { execFile } from 'node:child_process';
-import { readFile, readdir, realpath } from 'node:fs/promises';
+import { readdir, realpath } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { StartError, listProgramFolders, suggestInstall } from '@das/platform/basics';
+import {
+  StartError,
+  listPostgresFolders,
+  listProgramFolders,
+  suggestInstall,
+  suggestPostgresInstall,
+} from '@das/platform/basics';
 
 /** Folder in which Debian and Ubuntu install the programs: `15/bin`, `16/bin` and so on. They are not on the PATH. */
 const debianFolder = '/usr/lib/postgresql';
 
 export interface PostgresSearch {
-  /** Folder with the programs (DAS_PG_BIN). If it is set and not empty, no other folder is searched. */
+  /** Folder with the programs (DAS_PG_BIN). An empty value counts as not set. */
   readonly bin?: string | undefined;
   /** PATH of the process, which is searched after Debian's folders. */
   readonly path?: string | undefined;
   /** Folders that are searched last. @default the folders of other package managers */
   readonly further?: readonly string[];
-  /** Major version that created the data folder. Programs of this version are preferred, because others cannot read the data. */
-  readonly version?: string | undefined;
   /** @default /usr/lib/postgresql */
   readonly installed?: string;
 }
 
 /**
- * Returns the folder with the programs `initdb` and `postgres`. If `bin` is set, only that folder is searched. Otherwise, returns the first
- * folder that contains both programs, in this order:
- * - the folder of Debian's package for `version`
- * - the folders of Debian's other packages, the newest version first
- * - the folders on the PATH, and then `further`
+ * Returns the folder with the programs `initdb` and `postgres` for new data. This is `bin`, if it is set. Otherwise it is the first of
+ * Debian's folders (the newest version first), the folders on the PATH, and `further`.
  * @throws StartError with instructions for installing Postgres.
  */
 export async function findPostgres(search: PostgresSearch): Promise<string> {
-  const { bin, path, version, installed = debianFolder, further = listProgramFolders() } = search;
-  if (bin) {
-    if (await hasPrograms(bin)) return bin;
+  for await (const folder of listInstallations(search)) return folder;
+  throw new StartError('Postgres is not installed', { hint: suggestInstall(['Postgres']) });
+}
+
+/**
+ * Returns the folder with the programs for existing data, which only its own major version can read. It searches like
+ * {@link findPostgres}. The last place is the one to which the hint installs.
+ * @throws StartError with a command that installs this version.
+ */
+export async function findPostgresOfVersion(version: number, search: PostgresSearch): Promise<string> {
+  const further = [...(search.further ?? listProgramFolders()), ...listPostgresFolders(version)];
+  const found = await findInstalledVersion(version, { ...search, further });
+  if (found !== undefined) return found;
+  throw new StartError(
+    `the database needs Postgres ${version}, which is not installed; no job is lost: run this line, then \`das up\``,
+    { hint: suggestPostgresInstall(version) },
+  );
+}
+
+/** Returns the first folder of {@link findPostgres} with this major version. Programs that do not run are skipped. */
+export async function findInstalledVersion(version: number, search: PostgresSearch): Promise<string | undefined> {
+  for await (const folder of listInstallations(search))
+    if ((await readProgramVersion(folder).catch(() => undefined)) === version) return folder;
+  return undefined;
+}
+
+async function* listInstallations(search: PostgresSearch): AsyncGenerator<string> {
+  const { bin, path, installed = debianFolder, further = listProgramFolders() } = search;
+  if (bin && !(await hasPrograms(bin)))
     throw new StartError(`initdb or postgres is missing in ${bin}`, {
-      hint: 'set DAS_PG_BIN to a folder that contains both programs, or unset it',
+      hint: 'set DAS_PG_BIN to a folder that contains both programs; or unset it, and add --reset if the last start has saved it',
     });
-  }
+  if (bin) yield bin;
   const versions = (await readdir(installed).catch(() => [])).sort((a, b) => Number(b) - Number(a));
-  const preferred = versions.filter((name) => name === version);
-  const folders = [...preferred, ...versions].map((name) => join(installed, name, 'bin'));
+  const folders = versions.map((name) => join(installed, name, 'bin'));
   for (const folder of [...folders, ...(path ?? '').split(delimiter).filter(Boolean), ...further]) {
     const real = await findRealFolder(folder);
-    if (real !== undefined && (await hasPrograms(real))) return real;
+    if (real !== undefined && (await hasPrograms(real))) yield real;
   }
-  throw new StartError('Postgres is not installed', { hint: suggestInstall(['Postgres']) });
 }
 
 /** Follows a link such as /usr/local/bin/postgres, because `initdb` may exist only in the folder of the real file. */
@@ -60,7 +85,3 @@ export async function readProgramVersion(bin: string): Promise<number> {
   const { stdout } = await promisify(execFile)(join(bin, 'postgres'), ['--version']);
   return Number(/\d+/.exec(stdout)?.[0] ?? 0);
 }
-
-/** Returns the major version that created a data folder, or undefined if the folder has no data. */
-export const readDataVersion = async (data: string): Promise<string | undefined> =>
-  (await readFile(join(data, 'PG_VERSION'), 'utf8').catch(() => undefined))?.trim();

@@ -13,7 +13,8 @@ import { endProcess, hasExited } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
-import { findPostgres, readDataVersion, readProgramVersion } from './binaries.js';
+import { findPostgres, findPostgresOfVersion, readProgramVersion } from './binaries.js';
+import { listDataFolders, readDataVersion, settleConversion } from './data-folder.js';
 import { removeStaleLock } from './lock.js';
 import { nodeRole, createNodeRoleStatements, superuser } from './role.js';
 import { createListenSettings, createServerSettings } from './settings.js';
@@ -49,12 +50,14 @@ export interface PostgresOptions {
   readonly socketFolder?: string;
   /** TCP port on 127.0.0.1. If it is omitted or 0, a free port is chosen. */
   readonly port?: number;
-  /** Folder with `initdb` and `postgres` (DAS_PG_BIN). @default the programs that {@link findPostgres} finds */
+  /** Folder with `initdb` and `postgres` (DAS_PG_BIN). Data of another version uses its own programs. @default the programs that {@link findPostgres} finds */
   readonly bin?: string | undefined;
   /** Settings that override the defaults, for example `wal_level` for a server with a standby. */
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Receives the URL of the nodes before the slow steps of the start. Only a server with `socketFolder` knows it so early. */
   readonly onUrl?: (url: string) => void;
+  /** Receives the process ID of the server before it is ready. */
+  readonly onSpawn?: (pid: number) => void;
 }
 
 export interface PostgresServer extends Server {
@@ -105,7 +108,7 @@ class LocalPostgres implements PostgresServer {
     return child === undefined || hasExited(child) ? 0 : (child.pid ?? 0);
   }
   get #data(): string {
-    return join(this.options.dir, 'data');
+    return listDataFolders(this.options.dir).data;
   }
 
   #createUrl(user: string, password: string): string {
@@ -118,16 +121,14 @@ class LocalPostgres implements PostgresServer {
   /** Finds the programs of Postgres and the user that runs them. Creates the data folder and the database user of the nodes. */
   async prepare(): Promise<void> {
     await mkdir(this.options.dir, { recursive: true, mode: 0o711 });
-    const stored = await readDataVersion(this.#data);
-    this.#bin = await findPostgres({ bin: this.options.bin, path: readEnvironment()['PATH'], version: stored });
+    await settleConversion(this.options.dir);
+    const stored = await readDataVersion(this.options.dir);
+    const search = { bin: this.options.bin, path: readEnvironment()['PATH'] };
+    this.#bin = await (stored === undefined ? findPostgres(search) : findPostgresOfVersion(stored, search));
     this.#account = await findPostgresAccount(join(this.#bin, 'postgres'), this.options.dir);
-    this.#version = await readProgramVersion(this.#bin);
+    this.#version = stored ?? (await readProgramVersion(this.#bin));
     const { owner } = this.#account;
     if (owner && this.options.socketFolder !== undefined) await chown(this.options.socketFolder, owner.uid, owner.gid);
-    if (stored !== undefined && Number(stored) !== this.#version)
-      throw new Error(
-        `${this.#data} was created by Postgres ${stored}, but this is Postgres ${this.#version}; install Postgres ${stored} and set DAS_PG_BIN to its programs, or remove the folder`,
-      );
     const known = (await readFile(this.#nodePasswordFile, 'utf8').catch(() => '')).trim();
     this.#nodePassword = known || createId();
     if (this.options.socketFolder !== undefined) this.options.onUrl?.(this.url);
@@ -240,6 +241,7 @@ class LocalPostgres implements PostgresServer {
     const env = createServerEnvironment();
     const child = spawn(file, args, { ...as, env, cwd: '/', stdio: ['ignore', 'ignore', 'pipe'], detached: true });
     this.#process = child;
+    this.options.onSpawn?.(this.pid);
     // The output must always be read, even if the log cannot be written. Otherwise the pipe would become full and block the server.
     child.stderr.on('data', (text: Buffer) => appendLog(join(this.options.dir, 'postgres.log'), text));
     return this.#waitUntilReady(child, child.stderr);

@@ -11,7 +11,7 @@ import { readHomeRecord } from '../home/home-record.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import { useHomeDatabase } from '../home-database.js';
 import { findStablePort } from '../nats/probe.js';
-import { readDataVersion } from '../postgres/binaries.js';
+import { readDataVersion } from '../postgres/data-folder.js';
 import { ensureToken } from '../token.js';
 import { walSettings } from './configuration.js';
 import { checkServerPorts } from './prepare.js';
@@ -56,7 +56,7 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
       ca: await createServerCa(clock.now()),
       passwords: { admin: await readPassword('password'), node: await readPassword('node-password') },
       natsPort: founding.natsPort ?? (await readHomeRecord(home)).natsPort ?? (await findStablePort(address)),
-      postgresVersion: Number(await readDataVersion(join(dir, 'data'))),
+      postgresVersion: Number(await readDataVersion(dir)),
       settings: { DAS_OBJECTS: storage.startsWith('s3:') ? storage : 'postgres', DAS_GOSSIP_LABEL: label || undefined },
       name,
       address,

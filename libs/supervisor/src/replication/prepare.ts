@@ -7,7 +7,7 @@ import { moveIntoPlace } from '@das/durable';
 import { type Env, StartError, replaceFile } from '@das/platform/basics';
 import { isPortFree } from '../nats/probe.js';
 import { type PostgresAccount, findPostgresAccount } from '../postgres/account.js';
-import { findPostgres, readProgramVersion } from '../postgres/binaries.js';
+import { findPostgresOfVersion } from '../postgres/binaries.js';
 import { renderPatroni } from './configuration.js';
 import { type ServerPrograms, findServerPrograms } from './programs.js';
 import { formatDatabaseUrl, listServerFiles, serverPorts } from '../server-record.js';
@@ -31,7 +31,10 @@ export async function prepareServers(
   { env, now }: { readonly env: Env; readonly now: number },
 ): Promise<{ programs: ServerPrograms; account: PostgresAccount }> {
   const files = listServerFiles(home);
-  const [programs, bin] = await Promise.all([findServerPrograms(env), findSamePostgres(record, env)]);
+  const [programs, bin] = await Promise.all([
+    findServerPrograms(env),
+    findPostgresOfVersion(record.postgresVersion, { bin: env['DAS_PG_BIN'], path: env['PATH'] }),
+  ]);
   await mkdir(files.folder, { recursive: true, mode: 0o711 });
   const account = await findPostgresAccount(programs.patroni, files.folder, bin);
   const handOver = async (path: string) => account.owner && chown(path, account.owner.uid, account.owner.gid);
@@ -52,13 +55,4 @@ export async function prepareServers(
   const single = join(home, 'postgres', 'data');
   if (existsSync(single) && !existsSync(files.data)) await moveIntoPlace(single, files.data);
   return { programs, account };
-}
-
-async function findSamePostgres({ postgresVersion }: ServerRecord, env: Env): Promise<string> {
-  const bin = await findPostgres({ bin: env['DAS_PG_BIN'], path: env['PATH'], version: String(postgresVersion) });
-  const version = await readProgramVersion(bin);
-  if (version === postgresVersion) return bin;
-  throw new StartError(`the cluster uses Postgres ${postgresVersion}, but ${bin} has Postgres ${version}`, {
-    hint: `install Postgres ${postgresVersion}, set DAS_PG_BIN to its programs, and run \`das up\``,
-  });
 }

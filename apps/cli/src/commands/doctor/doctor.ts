@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import { suggestInstall } from '@das/platform/basics';
 import {
+  findHomePostgres,
   findNatsServer,
-  findPostgres,
   findServerPrograms,
   findSupervisor,
   isMqttUrl,
@@ -96,7 +96,7 @@ async function checkServerPrograms({ io }: Context): Promise<Finding[]> {
 }
 
 /** Checks the servers that `das up` starts. */
-function checkServers({ io }: Context, usesNats: boolean): Promise<Finding[]>[] {
+function checkServers({ options, io }: Context, usesNats: boolean): Promise<Finding[]>[] {
   const { env } = io;
   const check = (what: string, setting: string, find: () => Promise<string>): Promise<Finding[]> =>
     runCheck(what, async () => {
@@ -107,7 +107,7 @@ function checkServers({ io }: Context, usesNats: boolean): Promise<Finding[]>[] 
     ...(usesNats
       ? [check('nats-server', 'DAS_NATS_URL', () => readVersion(findNatsServer(env['PATH']), ['--version'], env))]
       : []),
-    check('postgres', 'DAS_DATABASE_URL', () => findPostgres({ bin: env['DAS_PG_BIN'], path: env['PATH'] })),
+    check('postgres', 'DAS_DATABASE_URL', () => findHomePostgres(resolveOwnHome(options, io), env).catch(addHint)),
   ];
 }
 
@@ -117,6 +117,10 @@ function runCheck(what: string, check: () => Promise<Finding[]>): Promise<Findin
     const [says = ''] = getErrorMessage(thrown).split('\n');
     return [{ level: 'fault', what, says }];
   });
+}
+
+function addHint(thrown: Error & { hint?: string }): never {
+  throw thrown.hint === undefined ? thrown : new Error(`${thrown.message}: ${thrown.hint}`);
 }
 
 async function readVersion(program: string, args: string[], env: NodeJS.ProcessEnv): Promise<string> {

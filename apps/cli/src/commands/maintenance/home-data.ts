@@ -1,7 +1,6 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readSecretSetting } from '@das/platform/basics';
-import { checkHome, useHomeDatabase } from '@das/supervisor';
+import { checkHome, hasPostgresData, useHomeDatabase } from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -27,7 +26,7 @@ export async function runOnDatabase<T>(
 
 /** @throws UsageError if a home has neither its own database nor the URL of another. */
 export function requireDatabase(home: string, url: string | undefined): void {
-  if (url !== undefined || existsSync(join(home, 'postgres', 'data'))) return;
+  if (url !== undefined || hasPostgresData(join(home, 'postgres'))) return;
   throw new UsageError(`${home} has no database`, {
     hint: 'run the command on the machine of `das up`, or set --home or DAS_DATABASE_URL',
   });

@@ -16,6 +16,7 @@ import { warnOfNoexec } from '../../output/cluster/noexec-warning.js';
 import { warnOfWeakSandboxes } from '../../output/cluster/sandbox-warnings.js';
 import { detachedReadyMs } from './detached-start.js';
 import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
+import { adaptToPostgres } from './postgres-version.js';
 import { prepareMachine } from './prepare-machine.js';
 import { withSavedSettings } from './saved-start.js';
 import { startSupervisor } from './up-detached.js';
@@ -74,10 +75,13 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */
 async function ensureCluster(context: Context, home: string): Promise<void> {
   if (await waitForRunningCluster(context, home)) return;
-  await prepareMachine((await withSavedSettings(context)).io, 'up');
+  const saved = await withSavedSettings(context);
+  await prepareMachine(saved.io, 'up');
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;
   try {
+    // The background process would convert too, but within the time limit of its start.
+    await adaptToPostgres(saved, home);
     const { nodes } = await startSupervisor({ ...context, io: { ...context.io, env } }, home, [
       'up',
       '--home',

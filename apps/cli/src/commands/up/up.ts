@@ -20,6 +20,7 @@ import { confirmOtherToken } from '../safety/confirm-start.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
+import { adaptToPostgres } from './postgres-version.js';
 import { prepareMachine } from './prepare-machine.js';
 import { parseRelayOptions } from './relay-options.js';
 import { convertHome, withServerOptions } from './replicas.js';
@@ -55,6 +56,7 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   }
   if (options.supervised !== true) await confirmOtherToken(context, home);
   if (options.supervised !== true) await prepareMachine(context.io, known || options.replicas ? 'server' : 'up');
+  if (!known) await adaptToPostgres(context, home);
   const servers = known ?? (options.replicas ? await convertHome(context, home) : undefined);
   if (options.detach === true) return startDetached(context, home);
   if (options.supervised === true)

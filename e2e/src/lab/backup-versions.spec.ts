@@ -1,0 +1,44 @@
+// @tier slice
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { needsCluster, writeFiles } from '../harness.js';
+import { createHomeRunner } from './home-runner.js';
+import { type Build, Installation, versions } from './next-version.js';
+
+needsCluster();
+
+const installations = { current: new Installation('current'), next: new Installation('next') };
+const [oldFolder, newFolder, files] = [createTestFolder(), createTestFolder(), createTestFolder()];
+const use = (build: Build, folder: string) => {
+  const { env, program } = installations[build];
+  return createHomeRunner(folder, () => ['env', `DAS_NODE_PROGRAM=${env.DAS_NODE_PROGRAM}`, process.execPath, program]);
+};
+let job: string;
+
+afterAll(() => Promise.all([oldFolder, newFolder].map((folder) => use('next', folder).attempt(['down']))));
+
+it('backs up a running and a stopped home of an older version, and does not migrate it', async () => {
+  const [current, next] = [use('current', oldFolder), use('next', oldFolder)];
+  await writeFiles(oldFolder, { 'job.py': 'def map(item):\n    return item * 2\n' });
+  await current.run(['up', '--detach']);
+  job = await current.run(['run', 'job.py', '--range', '0:3', '--detach']);
+  await current.run(['results', job]);
+  await next.run(['backup', join(files, 'running.tar.gz')]);
+  await current.run(['down']);
+  await next.run(['backup', join(files, 'stopped.tar.gz')]);
+  // The older version would refuse a migrated database.
+  await current.run(['up', '--detach']);
+  await current.run(['down']);
+});
+
+it('migrates an older backup during the restore, so that the older version refuses a backup of the result', async () => {
+  const [next, back] = [use('next', newFolder), use('current', createTestFolder())];
+  await next.run(['restore', join(files, 'running.tar.gz')]);
+  await next.run(['backup', join(files, 'next.tar.gz')]);
+  const { code, stderr } = await back.attempt(['restore', join(files, 'next.tar.gz')]);
+  expect([code, existsSync(back.home)]).toEqual([1, false]);
+  expect(stderr).toContain(`nothing was restored; install version ${versions.next}`);
+  await next.run(['up', '--detach']);
+  expect(await next.run(['results', job])).toBe('0\n2\n4');
+});

@@ -1,0 +1,97 @@
+// @tier slice
+// A home between two real major versions of Postgres: the system's version, and an older one from conda-forge.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
+import { Disk } from '../faults/network/disk.js';
+import { Gate } from '../gate.js';
+import { dasProgram, needsCluster, parseLines, until, writeFiles } from '../harness.js';
+import { createHomeRunner } from './home-runner.js';
+
+needsCluster();
+needs('postgres-other', 'mount', 'loop', 'ext4');
+
+const folder = createTestFolder();
+const gate = new Gate();
+let disk: Disk;
+const { home, start, attempt, run } = createHomeRunner(folder, () => disk.on([process.execPath, dasProgram], folder));
+const locate = (path: string): string => disk.toOuterPath(join(home, 'postgres', path));
+const oldBin = process.env['DAS_TEST_OTHER_PG_BIN'] ?? '';
+/** Without the saved DAS_PG_BIN, the old programs are out of reach, as after an upgrade of the system. */
+const upWithoutOld = ['up', '--detach', '--reset'];
+const readVersion = (data = 'data'): string => readFileSync(locate(`${data}/PG_VERSION`), 'utf8').trim();
+const jobs: string[] = [];
+let oldVersion: string;
+
+async function expectResults(): Promise<void> {
+  const outputs = await Promise.all(jobs.map((job) => run(['results', job])));
+  expect(outputs.map((output) => parseLines(output))).toEqual([
+    [0, 3],
+    [0, 3, 6, 9],
+  ]);
+}
+
+beforeAll(async () => {
+  disk = await Disk.create(home);
+  await writeFiles(folder, {
+    'job.py': `import os, time\ndef map(item):\n    if item >= 2:\n        ${gate.wait}\n    return item * 3\n`,
+  });
+  await run(['up', '--detach'], { DAS_PG_BIN: oldBin });
+  for (const range of ['0:2', '0:4'])
+    jobs.push(await run(['run', 'job.py', '--range', range, '--read', gate.folder, '--detach']));
+  await run(['results', jobs[0]!]);
+  await run(['down']);
+  gate.open();
+  oldVersion = readVersion();
+});
+afterAll(async () => {
+  await attempt(['down']);
+  await disk.close();
+});
+
+it('names one line that gets the programs of the home, with which a backup works without a conversion', async () => {
+  const { code, stderr } = await attempt(upWithoutOld);
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`needs Postgres ${oldVersion}, which is not installed`)]);
+  const [, prefix = '', version] = / create -y -p ~\/(\S+) .* conda-forge postgresql=(\d+)/.exec(stderr) ?? [];
+  expect(version).toBe(oldVersion);
+  expect((await attempt(['doctor'], { DAS_PG_BIN: '' })).stdout).toMatch(/^fault +postgres: .*postgresql=/m);
+  // The test runner has installed this package already.
+  mkdirSync(dirname(join(folder, prefix)), { recursive: true });
+  symlinkSync(dirname(oldBin), join(folder, prefix));
+  await run(['backup', 'old.tar.gz'], { DAS_PG_BIN: '' });
+  expect(readVersion()).toBe(oldVersion);
+});
+
+it('keeps the data if the disk becomes full during the conversion', async () => {
+  const { bavail, bsize } = statfsSync(locate(''));
+  execFileSync('fallocate', ['--length', String(bavail * bsize - 20 * 2 ** 20), locate('filler')]);
+  const { stderr } = await attempt(upWithoutOld);
+  rmSync(locate('filler'));
+  expect(stderr).toMatch(/the data is unchanged[^]*No space left[^]*set DAS_PG_BIN=/);
+  expect([readVersion(), existsSync(locate('converting'))]).toEqual([oldVersion, false]);
+});
+
+it('converts the home after a killed conversion, and completes its unfinished job', async () => {
+  const killed = start(upWithoutOld);
+  await until('the second server has data', async () => ['converting/data', 'data.old'].map(locate).some(existsSync));
+  killed.child.kill('SIGKILL');
+  await killed.ended;
+  await until('the old server has stopped', async () => !existsSync(locate('data/postmaster.pid')));
+  await run(upWithoutOld);
+  expect(readVersion()).not.toBe(oldVersion);
+  expect(readVersion('data.old')).toBe(oldVersion);
+  expect(existsSync(locate('converting'))).toBe(false);
+  await expectResults();
+});
+
+it('converts the home to the older version that DAS_PG_BIN names, and keeps that version while it is installed', async () => {
+  await run(['down']);
+  const { stderr } = await attempt(['up', '--detach'], { DAS_PG_BIN: oldBin });
+  expect(stderr).toContain(`delete the old data in ${join(home, 'postgres/data.old')}`);
+  await run(['down']);
+  await run(upWithoutOld, { PATH: `${process.env['PATH']}:${oldBin}` });
+  expect(readVersion()).toBe(oldVersion);
+  await expectResults();
+});

@@ -1,0 +1,32 @@
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { readDataVersion, settleConversion, switchToConverted } from './data-folder.js';
+
+function createServerFolder(versions: Record<string, number>): string {
+  const dir = createTestFolder();
+  for (const [folder, version] of Object.entries(versions)) {
+    mkdirSync(join(dir, folder), { recursive: true });
+    writeFileSync(join(dir, folder, 'PG_VERSION'), `${version}\n`);
+  }
+  return dir;
+}
+const readVersions = (dir: string) =>
+  Object.fromEntries(readdirSync(dir).map((name) => [name, Number(readFileSync(join(dir, name, 'PG_VERSION')))]));
+
+it('keeps the data before a conversion, but not the data before the previous one', async () => {
+  const dir = createServerFolder({ 'data.old': 13, data: 14, 'converting/data': 15 });
+  await switchToConverted(dir);
+  expect(readVersions(dir)).toEqual({ 'data.old': 14, data: 15 });
+});
+
+it.each([
+  ['during the copy', { data: 14, 'converting/data': 15 }, { data: 14 }],
+  ['between the renames', { 'data.old': 14, 'converting/data': 15 }, { 'data.old': 14, data: 15 }],
+  ['after the renames', { 'data.old': 14, data: 15, 'converting/socket': 0 }, { 'data.old': 14, data: 15 }],
+])('has complete data after an interruption %s', async (_, left, settled) => {
+  const dir = createServerFolder(left);
+  expect(await readDataVersion(dir)).toBe(settled.data);
+  await settleConversion(dir);
+  expect(readVersions(dir)).toEqual(settled);
+});
