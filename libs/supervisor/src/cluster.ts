@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
 import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
+import type { Cluster } from './cluster-handle.js';
 import {
   type ClusterOptions,
   createNodeEnvironment,
@@ -26,33 +27,11 @@ import { ServerReaper } from './server-reaper.js';
 import { type NatsServerOptions, startNatsServer } from './nats/nats.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
 import { startPostgres } from './postgres/postgres.js';
-import { type Server, type WatchOptions, WatchedServer } from './server-watch.js';
+import { type WatchOptions, WatchedServer } from './server-watch.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
 import { StateFile, describeCluster } from './state-file.js';
 import { type StoredToken, ensureToken } from './token.js';
 import { removeUnusedFolders } from './home/unused-folders.js';
-
-/** A cluster of nodes on this machine, including the servers that the cluster started. */
-export interface Cluster {
-  readonly home: string;
-  readonly token: string;
-  readonly tokenFile: string;
-  readonly nodes: readonly NodeHandle[];
-  /** REST base URLs of the nodes, in the order of {@link nodes}. */
-  readonly urls: readonly string[];
-  readonly natsUrl: string;
-  /** URL of the database. It contains the password, so never log it. Undefined for nodes that joined another cluster. */
-  readonly databaseUrl: string | undefined;
-  /** The servers that this cluster started. Undefined if the cluster uses an existing server. */
-  readonly nats: Server | undefined;
-  readonly postgres: Server | undefined;
-  /** Resolves if the cluster has removed a node of this machine, or has replaced this server machine. The caller must then stop. */
-  readonly refusal: Promise<CredentialError>;
-  /** @throws RangeError if this cluster has no node of this name. */
-  getNode(name: string): NodeHandle;
-  /** Stops the nodes, then NATS, then Postgres. Can be called more than once. */
-  stop(): Promise<void>;
-}
 
 /**
  * Starts a cluster and resolves when every node is ready.
