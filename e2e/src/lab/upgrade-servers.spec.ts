@@ -43,8 +43,9 @@ createCheck()('three server machines are upgraded one after the other while jobs
     await servers.waitUntilComplete();
 
     await upgrade(servers, 'node-3');
+    // The small jobs need the slots.
+    gate.open();
   });
-  gate.open();
   await checkFileJob();
   await until('all nodes have the new version', async () =>
     (await servers.rest('node-3').nodes()).every(({ version }) => version === versions.next),
