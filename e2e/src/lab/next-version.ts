@@ -14,7 +14,7 @@ export type Build = 'current' | 'next';
 
 const [major, minor = 0] = softwareVersion.split('.').map(Number);
 const nextRelease = `${major}.${minor + 1}.0`;
-/** What `das --version` and `das nodes` print for each build. */
+/** The version that `das --version` and `das nodes` print for each build. */
 export const versions = { current: `${softwareVersion}+aaaaaaaa`, next: `${nextRelease}+bbbbbbbb` } as const;
 
 const addColumns = `do $$ declare t text; begin

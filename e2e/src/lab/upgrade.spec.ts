@@ -58,7 +58,7 @@ async function describeHome(home: string): Promise<Record<string, string>> {
 
 afterEach(() => Promise.all(['restarted', 'stopped'].map((home) => tryDas(home, ['down']))));
 
-it('das restart upgrades a home with a running job, and says why it cannot go back', async () => {
+it('das restart upgrades a home with a running job, and reports the reason if it cannot go back', async () => {
   using gate = new Gate();
   const job = await startJob('restarted', gate);
   installation.install('next');

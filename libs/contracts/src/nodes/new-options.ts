@@ -31,5 +31,5 @@ export const knowsOptions = (
   names: readonly string[],
 ): boolean => names.every((name) => newOptions?.includes(name));
 
-/** The options that this version has added to those of the first release. */
+/** The options that this version has added since the first release. */
 export const knownNewOptions = listNewOptions({ ...jobOptionsSchema.shape, limits: resourceLimitsSchema.shape });
