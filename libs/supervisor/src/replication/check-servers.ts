@@ -2,17 +2,17 @@ import type { ServerRecord } from '@das/contracts';
 import { listAddresses, listServerFiles } from '../server-record.js';
 import { ServerClient } from './server-client.js';
 
-/** Asks all server machines at once whether a majority exists, and whether one of them has the primary. @throws Error if a certificate is unreadable. */
+/** Asks all server machines at once whether a majority exists, and which of them has the primary. @throws Error if a certificate is unreadable. */
 export async function checkServers(
   home: string,
   record: ServerRecord,
-): Promise<{ hasMajority: boolean; hasPrimary: boolean }> {
+): Promise<{ hasMajority: boolean; primary: string | undefined }> {
   const client = await ServerClient.open(listServerFiles(home));
   const reads = listAddresses(record).map((address) => client.readEtcd([address]));
   const majority = Promise.any(reads).then(
     () => true,
     () => false,
   );
-  const [hasMajority, hasPrimary] = await Promise.all([majority, client.hasPrimary(record.members)]);
-  return { hasMajority, hasPrimary };
+  const isPrimary = await Promise.all(record.members.map(({ address }) => client.check(address, 'primary')));
+  return { hasMajority: await majority, primary: record.members[isPrimary.indexOf(true)]?.name };
 }

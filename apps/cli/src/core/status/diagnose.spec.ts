@@ -16,7 +16,7 @@ const healthy: MachineFacts = {
 const probes = (...reaches: Reach[]) => reaches.map((reach, index) => ({ name: `m${index + 2}`, reach }));
 const server = (hasMajority: boolean, hasPrimary: boolean, ...others: Reach[]): Partial<MachineFacts> => ({
   role: 'server',
-  servers: { hasMajority, hasPrimary, others: probes(...others) },
+  servers: { hasMajority, primary: hasPrimary ? 'm2' : undefined, others: probes(...others) },
 });
 const worker = (...brokers: Reach[]): Partial<MachineFacts> => ({ role: 'worker', brokers: probes(...brokers) });
 const format = (troubles: Trouble[]): string =>
@@ -130,6 +130,11 @@ describe('the diagnosis of a cluster', () => {
     ['why no node leads', { reasons: ['leader: 2 of 3 voters'] }, /^fault leader: .*2 of 3 voters/],
   ])('names %s', (_, facts, expected) => {
     expect(format(diagnoseCluster(facts))).toMatch(expected);
+  });
+
+  it('names the primary that a server machine cannot use', () => {
+    const machine = { ...healthy, ...server(true, true, 'open', 'open') };
+    expect(diagnoseCluster({ survival }, machine)[0]?.next).toContain('port 5432 of m2');
   });
 
   it.each([{ reasons: ['store: timeout'] }, { unreachable: probes('open') }])(

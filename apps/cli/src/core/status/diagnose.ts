@@ -92,7 +92,7 @@ const diagnoseOwnServers = ({ downServers }: MachineFacts): Trouble[] =>
 
 function diagnoseServerMachines({ servers, home }: MachineFacts): Trouble[] {
   if (servers === undefined) return [];
-  if (servers.hasMajority && servers.hasPrimary)
+  if (servers.hasMajority && servers.primary !== undefined)
     return diagnoseVacancies(limits.serverMachines - 1 - servers.others.length);
   const absent = listAbsent(servers.others);
   const wait = (log: string): string => `wait 30 s; if this lasts, remove the cause that ${home}/log/${log}.log shows`;
@@ -139,6 +139,13 @@ function diagnoseNode({ name, isReady, fault, report, logFile }: LocalNode): Tro
   return undefined;
 }
 
+/** Patroni may report a primary whose database this machine cannot use. */
+function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
+  const primary = machine?.servers?.primary;
+  if (primary === undefined || machine?.nodes[0]?.name === primary) return undefined;
+  return `let this machine reach the port 5432 of ${primary}, which has the primary; if it does, run \`das status\` there`;
+}
+
 /** Returns the troubles that the API reveals. `machine` is given if this machine serves the API. */
 export function diagnoseCluster(
   { unreachable, reasons = [], survival }: ClusterFacts,
@@ -166,7 +173,7 @@ export function diagnoseCluster(
   }
   const [store, leader] = [find('store'), find('leader')];
   if (store !== undefined || survival?.commitsWait)
-    return [createFault('store', 'the database does not reply, so jobs wait', next)];
+    return [createFault('store', 'the database does not reply, so jobs wait', suggestPrimary(machine) ?? next)];
   if (leader === undefined) return [];
   return [
     createFault(

@@ -34,7 +34,7 @@ export interface MachineFacts {
   readonly brokers: readonly Probe[];
   /** Only on a running server machine. */
   readonly servers?:
-    | { readonly others: readonly Probe[]; readonly hasMajority: boolean; readonly hasPrimary: boolean }
+    | { readonly others: readonly Probe[]; readonly hasMajority: boolean; readonly primary: string | undefined }
     | undefined;
 }
 
