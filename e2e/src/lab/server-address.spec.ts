@@ -28,6 +28,9 @@ it(
       const [forServer, url] = await readLine(other, ...replace.split(' '), '--yes');
       await site.run(moved, ['sh', '-c', erase]);
       await servers.join(moved, url, forServer);
+      const isListed = async () =>
+        (await servers.ask(other, (rest) => rest.nodes())).some(({ restUrl }) => restUrl?.includes(`${address}:`));
+      await until('the new server is listed with its address', isListed, 300_000);
       await servers.waitUntilComplete();
 
       // The Python and TypeScript clients get their addresses from this command.
