@@ -2,6 +2,7 @@ export * from './operation.js';
 export * from './bus/messages.js';
 export { type Claim, type MessageAccess, aboutSender, hasRole } from './access/senders.js';
 export { type Permissions, listMessages, listPermissions } from './bus/permissions.js';
+export * from './access/renewal.js';
 export * from './access/scopes.js';
 export * from './access/tokens.js';
 export * from './values/ids.js';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { serverAddressSchema } from '../access/servers.js';
-import { renewalRequestSchema, sealedCredentialSchema } from '../bus/renewal.js';
+import { renewalRequestSchema, sealedCredentialSchema } from '../access/renewal.js';
 import { invitedRoleSchema } from '../store/nodes.js';
 import { joinReplySchema, joinRequestSchema, serverSecretsSchema } from './join-messages.js';
 import { nodeIdSchema } from '../values/ids.js';

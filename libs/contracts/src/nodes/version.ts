@@ -1,5 +1,5 @@
 const release = '0.1.0';
-/** The loader of the bundles sets it. So a new commit changes no compiled file. */
+// oxlint-disable-next-line no-restricted-globals -- The loader of the bundles sets the commit, so a new commit changes no compiled file.
 const { dasCommit } = globalThis as { dasCommit?: string };
 
 /** Version of the software, such as `0.1.0+1a2b3c4d`. It has no commit if the build had no git repository. */
