@@ -238,6 +238,7 @@ export const folders = {
     client: [],
     core: [],
     home: [],
+    joined: ['home', 'relay'],
     nats: ['processes'],
     postgres: ['nats', 'processes'],
     processes: [],

@@ -2,7 +2,7 @@
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
 import { needsCluster } from '../harness.js';
-import { followStep, runDas, waitForFault, waitForHealth } from './status.js';
+import { followStep, runDas, waitForFault, waitForHealth } from '../faults/network/status.js';
 
 needs('tun', 'iproute');
 needsCluster();

@@ -1,6 +1,6 @@
 // @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
-import { runDas, waitForFault } from '../../lab/status.js';
+import { runDas, waitForFault } from '../network/status.js';
 import { expectSurvival } from './faults.js';
 import { createCheck, expectNoLoss } from './outage.js';
 import { listOthers, machines } from './servers.js';

@@ -1,7 +1,7 @@
 // @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
 import { dasProgram, until } from '../../harness.js';
-import { waitForFault } from '../../lab/status.js';
+import { waitForFault } from '../network/status.js';
 import { faults } from './faults.js';
 import { blockDatabase, createCheck, expectNoLoss, interruptCommits, runStatement } from './outage.js';
 import { listOthers } from './servers.js';

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
 import { getJoinHome, getTokenFile } from '@das/supervisor';
 import { dasProgram, until, sandboxPolicy } from '../../harness.js';
-import type { Installation } from '../../lab/next-version.js';
 import { listDescendants } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import { type Command, watchCommand } from '../../two-machines.js';
@@ -29,7 +28,7 @@ export class Site {
   /** A client of the node {@link root}. It exists after {@link up}. */
   rest!: Rest;
   /** The hosts that have their own installation of `das`. The others use the clone. */
-  readonly installations = new Map<string, Installation>();
+  readonly installations = new Map<string, { readonly program: string; readonly env: NodeJS.ProcessEnv }>();
   /** The started commands, with their hosts. */
   readonly #started = new Map<ChildProcess, string>();
   readonly #disks = new Map<string, Disk>();

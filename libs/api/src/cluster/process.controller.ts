@@ -7,7 +7,7 @@ import { openApiDocument } from '../operations/openapi.js';
 import { Serves } from '../operations/serves.js';
 import { Metrics } from '../shared/metrics.js';
 import { Cluster } from './cluster.js';
-import { ReadinessCache } from './readiness-cache.js';
+import { ReadinessCache } from '../shared/readiness-cache.js';
 
 /** The health and the metrics of this process, the CA, and the OpenAPI document. */
 @Controller()

@@ -48,7 +48,7 @@ export class AnnouncedServers {
   putFirst(natsUrl: string): string {
     const given = natsUrl.split(',');
     // A host name outlasts the addresses behind it.
-    if (this.#announced.length < 2 || this.#given.some((address) => /^[\d.-]*[a-z]/i.test(address))) return natsUrl;
+    if (this.#announced.length < 2 || given.some((url) => /^\w+:\/\/[\d.-]*[a-z]/i.test(url))) return natsUrl;
     const announced = this.#announced.map((address) => `tls://${address}`);
     return [...new Set([...given.filter((url) => announced.includes(url)), ...announced, ...given])].join(',');
   }

@@ -1,5 +1,5 @@
-import type { Site } from '../faults/network/site.js';
-import { dasProgram, until } from '../harness.js';
+import type { Site } from './site.js';
+import { dasProgram, until } from '../../harness.js';
 
 /** An entry of `troubles` in `das status --json`. */
 interface Trouble {
