@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { decode } from '@nats-io/jwt';
 import { type Authority, createAuthority } from './authority.js';
 import { createClientKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
-import { toNatsKey } from './nats-keys.js';
+import { sealText, toNatsKey } from './nats-keys.js';
 import { issueNodeCredential } from './node-credentials.js';
 import { createRenewal, renewNodeCredential } from './renewal.js';
 import { enrolNode, terms } from './testing/enrol-node.js';
@@ -109,4 +109,28 @@ it('accepts no renewed credential of another CA', async () => {
   const { request, open } = createRenewal(credential, now);
   const forged = await renewNodeCredential(await createAuthority(now), request, known, terms);
   expect(() => open(forged)).toThrow('another cluster');
+});
+
+it('accepts no credential that a removed control node can make, with the public CA and an earlier reply', async () => {
+  const { credential, known } = await enrolNode(authority, 'w', 'worker');
+  const { request, open } = createRenewal(credential, now);
+  const earlier = await issueNodeCredential(authority, known, terms);
+  const foreign = await issueNodeCredential(await createAuthority(now), known, terms);
+  const ofOther = await issueNodeCredential(authority, { ...known, natsKey: a.known.natsKey }, terms);
+  const changes = [
+    { natsJwt: undefined, busToken: 'the password of its own broker' },
+    { natsJwt: foreign.natsJwt },
+    { natsJwt: ofOther.natsJwt },
+    { expiresAt: 2 * earlier.expiresAt },
+  ];
+  for (const change of changes)
+    expect(() => open(sealText(JSON.stringify({ ...earlier, ...change }), request.replyKey))).toThrow(
+      'another cluster',
+    );
+});
+
+it('renews a credential that has already expired by the clock of this machine', async () => {
+  const { credential, known } = await enrolNode(authority, 'w', 'worker', { now: now - 365 * 86_400_000 });
+  const { request, open } = createRenewal(credential, now);
+  expect(open(await renewNodeCredential(authority, request, known, terms)).expiresAt).toBeGreaterThan(now);
 });

@@ -35,6 +35,16 @@ export async function signUser({ nats }: Authority, { name, role, natsKey, expir
   return encodeUser(checkSenderName(name), natsKey, toKeyPair(nats.roles[role]), user, options);
 }
 
+/** Returns whether a credential ends at `expiresAt` (ms since 1970), and has the signer and the key of an earlier one. Never throws. */
+export function isRenewedUser(jwt: string, earlier: string, expiresAt: number): boolean {
+  try {
+    const [claims, { iss, sub }] = [decode(jwt), decode(earlier)];
+    return claims.iss === iss && claims.sub === sub && claims.exp === toSeconds(expiresAt);
+  } catch {
+    return false;
+  }
+}
+
 /** The revoked public keys. Each has the time until which credentials for it are refused (seconds since 1970). */
 export type Revocations = Readonly<Record<string, number>>;
 

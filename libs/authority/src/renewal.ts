@@ -8,6 +8,7 @@ import {
 } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { Authority } from './authority.js';
+import { isRenewedUser } from './nats-claims.js';
 import { createReplyKeys, sealText, signText, verifyText } from './nats-keys.js';
 import { type Terms, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 
@@ -26,13 +27,16 @@ interface Renewal {
 
 /** Starts a renewal, also of an expired credential. `at`: ms since 1970. `certificateRequest` must have the key of the credential. */
 export function createRenewal(current: NodeCredential, at: number, certificateRequest?: string): Renewal {
-  const { name, natsSeed, tls, ca } = current;
+  const { name, natsSeed, natsJwt, tls, ca } = current;
   const keys = createReplyKeys();
   const signed = { node: parseNodeId(name), at, replyKey: keys.publicKey, certificateRequest };
   const open = (reply: SealedCredential): NodeCredential => {
     const issued = issuedCredentialSchema.parse(JSON.parse(keys.open(reply)));
     // A removed control node keeps a valid certificate for some time. It must not move this node to a cluster of its own.
-    if (issued.ca !== ca || issued.name !== name) throw new Error('the new credential is for another cluster or node');
+    // It knows the public CA, but only the authority can sign for NATS. Without that signature, the node would trust any broker.
+    const isSigned = natsJwt === undefined || isRenewedUser(issued.natsJwt ?? '', natsJwt, issued.expiresAt);
+    if (!isSigned || issued.ca !== ca || issued.name !== name)
+      throw new Error('the new credential is for another cluster or node');
     return toNodeCredential(issued, { natsSeed, tlsKey: tls?.key });
   };
   const signature = signText(natsSeed, formatProof(signed));

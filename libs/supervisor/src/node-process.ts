@@ -158,6 +158,7 @@ export class NodeProcess implements NodeHandle {
   async #prepare(): Promise<void> {
     await this.options.joined?.prepare().catch((thrown: unknown) => {
       const message = [getErrorMessage(thrown), thrown instanceof DasError && thrown.hint].filter(Boolean).join('; ');
+      this.#saveFault(message);
       throw thrown instanceof CredentialError ? this.#giveUp(message) : new Error(message);
     });
     if (!this.#mustRun) throw new Error('it was stopped');
@@ -185,8 +186,7 @@ export class NodeProcess implements NodeHandle {
       await Promise.race([started.then(() => this.#waitUntilReady(probe)), failed]);
       this.fault = undefined;
     } catch (thrown) {
-      this.fault = redactUrls(getErrorMessage(thrown));
-      if (this.#mustRun) this.options.onChange();
+      this.#saveFault(getErrorMessage(thrown));
       throw thrown;
     } finally {
       cancel();
@@ -242,6 +242,11 @@ export class NodeProcess implements NodeHandle {
         resolve();
       });
     });
+  }
+
+  #saveFault(message: string): void {
+    this.fault = redactUrls(message);
+    if (this.#mustRun) this.options.onChange();
   }
 
   #saveReport(report: LocalReport): void {

@@ -1,5 +1,5 @@
-import { revokeNatsKeys } from '@das/authority';
-import { issueCredential, softwareVersion } from '@das/contracts';
+import { recordRevokedKeys, renewNodeCredential, revokeNatsKeys } from '@das/authority';
+import { forwardRenewal, issueCredential, softwareVersion } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { Admission } from './admission.js';
 
@@ -8,20 +8,26 @@ jest.mock('@das/authority', () => ({
   loadAuthority: jest.fn(),
   issueNodeCredential: jest.fn(),
   recordRevokedKeys: jest.fn(),
+  renewNodeCredential: jest.fn(),
   revokeNatsKeys: jest.fn(),
 }));
 
-it('gives the name of a temporary node to a successor only after the old key is revoked', async () => {
+async function startAdmission(methods: object) {
   const [clock, handlers] = [new FakeClock(), new Map<unknown, (request: object) => Promise<unknown>>()];
-  const store = {
-    registerNode: jest.fn(),
-    admitNode: jest.fn().mockResolvedValue({ role: 'worker' }),
-    retireNodes: async ({ name }: { name?: string }) => ({ keys: [`old key of ${name}`] }),
-  };
+  const store = { registerNode: jest.fn(), ...methods } as never;
   const bus = { handle: handlers.set.bind(handlers) } as never;
   const settings = { DAS_AUTHORITY: 'authority.json', DAS_HOME: 'home', DAS_NATS_URL: 'nats://127.0.0.1' } as never;
   const credential = { current: { natsJwt: 'jwt' } } as never;
-  await new Admission(bus, clock, undefined as never, store as never, settings, credential).onApplicationBootstrap();
+  await new Admission(bus, clock, undefined as never, store, settings, credential).onApplicationBootstrap();
+  return { clock, handlers };
+}
+
+it('gives the name of a temporary node to a successor only after the old key is revoked', async () => {
+  const store = {
+    admitNode: jest.fn().mockResolvedValue({ role: 'worker' }),
+    retireNodes: async ({ name }: { name?: string }) => ({ keys: [`old key of ${name}`] }),
+  };
+  const { clock, handlers } = await startAdmission(store);
   const request = { name: 'pod', invitation: 'text', clock: clock.now(), version: softwareVersion };
   const join = () => handlers.get(issueCredential)!(request);
 
@@ -30,4 +36,15 @@ it('gives the name of a temporary node to a successor only after the old key is 
   expect(store.admitNode.mock.calls).toMatchObject([[{ isTrial: true }]]);
   expect(await join()).toEqual({ role: 'worker' });
   expect(revoke.mock.lastCall?.[1]).toEqual(['old key of pod']);
+});
+
+it('treats a node as removed if a restored backup lists its revoked key', async () => {
+  const node = { name: 'w', role: 'worker', natsKey: 'key of w' };
+  const { handlers } = await startAdmission({ findNode: async () => ({ node }) });
+  const findKnown = async (revoked: string[]) => {
+    jest.mocked(recordRevokedKeys).mockResolvedValueOnce(revoked);
+    await handlers.get(forwardRenewal)!({ node: 'w' });
+    return jest.mocked(renewNodeCredential).mock.lastCall?.[2];
+  };
+  expect([await findKnown(['other key']), await findKnown(['key of w'])]).toEqual([node, undefined]);
 });

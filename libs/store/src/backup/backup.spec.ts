@@ -146,6 +146,7 @@ it('leaves no table and no file if the database rejects rows', async () => {
 
 it('refuses truncated and changed files, and hostile names', async () => {
   const { file } = await backUp();
+  await expect(checkBackup(`${file}.typo`)).rejects.toThrow('there is no file');
   await rewrite(file, (entries) => entries.slice(0, 3));
   const good = readFileSync(file);
   const changed = gzipSync(Buffer.from(gunzipSync(good).toString('latin1').replace('PGCOPY', 'PGCOPX'), 'latin1'));

@@ -28,6 +28,8 @@ const temporaryKeysMax = 5_000;
 
 /** Reads a whole backup, and writes nothing. @throws BackupError if the file is damaged, or if this version cannot restore it. */
 export async function checkBackup(file: string, known = migrations): Promise<Manifest> {
+  if (!existsSync(file))
+    throw new BackupError(`there is no file ${file}`, { hint: 'nothing was restored; check the path' });
   let first: Entry | undefined;
   let stranger: string | undefined;
   for await (const entry of readEntries(file))

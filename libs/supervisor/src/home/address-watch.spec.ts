@@ -1,6 +1,7 @@
+import os from 'node:os';
 import { setImmediate as settle } from 'node:timers/promises';
 import { FakeClock } from '@das/testing';
-import { watchAddress } from './address-watch.js';
+import { findBoundAddress, watchAddress } from './address-watch.js';
 
 /** Starts a watch at the address `a`. `step` sets the addresses of the machine and the one to use, and returns the events. */
 async function startWatch() {
@@ -35,4 +36,16 @@ it('waits until the name has the new address and the cluster is ready, and then 
   expect(await step({ found: 'b', isReady: false })).toEqual([]);
   expect(await step({ isReady: true })).toEqual(['moved b']);
   expect(await step({})).toEqual([]);
+});
+
+it('keeps the address of a wildcard while it exists, and takes none of a bridge or a tunnel', async () => {
+  const create = (address: string, mac = '02:00:00:00:00:01') => [{ address, mac, family: 'IPv4', internal: false }];
+  const virtual = { docker0: create('172.17.0.1'), tun0: create('100.64.0.1', '00:00:00:00:00:00') };
+  const find = (interfaces: object) => {
+    const spy = jest.spyOn(os, 'networkInterfaces').mockReturnValue(interfaces as never);
+    return findBoundAddress('0.0.0.0', '10.0.0.5').finally(() => spy.mockRestore());
+  };
+  expect(await find({ eth0: create('10.0.1.7'), wlan0: create('10.0.0.5') })).toBe('10.0.0.5');
+  expect(await find(virtual)).toBeUndefined();
+  expect(await find({ ...virtual, wlan0: create('10.0.0.6') })).toBe('10.0.0.6');
 });

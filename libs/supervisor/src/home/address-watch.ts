@@ -6,8 +6,8 @@ const checkEveryMs = 2_000;
 
 interface Options {
   readonly clock: Clock;
-  /** Returns the IP address that the nodes would use after a start. */
-  readonly find: () => Promise<string | undefined>;
+  /** Returns the IP address that the nodes should use. `used` is the one that they have. */
+  readonly find: (used: string | undefined) => Promise<string | undefined>;
   /** Called when the machine has lost the address, and has no other one for it yet. */
   readonly onLost: (address: string) => void;
   /** Called when the nodes need a restart. It returns false to be called again later. */
@@ -15,14 +15,22 @@ interface Options {
   readonly listOwn?: () => readonly string[];
 }
 
-const listInterfaces = () => Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-const listOwnAddresses = (): string[] => listInterfaces().map(({ address }) => address);
+const listOwnAddresses = (): string[] =>
+  Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
 const isOwn = (address: string, own: readonly string[]): boolean => address.startsWith('127.') || own.includes(address);
 
-/** Returns the IP address at which other machines reach a server that listens on `bind`. */
-export async function findBoundAddress(bind: string): Promise<string | undefined> {
-  if (toLocalHost(bind) === bind) return (await lookup(bind).catch(() => undefined))?.address;
-  return listInterfaces().find(({ internal, family }) => !internal && family === 'IPv4')?.address;
+/** Bridges for containers and tunnels stay while the network is away, so they are no new address. A tunnel has no hardware address. */
+const listLinkAddresses = (): string[] =>
+  Object.entries(networkInterfaces())
+    .flatMap(([name, list = []]) => (/^(docker|br-|virbr|lxcbr|lxdbr|podman|cni)/.test(name) ? [] : list))
+    .filter(({ internal, family, mac }) => !internal && family === 'IPv4' && /[^0:]/.test(mac))
+    .map(({ address }) => address);
+
+/** Returns the IP address at which other machines reach a server that listens on `bind`. Prefers `used`, which needs no restart. */
+export async function findBoundAddress(bind: string, used: string | undefined): Promise<string | undefined> {
+  const resolve = async () => (await lookup(bind, { all: true }).catch(() => [])).map(({ address }) => address);
+  const addresses = toLocalHost(bind) === bind ? await resolve() : listLinkAddresses();
+  return addresses.find((address) => address === used && isOwn(address, listOwnAddresses())) ?? addresses[0];
 }
 
 /** Notices when this machine gets another address, for example from DHCP. It calls `find` only while something has changed. */
@@ -34,7 +42,7 @@ export function watchAddress({ clock, find, onLost, onMoved, listOwn = listOwnAd
     const own = listOwn();
     if (own.join() === settled) return;
     settled = undefined;
-    const found = await find();
+    const found = await find(used);
     if (isCancelled) return;
     if (isFirst) [used, isFirst] = [found, false];
     if (found !== undefined && found !== used && isOwn(found, own)) {

@@ -14,7 +14,7 @@ interface Parts {
 
 /** Restarts the processes that listen on an address when the machine gets another one. The user must change an IP address in `bind`. */
 export function followAddress({ bind, joined, note }: ClusterOptions, parts: Parts): Cancel {
-  const find = bind === undefined ? parts.findGossipBind : () => findBoundAddress(bind);
+  const find = bind === undefined ? parts.findGossipBind : (used?: string) => findBoundAddress(bind, used);
   if (find === undefined) return () => undefined;
   const step =
     bind !== undefined && isIP(bind) && !/^(0\.0\.0\.0|::)$/.test(bind)

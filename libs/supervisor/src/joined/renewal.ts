@@ -1,7 +1,7 @@
 import { type NodeCredential, api, problemSchema, toHttpRequest } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { CredentialError, StartError, requestHttp } from '@das/platform/basics';
-import type { ClusterOptions } from '../cluster-options.js';
+import { type ClusterOptions, isMqttUrl } from '../cluster-options.js';
 import { withApiTunnel } from '../relay/cluster-relay.js';
 
 /** The API waits 10 s for the authority (ms). */
@@ -44,6 +44,11 @@ export async function requestRenewal(
     const body: unknown = JSON.parse(await response.text());
     if (!response.ok) throw toRefusal(body);
     const reply = api.renewNode.reply.parse(body);
+    // Nothing signs this address. That is safe only for NATS, which the node recognizes by the CA.
+    if (current.natsJwt !== undefined && isMqttUrl(reply.brokerUrl))
+      throw new ReplyError(`${url} names an MQTT broker, but this node has joined a cluster with NATS`, {
+        hint: 'if the cluster has changed its broker, this machine needs a new invitation',
+      });
     return { ...reply, credential: open(reply.credential) };
   };
   const tries = via ? [withApiTunnel({ ...access, name: current.name, via }, ask)] : urls.map(ask);

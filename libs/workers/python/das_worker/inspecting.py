@@ -59,7 +59,7 @@ def fault_in(folder: str, entry: str) -> JsonObject | None:
 
 def parse_fault(source: bytes, path: str) -> JsonObject | None:
     try:
-        ast.parse(source, path)
+        ast.parse(source, NO_FILE)
     except SyntaxError as fault:
         return {**syntax_fault(fault, source.decode('utf-8', 'replace')), 'file': path}
     except (ValueError, RecursionError, MemoryError) as fault:
