@@ -69,6 +69,9 @@ export type AlertEvent = Extract<JobEvent, { event: 'alert' }>;
 /** Replaces the job ID in events about the whole cluster. The IDs of jobs begin with `j-`, so no job has this ID. */
 export const clusterEvents = 'cluster' as JobId;
 
+/** Maximum number of jobs in {@link jobsWaiting}. */
+export const waitingJobsMax = 1_000;
+
 /**
  * The reasons why jobs wait. The leader publishes the complete list when it changes, and every 5 s. So the API services know the reasons
  * without a request to the leader, and notice if there is no leader.
@@ -76,7 +79,7 @@ export const clusterEvents = 'cluster' as JobId;
 export const jobsWaiting = defineAnnouncement(
   'jobs.waiting',
   z.object({
-    jobs: z.array(z.object({ job: jobIdSchema, waiting: waitingSchema })).max(1_000),
+    jobs: z.array(z.object({ job: jobIdSchema, waiting: waitingSchema })).max(waitingJobsMax),
     wantedSlots: z.number().optional().describe('number of slots that all jobs use or wait for'),
   }),
 );

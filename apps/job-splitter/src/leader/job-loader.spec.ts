@@ -51,6 +51,7 @@ describe('reading jobs for a new leader', () => {
     });
     const loader = new JobLoader({ request } as unknown as ServiceBus);
     expect([await loader.readJobs(), await loader.readJob(record.spec.job)]).toEqual([[good], undefined]);
+    expect(loader.listSkipped()).toMatchObject([{ job: record.spec.job, waiting: { code: 'leader' } }]);
   });
 
   it.each([

@@ -5,6 +5,7 @@ import {
   loadParts,
   type JobRecord,
   type OpenPart,
+  type Waiting,
   knownNewOptions,
 } from '@das/contracts';
 import type { LoadedJob } from '@das/scheduler';
@@ -35,8 +36,20 @@ const isReadable = ({ record }: LoadedJob): boolean => record.isUnreadable !== t
 export class JobLoader {
   /** Cached size of the stored input by job, to calculate the mean size of an item. Later reads only add the sizes of new blocks. */
   readonly #sizes = new Map<JobId, StoredSize>();
+  readonly #unreadable = new Set<JobId>();
 
   constructor(private readonly bus: ServiceBus) {}
+
+  /** Returns the jobs that this leader has skipped, with the reason for their owners. */
+  listSkipped(): { readonly job: JobId; readonly waiting: Waiting }[] {
+    const text = 'The leader cannot read it; upgrade the control nodes, or cancel the job.';
+    return [...this.#unreadable].map((job) => ({ job, waiting: { code: 'leader', text } }));
+  }
+
+  #selectReadable(jobs: readonly LoadedJob[]): LoadedJob[] {
+    for (const job of jobs) if (!isReadable(job)) this.#unreadable.add(job.record.spec.job);
+    return jobs.filter(isReadable);
+  }
 
   /** Returns all readable jobs that have not ended. */
   async readJobs(): Promise<LoadedJob[]> {
@@ -47,12 +60,13 @@ export class JobLoader {
       jobs.push(...body.jobs);
       if (!body.more || body.jobs.length === 0) break;
     }
-    return jobs.filter(isReadable);
+    this.#unreadable.clear();
+    return this.#selectReadable(jobs);
   }
 
   async readJob(job: JobId): Promise<LoadedJob | undefined> {
     const { body } = await this.bus.request(loadJobs, { ...known, job });
-    return body.jobs.find(isReadable);
+    return this.#selectReadable(body.jobs)[0];
   }
 
   /** Returns the open parts of a job with their live attempts. */

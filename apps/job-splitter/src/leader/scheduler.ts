@@ -6,6 +6,7 @@ import {
   assignParts,
   expireJob,
   jobsWaiting,
+  waitingJobsMax,
   loadParts,
   stopAttempts,
   savePlan,
@@ -73,7 +74,8 @@ export class Scheduler {
   #publishWaiting(): void {
     const { bus, clock } = this.context;
     const now = clock.monotonic();
-    const jobs = listWaiting(this.#state.assigner, now, clock.now());
+    const known = listWaiting(this.#state.assigner, now, clock.now());
+    const jobs = [...known, ...this.#loader.listSkipped()].slice(0, waitingJobsMax);
     const text = jobs.map(({ job, waiting }) => `${job} ${waiting.text}`).join('\n');
     if (text === this.#waiting.text && now - this.#waiting.at < waitingMs) return;
     this.#waiting = { text, at: now };

@@ -1,4 +1,4 @@
-import { type Waiting, calculateStartGapMs, explainPause } from '@das/contracts';
+import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import {
   awaitsNewNodes,
@@ -25,9 +25,6 @@ export interface WaitingJob {
   readonly waiting: Waiting;
 }
 
-/** Maximum number of jobs in one message. The oldest jobs are first. */
-const jobsMax = 1_000;
-
 /** Data about the cluster, which is the same for all jobs. */
 export interface WaitingContext {
   /** Current time on the monotonic clock (ms). */
@@ -51,7 +48,7 @@ export function listWaiting(state: AssignerState, now: number, epochMs: number):
   const waiting: WaitingJob[] = [];
   const context = createWaitingContext(state, now, epochMs);
   for (const job of state.jobs.values()) {
-    if (waiting.length >= jobsMax) break;
+    if (waiting.length >= waitingJobsMax) break;
     const reason = explainWaiting(state, job, context);
     if (reason !== undefined) waiting.push({ job: job.record.spec.job, waiting: reason });
   }
