@@ -19,7 +19,7 @@ const listOwnAddresses = (): string[] =>
   Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
 const isOwn = (address: string, own: readonly string[]): boolean => address.startsWith('127.') || own.includes(address);
 
-/** Bridges for containers and tunnels stay while the network is away, so they are no new address. A tunnel has no hardware address. */
+/** Bridges for containers and tunnels stay while the network is unavailable, so they are no new address. A tunnel has no hardware address. */
 const listLinkAddresses = (): string[] =>
   Object.entries(networkInterfaces())
     .flatMap(([name, list = []]) => (/^(docker|br-|virbr|lxcbr|lxdbr|podman|cni)/.test(name) ? [] : list))
