@@ -8,4 +8,4 @@ export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
 export { createRenewal, renewNodeCredential } from './renewal.js';
 export { formatCreds } from './nats-claims.js';
-export { recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';
+export { readRevokedKeys, recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';

@@ -8,11 +8,20 @@ import type { Authority } from './authority.js';
 import { isIntactAccount } from './nats-claims.js';
 import { listRevokedKeys } from './nats-server.js';
 
+/** Returns the keys in the durable record of a NATS server. A missing record has none. @throws other file system errors. */
+export async function readRevokedKeys(natsFolder: string): Promise<string[]> {
+  const names = await readdir(join(natsFolder, 'revoked')).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  return names.filter((name) => natsKeySchema.safeParse(name).success);
+}
+
 /** Adds keys to the durable record in the folder of a NATS server. Returns all recorded keys. @throws file system errors. */
 export async function recordRevokedKeys(natsFolder: string, keys: readonly string[]): Promise<string[]> {
   const folder = join(natsFolder, 'revoked');
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const known = new Set((await readdir(folder)).filter((name) => natsKeySchema.safeParse(name).success));
+  const known = new Set(await readRevokedKeys(natsFolder));
   const added = keys.filter((key) => !known.has(key));
   for (const key of added) createFileSync(join(folder, natsKeySchema.parse(key)), '');
   return [...known, ...added];

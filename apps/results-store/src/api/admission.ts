@@ -86,10 +86,10 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   async #renew(path: string, request: RequestOf<typeof renewCredential>): Promise<ReplyOf<typeof renewCredential>> {
-    const { loadAuthority, recordRevokedKeys, renewNodeCredential } = await import('@das/authority');
+    const { loadAuthority, readRevokedKeys, renewNodeCredential } = await import('@das/authority');
     const { node } = await this.store.findNode({ name: request.node });
     // A backup from before a removal brings the row back.
-    const revoked = await recordRevokedKeys(join(this.settings.DAS_HOME, 'nats'), []).catch((): string[] => []);
+    const revoked = await readRevokedKeys(join(this.settings.DAS_HOME, 'nats'));
     const known = node && revoked.includes(node.natsKey) ? undefined : node;
     return renewNodeCredential(await loadAuthority(path), request, known, this.#createTerms());
   }
