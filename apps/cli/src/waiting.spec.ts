@@ -21,10 +21,20 @@ describe('a command that waits', () => {
    * Runs a command whose request `route` gets its `body` only after the command has searched for a reason five times. Returns its notes
    * about waiting.
    */
-  async function waitIn(words: string, route: string, body: string, reasons: string[], job: () => object) {
+  async function waitIn(
+    words: string,
+    route: string,
+    body: string,
+    reasons: string[],
+    job: () => object,
+    first?: string,
+  ) {
     let held: ServerResponse | undefined;
     let checks = 0;
-    stub.routes[route] = (_, response) => void (held = response);
+    stub.routes[route] = (_, response) => {
+      held = response;
+      if (first !== undefined) response.write(first);
+    };
     stub.routes['GET /v1/jobs/j-1/output?follow=1'] ??= (_, response) => response.end();
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(checks < 5 ? job() : ended));
     stub.routes['GET /health/ready'] = (_, response) => {
@@ -58,6 +68,14 @@ describe('a command that waits', () => {
   ])('reports once that NATS is unavailable: das %s, during %s', async (words, route, body) => {
     const notes = await waitIn(words, route, body, ['bus: not connected'], () => view('running'));
     expect(notes).toEqual(['note: waiting: The node has no connection to the message bus.']);
+  });
+
+  it('does not repeat a reason that the scheduler has announced', async () => {
+    const note = { event: 'note', job: 'j-1', at: 1, message: `no node can run this job now. ${waiting.text}` };
+    // The reason appears only after the command has had two rounds to read the note.
+    let asked = 0;
+    const job = () => view('running', { items, ...(++asked > 2 && { waiting }) });
+    expect(await waitIn('run job.py --range 0:3', events, end, [], job, sse(note))).toEqual([]);
   });
 
   it('prints no note while the job has slots whose workers start', async () => {

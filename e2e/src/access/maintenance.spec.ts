@@ -92,7 +92,7 @@ it('completes a job from a backup that was taken while it ran, with its code and
   const ports = await readPorts('old');
   await rm(join(folder, 'old'), { recursive: true });
   expect(statSync(join(folder, 'running.tar.gz')).mode & 0o777).toBe(0o600);
-  await das('new', 'restore', '../running.tar.gz');
+  expect(await das('new', 'restore', '../running.tar.gz')).toMatch(/^restored 1 job in .* up`$/);
   expect(readdirSync(join(folder, 'new/objects'))).toHaveLength(1);
   expect(await readPorts('new')).toEqual(ports);
   await das('new', 'up', '--detach');

@@ -162,7 +162,7 @@ describe('a cluster with jobs, files and a joined node', () => {
     const home = ['--home', join(folder, 'restored')];
     await das('other', ...home, 'restore', join(folder, 'backup.tar.gz'));
     expect(await readdir(join(folder, 'restored', 'gossip'))).toContain('node-1.keyring');
-    await serve('other', ...home, 'up');
+    await serve('other', ...home, 'up', '--bind', '127.0.0.1');
     await das('other', ...home, 'files', job, '--output-dir', join(folder, 'again'));
     expect((await readFile(join(folder, 'again', 'copy.bin'))).equals(content)).toBe(true);
   });

@@ -76,7 +76,7 @@ export class ClusterClient extends Client<Reply> {
         refused ??= explainCertificateError(url, thrown);
         if (allTried) this.#checkRetry(thrown, began, limitMs, refused);
         this.leaveNode(url);
-        if (allTried) await this.pause(roundPauseMs);
+        if (allTried) await Promise.all([this.pause(roundPauseMs), this.findMovedNodes()]);
       }
     }
   }
@@ -119,6 +119,18 @@ export class ClusterClient extends Client<Reply> {
   /** Creates the error for a cluster in which no node has ever responded. */
   protected createNoClusterError(reason: string): NoClusterError {
     return new NoClusterError(`no cluster at [${this.#urls.join(', ')}] (${reason})`);
+  }
+
+  /** Called while no node responds. A subclass with a source of addresses reads it again, and calls {@link replaceUrls}. Never rejects. */
+  protected findMovedNodes(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Forgets the addresses `old`, and sends the next request to the first of `fresh`, which must not be empty. */
+  protected replaceUrls(old: readonly string[], fresh: readonly string[]): void {
+    const kept = this.#urls.filter((url) => !old.includes(url) && !fresh.includes(url));
+    this.#urls.splice(0, Infinity, ...fresh, ...kept);
+    this.#at = 0;
   }
 
   pause(ms: number): Promise<void> {

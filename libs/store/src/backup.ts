@@ -4,5 +4,5 @@ export { checkBackup, raiseFences, restoreBackup } from './backup/restore-backup
 export { type Reseal, replaceStoredSecrets } from './backup/replace-secrets.js';
 export { checkClusterIsStopped, keepExpiredJobs, listAccess } from './backup/stopped-cluster.js';
 export { copyDatabase } from './backup/copy-database.js';
-export { useDatabase } from './backup/session.js';
+export { countStoredJobs, useDatabase } from './backup/session.js';
 export { copyObjectsIntoDatabase } from './backup/copy-objects.js';

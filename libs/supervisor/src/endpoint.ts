@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { DasError, UsageError, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
-import { type Trust, splitPin } from '@das/platform/basics';
+import { type Trust, computePin, splitPin } from '@das/platform/basics';
 import { createHomeAgent } from './client/home-agent.js';
 import { findPinnedCa, readCaFile } from './client/trust.js';
 import { checkNotElsewhere, findSupervisor, getStateFile, listRunningUrls, readState } from './cluster-state.js';
@@ -153,12 +153,22 @@ export async function addTrust(found: Endpoint, env: Surroundings['env']): Promi
   return { ...found, token, ca: pinned };
 }
 
-/** Returns the login if a command without an address uses it: the home is not named by `--home`, and has no cluster with a token. */
+/** Returns the login if a command without an address uses it: the home has no running cluster with a token. */
 export async function findUsedLogin(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
-  const login = options.home === undefined ? await readLogin(io.env) : undefined;
+  const login = options.home === undefined ? await readLogin(io.env) : await findLoginOfJoined(options, io);
   const home = login && resolveOwnHome(options, io);
   if (home === undefined || resolveToken(home, io.env) === undefined) return login;
   return (await findSupervisor(home).catch(() => 'elsewhere')) === undefined ? login : undefined;
+}
+
+/** `--home` names a cluster. A home that has joined has no token, so it uses a login, but only one at that cluster. */
+async function findLoginOfJoined(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
+  const home = resolveOwnHome(options, io);
+  if (home === undefined || resolveToken(home, {}) !== undefined) return undefined;
+  const ca = await readHomeCa(getJoinHome(findHome(options, io)));
+  if (ca === undefined) return undefined;
+  const login = await readLogin(io.env);
+  return login?.ca !== undefined && computePin(login.ca) === computePin(ca) ? login : undefined;
 }
 
 async function locateGiven(urls: string[], options: EndpointOptions, io: Surroundings): Promise<Endpoint> {

@@ -1,6 +1,10 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { NoClusterError } from '@das/client';
 import { api } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
+import { identify, identifyMachine, resolveEndpoint } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';
 import { CliClient, withJobHint } from './cli-client.js';
 
@@ -24,6 +28,25 @@ describe('the client of a command', () => {
     await expect(client.call(api.listJobs, {})).rejects.toThrow(
       `the cluster at ${url} rejected the token from /home/me/.das/token`,
     );
+  });
+
+  it('follows the cluster of its home to a new address', async () => {
+    const [home, self] = [createTestFolder(), await identify(process.pid)];
+    const start = async (): Promise<string> => {
+      const rest = await serve((_, response) => response.end('{"nodes":[]}'));
+      const nodes = [{ name: 'node-1', state: 'ready', process: self, rest }];
+      const state = { version: 1, state: 'ready', supervisor: self, tokenFile: '', nodes, machine: identifyMachine() };
+      writeFileSync(join(home, 'cluster.json'), JSON.stringify(state));
+      return rest;
+    };
+    await start();
+    const client = new CliClient(await resolveEndpoint({ home }, { cwd: home, env: {} }), new SystemClock());
+    await client.call(api.listNodes, {});
+    closeTestServers();
+    const moved = await start();
+    await client.call(api.listNodes, {});
+    expect(client.urls).toEqual([moved]);
+    closeTestServers();
   });
 
   it('says that the job is not lost if no node responds', async () => {

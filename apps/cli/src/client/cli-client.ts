@@ -2,12 +2,12 @@ import { type HttpInit, type Reply, ClusterClient, NoClusterError, ProblemError 
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp } from '@das/platform/basics';
 import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
-import type { Endpoint } from './endpoint.js';
+import { type Endpoint, resolveEndpoint } from './endpoint.js';
 
 /** The client of a command. Its errors name the commands, flags and variables with which the user can solve the problem. */
 export class CliClient extends ClusterClient {
   constructor(
-    readonly endpoint: Endpoint,
+    public endpoint: Endpoint,
     clock: Clock,
     note?: (message: string) => void,
   ) {
@@ -33,6 +33,18 @@ export class CliClient extends ClusterClient {
       : 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
     const { field: _field, expected: _expected, ...rest } = error.problem;
     return new ProblemError({ ...rest, detail, hint });
+  }
+
+  /** The cluster of a home may return at another address, or with TLS. */
+  protected override async findMovedNodes(): Promise<void> {
+    const path = this.endpoint.home?.path;
+    if (path === undefined) return;
+    // A home that cannot be read is like one without a cluster, and the caller already reports that.
+    const found = await resolveEndpoint({ home: path }, { cwd: path, env: {} }).catch(() => undefined);
+    const { urls, ca } = this.endpoint;
+    if (found?.home?.isSupervised !== true || found.urls.every((url) => urls.includes(url))) return;
+    this.endpoint = { ...this.endpoint, urls: found.urls, ca: ca ?? found.ca };
+    this.replaceUrls(urls, found.urls);
   }
 
   protected override createNoClusterError(reason: string): NoClusterError {

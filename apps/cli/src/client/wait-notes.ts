@@ -29,6 +29,8 @@ interface Wait {
   readonly job?: JobView;
   /** Aborts when the user has asked the command to end, which then must not outlast an outage. */
   readonly interrupted?: AbortSignal;
+  /** Returns whether the user has just read this reason in another note. */
+  readonly isKnown?: (reason: string) => boolean;
   /** @default the function of the client */
   readonly note?: (message: string) => void;
 }
@@ -69,7 +71,8 @@ class WaitNotes {
       if (signal.aborted) return;
       // The text of `placement` names the cause, such as an allocator that has paused.
       const isNew = reason?.code !== last?.code || (reason?.code === 'placement' && reason.text !== last?.text);
-      if (reason !== undefined && isNew) (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
+      if (reason !== undefined && isNew && !wait.isKnown?.(reason.text))
+        (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
       last = reason;
     }
   }

@@ -1,4 +1,12 @@
-import { findSupervisor, waitUntil, isAlive, readState, removeState, signalProcess } from '@das/supervisor';
+import {
+  findSupervisor,
+  waitUntil,
+  isAlive,
+  readHomeRecord,
+  readState,
+  removeState,
+  signalProcess,
+} from '@das/supervisor';
 import { resolveHomes } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
@@ -18,9 +26,17 @@ export async function stopCluster(context: Context): Promise<void> {
   // If this machine has only joined, the cluster of a shared home runs elsewhere and continues.
   const isJoinedOnly = hasLeft && (await readState(homes.up)) === undefined;
   if (isJoinedOnly) return context.print({ home: homes.join, stopped: true }, `stopped the node in ${homes.join}`);
-  const stopped = (await stopSupervisor(context, homes.up)) || hasLeft;
-  const text = stopped ? `stopped the cluster in ${homes.up}` : `no cluster runs in ${homes.up}`;
+  const parts = hasLeft ? [`the node in ${homes.join}`] : [];
+  if (await stopSupervisor(context, homes.up)) parts.push(`the ${await nameContent(homes.up)} in ${homes.up}`);
+  const stopped = parts.length > 0;
+  const text = stopped ? `stopped ${parts.join(' and ')}` : `no cluster runs in ${homes.up}`;
   await context.print({ home: homes.up, stopped }, text);
+}
+
+/** In a container, `das join` uses the same folder as `das up`. */
+async function nameContent(home: string): Promise<'node' | 'cluster'> {
+  const record = await readHomeRecord(home).catch(() => undefined);
+  return record?.joined !== undefined && record.up === undefined ? 'node' : 'cluster';
 }
 
 /** Stops the supervisor of a home. Returns false if none runs, and then deletes the state that a killed one has left. */

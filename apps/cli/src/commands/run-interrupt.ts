@@ -84,7 +84,9 @@ export class RunInterrupt {
   /** Returns the error with which the command ends. If an outage has prevented a cancellation, tells the user and stops its request. */
   explain(thrown: unknown): unknown {
     if (!this.pressed.aborted || this.#job === undefined || !(thrown instanceof NoClusterError)) return thrown;
-    this.#leave(`no node responds, so the job may continue; cancel it later with \`das cancel ${this.#job}\``);
+    this.#leave(
+      `no node responds, so the job may continue; cancel it later with \`das cancel ${this.#job}\`, or get its output with \`das results ${this.#job}\``,
+    );
     return this.signal.reason;
   }
 

@@ -26,7 +26,13 @@ export async function watchJob(
   const json = options.json === true;
   // A progress bar would overwrite the results.
   const view = createProgressView({ terminal: io.terminal && options.follow !== true, json, writeErr: io.err, clock });
-  const show = (event: JobEvent): void => view.showEvent(event);
+  let lastNote = '';
+  const show = (event: JobEvent): void => {
+    if (event.event === 'note') lastNote = event.message;
+    view.showEvent(event);
+  };
+  // The scheduler announces some waits itself.
+  const isKnown = (reason: string): boolean => !lastNote.startsWith('waiting: ') && lastNote.endsWith(reason);
   const stalls = new StallWatch(clock, () => client.call(api.getJob, { job: job.id }, { signal }), show);
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {
@@ -41,7 +47,7 @@ export async function watchJob(
     return followJob(client, job.id, onEvent, signal, options.quiet === true ? undefined : stderr.full);
   };
   try {
-    return await withWaitNotes({ client, job, note, ...wait }, follow());
+    return await withWaitNotes({ client, job, note, isKnown, ...wait }, follow());
   } finally {
     stderr.flush();
     stalls.close();

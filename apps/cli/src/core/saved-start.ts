@@ -39,6 +39,12 @@ export function describeIgnoredBind({ DAS_BIND: wanted }: Env, bind = '127.0.0.1
   return [`DAS_BIND has no effect on this command, so the nodes listen on ${bind}; use --bind ${wanted} instead`];
 }
 
+/** Returns the steps for other machines if the nodes no longer listen on the address of the last start. */
+export function describeNewAddress(last = '127.0.0.1', bind = '127.0.0.1'): string | undefined {
+  if (['0.0.0.0', '::', last].includes(bind)) return undefined;
+  return `the address changes from ${last} to ${bind}; machines that use the old one need \`das join NEW_URL\` or \`das login NEW_URL\`, with the URL of a node below`;
+}
+
 /** Returns what a start loses if it has only the `given` settings and not the `saved` ones. Undefined if it still finds all data. */
 export function describeForgottenData(saved: Env, given: Env): string | undefined {
   const find = (env: Env, name: string) => [name, `${name}_FILE`].find((known) => env[known] !== undefined);

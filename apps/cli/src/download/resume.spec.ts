@@ -75,7 +75,10 @@ describe('das run during an outage of an hour', () => {
 
   it('ends after Ctrl-C, and says that the job is not cancelled', async () => {
     startOutage((minute) => minute === 40 && stub.interrupt?.());
-    expect(await run()).toMatchObject({ code: 130, err: expect.stringContaining('later with `das cancel j-1`') });
+    expect(await run()).toMatchObject({
+      code: 130,
+      err: expect.stringMatching(/later with `das cancel j-1`.*`das results j-1`/),
+    });
   });
 
   it('ends after the deadline of the job', async () => {

@@ -100,11 +100,11 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
-    const { role, revokedKeys } = await this.store.removeNode(request);
+    const { role, revokedKeys, wasRemoved } = await this.store.removeNode(request);
     const isRevoked = await this.#revoke(path, revokedKeys);
     // A control node has seen the sessions of its browsers.
     if (role !== 'worker') await this.store.endSessions({ hash: 'all' });
-    return { role, isRevoked };
+    return { role, isRevoked, wasRemoved };
   }
 
   /** Returns false if the broker does not know the keys, because it has a shared password. */

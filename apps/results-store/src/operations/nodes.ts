@@ -71,7 +71,8 @@ export const removeNode: StoreOperation<'removeNode'> = (db, { name, proof }) =>
       sql`update tokens set revoked_at = ${now} where id = ${newest?.invitation ?? null} and revoked_at is null`,
     );
     const removed = await entities.findBy(NodeEntity, { removed_at: Not(IsNull()), temporary: IsNull() });
-    return { role, revokedKeys: removed.map((node) => node.nats_key) };
+    const wasRemoved = newest!.removed_at !== null && newest!.temporary === null;
+    return { role, revokedKeys: removed.map((node) => node.nats_key), ...(wasRemoved && { wasRemoved }) };
   });
 
 /** A node repeats its report, so the commit waits neither for the disk nor for a standby. */

@@ -130,7 +130,7 @@ export class JoiningController {
     const key = Buffer.from(createRandomKey(gossipKeyBytes)).toString('base64');
     const warnings = listRemainingAccess({ name, ...body }, nodes);
     if (body.role !== 'authority') warnings.push(...(await this.rotation.replace(key, name)));
-    return { name, role: body.role, warnings };
+    return { name, role: body.role, warnings, wasRemoved: body.wasRemoved };
   }
 
   /** Returns the key that signs the invitation. A token of a user is not enough, because every node with a store can create one. */
@@ -161,7 +161,7 @@ export class JoiningController {
   #requireCredential() {
     if (this.credential.current) return this.credential.current;
     throw new Fault('REQUEST_INVALID', 'this cluster is private, so machines cannot join it', {
-      hint: 'run das down, and das up --bind ADDR with an address that the machines reach',
+      hint: 'run das down, and das up --bind ADDR with an address that the machines reach; a loopback address also needs DAS_TLS=on',
     });
   }
 }

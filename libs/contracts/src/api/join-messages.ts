@@ -46,7 +46,11 @@ export const issueCredential = defineOperation('authority.issue', joinRequestSch
 export const expelNode = defineOperation(
   'authority.expel',
   removeNode.request,
-  z.object({ role: nodeRoleSchema, isRevoked: z.boolean().describe('false if the broker has a shared password') }),
+  z.object({
+    role: nodeRoleSchema,
+    isRevoked: z.boolean().describe('false if the broker has a shared password'),
+    wasRemoved: z.literal(true).optional(),
+  }),
 );
 
 /** Revokes the NATS key of a token, if the token is revoked. NATS then closes the connections of this key. */

@@ -89,5 +89,6 @@ export const removeNode = defineRoute({
     name: nodeIdSchema,
     role: nodeRoleSchema,
     warnings: z.array(text).describe('access that the machine still has, and how to end it'),
+    wasRemoved: z.literal(true).optional().describe('an admin has removed the node before'),
   }),
 });

@@ -106,6 +106,7 @@ export const removeNode = defineOperation(
   z.object({
     role: nodeRoleSchema,
     revokedKeys: z.array(natsKeySchema).describe('keys of all nodes that an admin has removed'),
+    wasRemoved: z.literal(true).optional().describe('an admin has removed the node before'),
   }),
   { from: 'authority' },
 );

@@ -27,6 +27,13 @@ export const originSchema = z.object({
 /** The format of the entries that this version writes. */
 export const backupFormat = 1;
 
+/** The options and settings of `das up` with which other machines reach the cluster. None of them is secret or names a file. */
+const reachSchema = z.object({
+  options: z.object({ bind: z.string().regex(/^[\w.:%-]{1,255}$/), relayPort: z.string().max(20) }).partial(),
+  settings: z.object({ DAS_TLS: z.string().max(20), DAS_TLS_NAMES: z.string() }).partial(),
+  omitted: z.array(z.string().regex(/^\w+$/)).describe('names of the other settings'),
+});
+
 /** The first entry of a backup. */
 export const manifestSchema = z.object({
   ...originSchema.shape,
@@ -34,6 +41,7 @@ export const manifestSchema = z.object({
   storage: z.string().describe('DAS_OBJECTS of the cluster'),
   natsPort: port.optional(),
   restPorts: z.record(z.string(), port).optional().describe('by the name of the node'),
+  reach: reachSchema.optional(),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 export const manifestName = 'manifest.json';

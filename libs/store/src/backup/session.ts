@@ -62,6 +62,11 @@ export async function* listOuterObjects(
   }
 }
 
+/** Returns the number of jobs in the database, including ended ones. */
+export async function countStoredJobs(db: pg.Client): Promise<number> {
+  return (await db.query<{ jobs: number }>('select count(*)::int as jobs from jobs')).rows[0]!.jobs;
+}
+
 /** Records the time of the last backup, for `das doctor`. */
 export async function recordBackup(db: pg.Client, createdAt: number): Promise<void> {
   await db.query(

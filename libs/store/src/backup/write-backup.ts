@@ -20,8 +20,8 @@ export interface BackupOptions {
   readonly allObjects: boolean;
   /** The contents of secret files, by their path in the home. */
   readonly secrets: ReadonlyMap<string, Buffer>;
-  /** Joined machines and logins find a restored cluster only at these ports. */
-  readonly ports?: Pick<Manifest, 'natsPort' | 'restPorts'>;
+  /** Joined machines and logins find a restored cluster only at this address. */
+  readonly address?: Pick<Manifest, 'natsPort' | 'restPorts' | 'reach'>;
   readonly signal?: AbortSignal;
 }
 
@@ -34,13 +34,13 @@ export type ObjectCounts = Record<'included' | 'omitted' | 'missing', number>;
  * @throws BackupError; errors of the database and of the file system.
  */
 export async function writeBackup(db: pg.Client, options: BackupOptions): Promise<ObjectCounts> {
-  const { file, storage, ports, signal } = options;
+  const { file, storage, address, signal } = options;
   if (existsSync(file)) throw new BackupError(`${file} exists already`, { hint: 'choose another name' });
   if (!existsSync(dirname(file)))
     throw new BackupError(`the folder ${dirname(file)} does not exist`, { hint: 'create it, or choose another path' });
   await db.query('begin isolation level repeatable read read only');
   const origin = { format: backupFormat, version: softwareVersion };
-  const manifest = { ...origin, ...(await readContents(db)), storage, ...ports };
+  const manifest = { ...origin, ...(await readContents(db)), storage, ...address };
   const counts = { included: 0, omitted: 0, missing: 0 };
   const partial = `${file}.${process.pid}.partial`;
   try {

@@ -51,11 +51,13 @@ export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof
   const all = [...context.data.nodes.values()];
   const node = all.findLast((one) => one.name === name);
   const role = checkRemoval(name, node?.role);
+  const wasRemoved = node!.isRemoved && !node!.temporary;
   if (role === 'authority') context.data.nodes.delete(node!.natsKey);
   else Object.assign(node!, { isRemoved: true, temporary: undefined });
   if (node!.invitation !== undefined) revokeToken(context, { proof, id: node!.invitation });
   return {
     role,
+    ...(wasRemoved && { wasRemoved }),
     revokedKeys: all.filter(({ isRemoved, temporary }) => isRemoved && !temporary).map(({ natsKey }) => natsKey),
   };
 };

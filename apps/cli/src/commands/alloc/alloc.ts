@@ -83,7 +83,9 @@ async function connectToHome(context: Context, home: string): Promise<CliClient>
     throw new UsageError(`allocators are part of \`das up\`, which does not run in ${home}`, { hint });
   const client = new CliClient(await resolveEndpoint({ home }, { cwd: io.cwd, env: {} }), clock);
   if (!client.current.startsWith('https:'))
-    throw new UsageError('this cluster is private, so machines cannot join it', { hint });
+    throw new UsageError('this cluster is private, so machines cannot join it', {
+      hint: `${hint}; a loopback address also needs DAS_TLS=on`,
+    });
   if (!isReachable(up.options)) context.note(`only this machine can reach the cluster; ${hint}`);
   return client;
 }

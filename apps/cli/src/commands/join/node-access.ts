@@ -55,5 +55,5 @@ export async function removeNode(context: Context, node: string): Promise<void> 
   const removed = await (await context.createClient()).call(api.removeNode, { node });
   for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
   context.note('its home may still have input files of jobs');
-  await context.print(removed, `removed ${removed.name}`);
+  await context.print(removed, removed.wasRemoved ? `${removed.name} was already removed` : `removed ${removed.name}`);
 }

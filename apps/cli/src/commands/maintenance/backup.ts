@@ -5,6 +5,7 @@ import { formatBytes, toIsoString } from '@das/kernel';
 import {
   checkBackup,
   checkClusterIsStopped,
+  countStoredJobs,
   keepExpiredJobs,
   raiseFences,
   restoreBackup,
@@ -20,13 +21,15 @@ import {
   readServerRecord,
   updateHomeRecord,
 } from '@das/supervisor';
-import type { GlobalOptions } from '../../client/endpoint.js';
+import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { formatCount, formatShellWords } from '../../core/format.js';
+import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
+import { selectSettings } from '../../core/saved-start.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
+import { placeSettings, selectReach, suggestStart } from './restored-start.js';
 
 /** `das backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
 export async function backUp(
@@ -49,21 +52,29 @@ export async function backUp(
   }
   const file = resolve(context.io.cwd, path);
   const secrets = hasSecrets ? await readSecrets(home, context) : new Map<string, Buffer>();
-  const { natsPort, restPorts } = await readHomeRecord(home);
-  const wanted = { file, storage, allObjects, secrets, ports: { natsPort, restPorts } };
-  const objects = await runOnDatabase(context, (url, signal) =>
-    useDatabase(url, (db) => writeBackup(db, { ...wanted, signal })),
+  const { natsPort, restPorts, up } = await readHomeRecord(home);
+  const wanted = { file, storage, allObjects, secrets, address: { natsPort, restPorts, reach: up && selectReach(up) } };
+  const [objects, jobs] = await runOnDatabase(context, (url, signal) =>
+    useDatabase(url, async (db) => [await writeBackup(db, { ...wanted, signal }), await countStoredJobs(db)] as const),
   );
-  if (objects.omitted > 0) context.note(`objects of ended jobs omitted: ${objects.omitted}; --objects includes them`);
+  if (objects.omitted > 0)
+    context.note(
+      `the backup omits the output files, input files and code of ended jobs (${formatCount(objects.omitted, 'object')}); --objects includes them`,
+    );
   if (objects.missing > 0) context.note(`objects that are missing in ${storage} and in the backup: ${objects.missing}`);
   const { size: bytes } = await stat(file);
-  await context.print({ file, bytes, objects }, `wrote ${file} (${formatBytes(bytes)})`);
+  await context.print(
+    { file, bytes, jobs, objects },
+    `wrote ${file} (${formatCount(jobs, 'job')}, ${formatBytes(bytes)})`,
+  );
 }
 
-/** A machine that uses a cluster elsewhere often has the home of an earlier trial. Its backup would look like the wanted one. */
-async function noteOtherCluster({ options, io, note }: Context, home: string): Promise<void> {
-  const urls = io.env['DAS_URL'] || (await findUsedLogin(options, io))?.urls.join();
-  if (urls) note(`this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
+/** A machine that uses or has joined a cluster elsewhere often has the home of an earlier trial. Its backup would look like the wanted one. */
+async function noteOtherCluster({ options, io }: Context, home: string): Promise<void> {
+  const { joined } = await readHomeRecord(resolveHomes(options, io).join);
+  const urls = io.env['DAS_URL'] || ((await findUsedLogin(options, io))?.urls.join() ?? joined?.url);
+  if (urls)
+    io.err(`warning: this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
 }
 
 /** `das restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
@@ -77,11 +88,11 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   const manifest = await checkBackup(file);
   checkStorage(manifest.storage, storage);
   createHome(home);
-  const objects = await runOnDatabase(context, (url, signal) =>
+  const [objects, jobs] = await runOnDatabase(context, (url, signal) =>
     useDatabase(url, async (db) => {
       const counts = await restoreBackup(db, { file, manifest, home, storage, signal });
       noteKeptJobs(context, await keepExpiredJobs(db));
-      return counts;
+      return [counts, await countStoredJobs(db)] as const;
     }),
   ).catch(async (thrown: unknown) => {
     // If another command has taken the home, the folder is its database.
@@ -90,11 +101,10 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
     throw thrown;
   });
   if (storage.startsWith('/')) await mkdir(storage, { recursive: true, mode: 0o700 });
-  const settings = Object.entries(withNodeSettings(context).io.env).flatMap(([name, value]) =>
-    value && /^DAS_(DATABASE_URL|DATABASE_URL_FILE|OBJECTS|PG_BIN)$/.test(name) ? [[name, value] as const] : [],
-  );
-  const { natsPort, restPorts } = manifest;
-  await updateHomeRecord(home, { natsPort, restPorts, up: { options: {}, settings: Object.fromEntries(settings) } });
+  const { natsPort, restPorts, reach } = manifest;
+  const places = Object.entries(withNodeSettings(context).io.env).filter(([name]) => placeSettings.test(name));
+  const settings = selectSettings({ ...reach?.settings, ...Object.fromEntries(places) });
+  await updateHomeRecord(home, { natsPort, restPorts, up: { options: reach?.options ?? {}, settings } });
   if (objects.lost > 0)
     context.note(`objects that the backup lacks: ${objects.lost}; unfinished jobs need ${objects.needed} of them`);
   if (!existsSync(join(home, 'token')))
@@ -103,9 +113,8 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
     `tokens and nodes have the state of ${toIsoString(manifest.createdAt)}: repeat later revocations, and let later machines join again`,
   );
   context.note('stop the old cluster before the start; otherwise both clusters run the unfinished jobs');
-  context.note('other machines find the cluster only at its old address, so give das up the old --bind');
-  const start = formatShellWords(['das', ...(context.options.home === undefined ? [] : ['--home', home]), 'up']);
-  await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`${start}\``);
+  const start = await suggestStart(context, home, reach);
+  await context.print({ home, jobs, objects }, `restored ${formatCount(jobs, 'job')} in ${home}; ${start}`);
 }
 
 function noteKeptJobs({ note }: Context, kept: Awaited<ReturnType<typeof keepExpiredJobs>>): void {

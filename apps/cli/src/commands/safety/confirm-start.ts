@@ -2,6 +2,7 @@ import { computePin } from '@das/platform/basics';
 import { type Homes, findSupervisor, getTokenFile, readHomeCa, readHomeRecord, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 
 /** Asks before DAS_TOKEN replaces the token of a home. The variable may be meant for another cluster. @throws UsageError. */
@@ -11,6 +12,19 @@ export async function confirmOtherToken(context: Context<ConfirmOptions>, home: 
   await confirmLoss(
     context,
     `DAS_TOKEN would overwrite the admin token in ${getTokenFile(home)}, which stored jobs need to decrypt their --env; unset it to keep that token`,
+  );
+}
+
+/** Asks before the first `das up` in a home that has joined a cluster. Its user probably wants to start that node. @throws UsageError. */
+export async function confirmSecondCluster(context: Context<ConfirmOptions>, homes: Homes): Promise<void> {
+  if (resolveToken(homes.up, {}) !== undefined) return;
+  // `--reset` also replaces a record that is refused.
+  const joined = (await readHomeRecord(homes.join).catch(() => undefined))?.joined;
+  if (joined === undefined) return;
+  const join = formatHomeCommand(context, homes.up, 'join', '--detach');
+  await confirmLoss(
+    context,
+    `this machine is the node ${joined.name} of the cluster at ${joined.url}, and \`${join}\` starts that node; \`das up\` would start a second, empty cluster`,
   );
 }
 

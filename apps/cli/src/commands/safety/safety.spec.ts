@@ -1,15 +1,23 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createAuthority } from '@das/authority';
 import { computePin } from '@das/platform/basics';
-import { updateHomeRecord } from '@das/supervisor';
+import { findUsedLogin, getJoinHome, updateHomeRecord, writeLogin } from '@das/supervisor';
 import { createContext } from '../../context.js';
 import type { ProcessIo } from '../../process-io.js';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 import { confirmOtherCluster } from './confirm-start.js';
 
 const stub = StubCluster.forTests();
+const joined = {
+  url: 'https://a:1',
+  invitation: 'i',
+  name: 'w',
+  role: 'worker',
+  brokerUrl: '',
+  gossipLabel: '',
+} as const;
 
 describe('a command that destroys data', () => {
   let destroyed: number;
@@ -59,14 +67,6 @@ describe('a command that destroys data', () => {
 
 it('asks before a join replaces the credential of another cluster, but not after a rotation or for a new address', async () => {
   const { certificate } = (await createAuthority(0)).ca;
-  const joined = {
-    url: 'https://a:1',
-    invitation: 'i',
-    name: 'w',
-    role: 'worker',
-    brokerUrl: '',
-    gossipLabel: '',
-  } as const;
   const confirm = (url: string, pin: string) =>
     confirmOtherCluster(createContext({} as ProcessIo, {}), stub.cwd, { url, pin });
   await confirm('https://b:1', 'other');
@@ -81,6 +81,39 @@ it('asks before DAS_TOKEN overwrites the token of a home', async () => {
   writeFileSync(join(stub.cwd, 'token'), 'old\n');
   const { code, err } = await stub.das(['up', '--home', stub.cwd], { DAS_TOKEN: 'new' });
   expect([code, err]).toEqual([2, expect.stringContaining('would overwrite the admin token')]);
+});
+
+describe('a home that has joined a cluster', () => {
+  beforeEach(async () => {
+    mkdirSync(getJoinHome(stub.cwd), { recursive: true, mode: 0o700 });
+    await updateHomeRecord(getJoinHome(stub.cwd), { joined });
+  });
+
+  it('asks before das up starts a second cluster, and names das join', async () => {
+    const { code, err } = await stub.das(['--home', stub.cwd, 'up', '--detach'], {});
+    expect([code, err]).toEqual([
+      2,
+      expect.stringContaining(`\`das --home ${stub.cwd} join --detach\` starts that node`),
+    ]);
+  });
+
+  it('warns that its backup is not one of that cluster', async () => {
+    const { err } = await stub.das(['--home', stub.cwd, 'backup', 'f'], {
+      DAS_DATABASE_URL: 'postgres://127.0.0.1:1/d',
+    });
+    expect(err).toMatch(/^warning: .*to back up the cluster at https:\/\/a:1/);
+  });
+
+  it('uses a login despite --home, but only one at that cluster', async () => {
+    const createCa = async () => (await createAuthority(0)).ca.certificate;
+    const [own, env] = [await createCa(), { HOME: stub.cwd }];
+    writeFileSync(join(getJoinHome(stub.cwd), 'ca.crt'), own);
+    const isUsed = async (ca: string): Promise<boolean> => {
+      await writeLogin(env, { urls: [joined.url], token: 't', ca });
+      return (await findUsedLogin({ home: stub.cwd }, { cwd: stub.cwd, env })) !== undefined;
+    };
+    expect([await isUsed(await createCa()), await isUsed(own)]).toEqual([false, true]);
+  });
 });
 
 describe('a command on the wrong machine', () => {

@@ -38,6 +38,11 @@ describe('das status', () => {
     expect((await stub.das(['status'])).out).toContain('(yours); 4 of 4 slots busy, 3 with jobs of other users');
   });
 
+  it('names the next step for a dead node', async () => {
+    reply('/v1/nodes', { nodes: [{ name: 'far', state: 'dead', slots: 4 }] });
+    expect((await stub.das(['status'])).out).toContain('far: run `das status` on that machine');
+  });
+
   it('says that commits wait, without asking for the jobs', async () => {
     reply('/v1/survival', { survives: false, commitsWait: true, reasons: ['no standby'], primary: 'm1', standbys: [] });
     expect(await stub.das(['status'])).toMatchObject({

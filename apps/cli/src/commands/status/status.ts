@@ -1,4 +1,4 @@
-import { limits } from '@das/contracts';
+import { formatList, limits } from '@das/contracts';
 import { readState } from '@das/supervisor';
 import { resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -70,11 +70,18 @@ export const describeOwnNodes = ({ nodes, role }: MachineFacts): string[] =>
     return `${name} is ${isReady ? 'ready' : 'not ready'}; ${[kind, ...facts].join(', ')}${report?.warning ? `; ${report.warning}` : ''}`;
   });
 
+/** Only the machine of a dead node knows the cause. */
+function suggestForDead(nodes: ClusterView['nodes']): string[] {
+  const dead = nodes.flatMap(({ name, state }) => (state === 'dead' ? name : []));
+  if (dead.length === 0) return [];
+  return [`${formatList(dead)}: run \`das status\` on ${dead.length === 1 ? 'that' : 'each'} machine to see the cause`];
+}
+
 function formatCluster({ nodes, summary, leader, survival, jobs }: ClusterView): string[] {
   return [
     ...(nodes.length > limits.listedNodesMax
       ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
-      : [formatNodes(nodes), ...listWarnings(nodes)]),
+      : [formatNodes(nodes), ...listWarnings(nodes), ...suggestForDead(nodes)]),
     ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
     ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),
     ...label('servers', describeSurvival(survival)),

@@ -66,10 +66,10 @@ export async function runWithCluster<Options extends GlobalOptions>(
 /** A cluster that reaches other machines is started only by a person. */
 async function mayStart({ io }: Context, homes: Homes, command: string): Promise<boolean> {
   if (reading.includes(command) && !existsSync(getTokenFile(homes.up))) return false;
-  const [{ up }, { join }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
+  const [{ up }, { join, joined }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
   const usesOtherBroker = ['DAS_NATS_URL', 'DAS_MQTT_URL'].some((name) => io.env[name] ?? up?.settings[name]);
   const isServer = (await readServerRecord(homes.up)) !== undefined;
-  return join === undefined && up?.options.bind === undefined && !usesOtherBroker && !isServer;
+  return (join ?? joined) === undefined && up?.options.bind === undefined && !usesOtherBroker && !isServer;
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */

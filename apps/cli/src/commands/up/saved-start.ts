@@ -1,10 +1,12 @@
+import { existsSync } from 'node:fs';
 import { getErrorMessage } from '@das/kernel';
-import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
+import { type SavedStart, getAuthorityFile, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import {
   describeForgottenData,
   describeIgnoredBind,
+  describeNewAddress,
   describeUnknownSettings,
   listRecalled,
   selectSettings,
@@ -48,6 +50,13 @@ async function confirmReset(context: Context<StartOptions>, home: string): Promi
   const record = await readHomeRecord(home).catch(() => undefined);
   const loss = describeForgottenData(record?.up?.settings ?? {}, context.io.env);
   if (loss !== undefined) await confirmLoss(context, loss);
+}
+
+/** Tells the user if other machines will no longer find the cluster. Without an authority, no machine has joined it. */
+export async function noteNewAddress({ options, io, note }: Context<StartOptions>, home: string): Promise<void> {
+  const last = (await readHomeRecord(home).catch(() => undefined))?.up;
+  const text = last && describeNewAddress(last.options.bind, options.bind);
+  if (text !== undefined && existsSync(getAuthorityFile(home, io.env))) note(text);
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */

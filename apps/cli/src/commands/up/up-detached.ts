@@ -6,8 +6,8 @@ import { CredentialError } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { formatShellWords } from '../../core/format.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
+import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
@@ -27,8 +27,7 @@ export async function joinDetached(context: Context<JoinOptions>, homes: Homes):
   await printCluster(context, node, `joined; stop the node with ${formatDownCommand(context, homes.up)}`);
 }
 
-const formatDownCommand = ({ options }: Context, home: string): string =>
-  `\`${formatShellWords(['das', ...(options.home === undefined ? [] : ['--home', home]), 'down'])}\``;
+const formatDownCommand = (context: Context, home: string): string => `\`${formatHomeCommand(context, home, 'down')}\``;
 
 /**
  * Starts `das` with these arguments as a background process with its own session. Resolves when the cluster is ready.

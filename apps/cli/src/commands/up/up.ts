@@ -16,7 +16,7 @@ import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
-import { confirmOtherToken } from '../safety/confirm-start.js';
+import { confirmOtherToken, confirmSecondCluster } from '../safety/confirm-start.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
@@ -24,7 +24,7 @@ import { adaptToPostgres } from './postgres-version.js';
 import { prepareMachine } from './prepare-machine.js';
 import { parseRelayOptions } from './relay-options.js';
 import { convertHome, withServerOptions } from './replicas.js';
-import { recallStart, saveStart } from './saved-start.js';
+import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
 import { serveAllocators } from './serve-allocators.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkSavedBind, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
@@ -49,13 +49,13 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   checkMqttChoice(context);
   const count = parseNodeCount(options);
   await checkStart(home, options.bind, listWantedPorts(context));
-  if (joinHome !== home) {
-    // Clients prefer the node of `das join`, so its state would hide the new cluster.
-    await checkHomeIsFree(joinHome);
-    await removeState(joinHome);
-  }
+  await checkHomeIsFree(joinHome);
+  if (options.supervised !== true && !known) await confirmSecondCluster(context, { up: home, join: joinHome });
+  // Clients prefer the node of `das join`, so its state would hide the new cluster.
+  if (joinHome !== home) await removeState(joinHome);
   if (options.supervised !== true) await confirmOtherToken(context, home);
   if (options.supervised !== true) await prepareMachine(context.io, known || options.replicas ? 'server' : 'up');
+  if (options.supervised !== true && !known) await noteNewAddress(context, home);
   if (!known) await adaptToPostgres(context, home);
   const servers = known ?? (options.replicas ? await convertHome(context, home) : undefined);
   if (options.detach === true) return startDetached(context, home);

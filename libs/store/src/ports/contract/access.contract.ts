@@ -118,8 +118,9 @@ export function accessRules(given: NewScenario): void {
         'NODE_NAME_TAKEN',
       );
       await failsWith(s.store.removeNode({ name: node2, proof: hash }), 'UNAUTHORIZED');
-      for (const _ of [1, 2])
+      for (const wasRemoved of [undefined, true])
         expect(await s.store.removeNode({ name: node2, proof })).toEqual({
+          wasRemoved,
           role: 'worker',
           revokedKeys: [createKey('A')],
         });
