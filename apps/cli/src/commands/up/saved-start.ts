@@ -52,7 +52,7 @@ async function confirmReset(context: Context<StartOptions>, home: string): Promi
   if (loss !== undefined) await confirmLoss(context, loss);
 }
 
-/** Tells the user if other machines will no longer find the cluster. Without an authority, no machine has joined it. */
+/** Prints a note if other machines will no longer find the cluster. Without an authority, no machine has joined it. */
 export async function noteNewAddress({ options, io, note }: Context<StartOptions>, home: string): Promise<void> {
   const last = (await readHomeRecord(home).catch(() => undefined))?.up;
   const text = last && describeNewAddress(last.options.bind, options.bind);
