@@ -1,4 +1,4 @@
-// Steps for tests in which the machines of a site are away, and return.
+// Steps for tests in which the machines of a site are switched off, and return.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Member, NodeCredential } from '@das/contracts';

@@ -43,7 +43,7 @@ const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined>
 export const readCredential = (home: string, name: string): Promise<NodeCredential | undefined> =>
   readJson(getFile(home, name), nodeCredentialSchema);
 
-/** Returns the cluster that the home has joined. @throws UsageError if there is none; CredentialError if the credential is missing. */
+/** Returns the cluster that the home has joined. @throws UsageError if it has joined no cluster; CredentialError if the credential is missing. */
 export async function recallCluster({ options }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });

@@ -14,7 +14,7 @@ export async function serveAllocators(context: Context<UpOptions>, cluster: Clus
   let loop: AllocationLoop | undefined;
   while (!stop.aborted) {
     if (Object.values(getAllocatorFolders(cluster.home)).some((folder) => existsSync(folder))) {
-      // After an upgrade, the code of this version is gone. That must not end the cluster.
+      // After an upgrade, the files of this version no longer exist. That must not end the cluster.
       const code = await import('../alloc/allocation-loop.js').catch((thrown: unknown) =>
         context.io.err(`the allocators cannot run: ${getErrorMessage(thrown)}`),
       );
