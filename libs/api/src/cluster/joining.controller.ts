@@ -39,7 +39,7 @@ import { checkRemovable, listRemainingAccess } from './removal.js';
 import { checkFreePlace, readServers } from './servers.controller.js';
 
 const gossipKeyBytes = 32;
-const renewalUrlsMax = 16;
+const authorityUrlsMax = 16;
 const serverInvitationMsMax = 3_600_000;
 
 /** Passes requests to join and to remove nodes to a node with the authority. */
@@ -99,7 +99,7 @@ export class JoiningController {
     writeAudit(this.log, actor, { action: 'node.join', object: request.name, detail: { role: credential.role } });
     const { body } = await this.bus.request(bootstrapGossipFrom, { node: this.node }, { node: this.node });
     const gossip = { label: body.label, edition: body.edition, keys: body.keys };
-    return { credential, brokerUrl: this.#brokerUrl, gossip };
+    return { credential, brokerUrl: this.#brokerUrl, urls: await this.#listAuthorityUrls(), gossip };
   }
 
   @Serves(api.renewNode)
@@ -107,11 +107,16 @@ export class JoiningController {
     this.#requireCredential();
     const credential = await this.logins.count(http.res!, askAuthority(this.bus, forwardRenewal, request));
     writeAudit(this.log, { address: http.ip }, { action: 'node.renew', object: request.node });
+    return { credential, brokerUrl: this.#brokerUrl, urls: await this.#listAuthorityUrls() };
+  }
+
+  /** A node needs these addresses from its first second on. Otherwise it cannot renew after the loss of the server that admitted it. */
+  async #listAuthorityUrls(): Promise<string[]> {
     const { nodes } = await this.cluster.readNodes();
     const urls = nodes.flatMap(({ role, restUrl }) =>
       role === 'authority' && restUrl?.startsWith('https:') ? restUrl : [],
     );
-    return { credential, brokerUrl: this.#brokerUrl, urls: urls.slice(0, renewalUrlsMax) };
+    return urls.slice(0, authorityUrlsMax);
   }
 
   get #brokerUrl(): string {

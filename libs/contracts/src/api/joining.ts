@@ -62,7 +62,7 @@ export const renewNode = defineRoute({
   reply: z.object({
     credential: sealedCredentialSchema,
     brokerUrl: joinReplySchema.shape.brokerUrl,
-    urls: z.array(text).describe('REST addresses of the nodes with the authority'),
+    urls: joinReplySchema.shape.urls,
   }),
 });
 

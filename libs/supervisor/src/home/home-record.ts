@@ -26,7 +26,10 @@ export type SavedStart = z.infer<typeof savedStartSchema>;
 /** The cluster that this machine has joined. The credential of the node is in its own file. */
 const joinedClusterSchema = z.object({
   url: z.string().describe('the control node that has admitted the node'),
-  urls: z.array(z.string()).optional().describe('the nodes with the authority, as the last renewal has named them'),
+  urls: z
+    .array(z.string())
+    .optional()
+    .describe('the nodes with the authority, as the join or the last renewal has named them'),
   invitation: z.string().describe('ID of the invitation'),
   name: z.string(),
   role: invitedRoleSchema,

@@ -105,7 +105,7 @@ async function enrol(
   if (ring.keys.length > 0) await replaceKeyring(home, name, ring);
   const { url, id } = invitation;
   const brokerUrl = context.options.via === undefined ? toReachableUrls(reply.brokerUrl, url) : reply.brokerUrl;
-  const joined = { url, invitation: id, name, role: issued.role, brokerUrl, gossipLabel };
+  const joined = { url, urls: reply.urls, invitation: id, name, role: issued.role, brokerUrl, gossipLabel };
   await updateHomeRecord(home, { joined });
   await rm(getFile(home, candidateName));
   return joined;
