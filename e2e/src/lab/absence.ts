@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Member, NodeCredential } from '@das/contracts';
 import { getJoinHome } from '@das/supervisor';
 import { type Site, root } from '../faults/network/site.js';
-import { dasProgram, until } from '../harness.js';
+import { until } from '../harness.js';
 import type { Command } from '../two-machines.js';
 
 /** Settings of `das up` for {@link Site.boot}. A busy machine can start a node within the short lifetime. */
@@ -16,7 +16,7 @@ export const lifetimes = {
 /** Returns the words that run `das` for the user of a host, who has a login of their own. `input` is one line. */
 export const typeDas = (site: Site, host: string, args: readonly string[], input = ''): string[] => [
   ...['sh', '-c', 'echo "$0" | exec "$@"', input],
-  ...['env', `HOME=${site.getHome(host)}-user`, process.execPath, dasProgram, ...args],
+  ...['env', `HOME=${site.getHome(host)}-user`, process.execPath, site.getProgram(host), ...args],
 ];
 
 /** Starts `das up` or `das join`, and resolves when it is ready. */

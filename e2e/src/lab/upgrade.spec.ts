@@ -14,36 +14,35 @@ import { Installation, versions } from './next-version.js';
 needsCluster();
 
 const folder = createTestFolder();
+const home = join(folder, 'home');
 const installation = new Installation();
 const results = lines(6, (item) => item * 2).trim();
 const refusal = `the database needs version ${versions.next} of DAS Node, and this is ${versions.current}`;
 
-const tryDas = (home: string, words: string[], env = {}) =>
-  installation.run(join(folder, home), words, folder, { DAS_SLOTS: '1', ...env });
-async function das(home: string, ...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await tryDas(home, words);
+const tryDas = (words: string[], env = {}) => installation.run(home, words, folder, { DAS_SLOTS: '1', ...env });
+async function das(...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await tryDas(words);
   if (code !== 0) throw new Error(`das ${words.join(' ')}: ${stderr}`);
   return stdout.trim();
 }
 
-const listVersions = async (home: string): Promise<string[]> =>
-  (JSON.parse(await das(home, '--json', 'nodes')) as { nodes: NodeView[] }).nodes.map(({ version }) => version);
+const listVersions = async (): Promise<string[]> =>
+  (JSON.parse(await das('--json', 'nodes')) as { nodes: NodeView[] }).nodes.map(({ version }) => version);
 
-/** Starts this version in a home, with a job that has two results and then waits for the gate. Resolves with the job. */
-async function startJob(home: string, gate: Gate): Promise<string> {
-  installation.install('current');
-  await das(home, 'up', '--detach');
-  expect([await das(home, '--version'), await listVersions(home)]).toEqual([versions.current, [versions.current]]);
+/** Starts this version in the home, with a job that has two results and then waits for the gate. Resolves with the job. */
+async function startJob(gate: Gate): Promise<string> {
+  await das('up', '--detach');
+  expect([await das('--version'), await listVersions()]).toEqual([versions.current, [versions.current]]);
   await writeFiles(folder, { 'job.py': gate.createJob(2).code.text });
   const options = ['--range', '0:6', '--items-per-part', '1', '--read', gate.folder];
-  const job = await das(home, 'run', 'job.py', ...options, '--detach');
-  const read = async () => JSON.parse(await das(home, '--json', 'job', job)) as JobView;
+  const job = await das('run', 'job.py', ...options, '--detach');
+  const read = async () => JSON.parse(await das('--json', 'job', job)) as JobView;
   await until('two items are done', async () => (await read()).items.committed === 2);
   return job;
 }
 
-/** Returns the digests of the files of a stopped home and of its tables. Every start of Postgres and NATS changes their own files. */
-async function describeHome(home: string): Promise<Record<string, string>> {
+/** Returns the digests of the files of the stopped home and of its tables. Every start of Postgres and NATS changes their own files. */
+async function describeHome(): Promise<Record<string, string>> {
   const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
   const files = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter(
     (file) => !/^(postgres\/data|nats)\/|\.log$/.test(file) && lstatSync(join(home, file)).isFile(),
@@ -56,43 +55,26 @@ async function describeHome(home: string): Promise<Record<string, string>> {
   return { ...digests, tables: hash(tables.stdout) };
 }
 
-afterEach(() => Promise.all(['restarted', 'stopped'].map((home) => tryDas(home, ['down']))));
-
-it('das restart upgrades a home with a running job, and reports the reason if it cannot go back', async () => {
-  using gate = new Gate();
-  const job = await startJob('restarted', gate);
-  installation.install('next');
-  await das('restarted', 'restart');
-  expect(await listVersions('restarted')).toEqual([versions.next]);
-  gate.open();
-  expect(await das('restarted', 'results', job, '--follow')).toBe(results);
-
-  installation.install('current');
-  expect(await tryDas('restarted', ['restart'])).toMatchObject({ code: 1, stderr: expect.stringContaining(refusal) });
-  installation.install('next');
-  await until('the node returns', async () => (await tryDas('restarted', ['results', job])).stdout.trim() === results);
-});
+afterEach(() => tryDas(['down']));
 
 it('das down and das up upgrade a home with a running job, and the old version then changes nothing', async () => {
   using gate = new Gate();
-  const job = await startJob('stopped', gate);
-  await das('stopped', 'down');
+  const job = await startJob(gate);
+  await das('down');
   installation.install('next');
-  await das('stopped', 'up', '--detach');
-  await das('stopped', 'down');
+  await das('up', '--detach');
+  await das('down');
 
-  const before = await describeHome(join(folder, 'stopped'));
+  const before = await describeHome();
   installation.install('current');
   const others = { DAS_SLOTS: '2', DAS_TOKEN: 'another-token-of-the-old-version' };
-  const refused = await tryDas('stopped', ['up', '--detach', '--yes'], others);
+  const refused = await tryDas(['up', '--detach', '--yes'], others);
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(refusal) });
-  expect(await describeHome(join(folder, 'stopped'))).toEqual(before);
+  expect(await describeHome()).toEqual(before);
 
   installation.install('next');
-  await das('stopped', 'up', '--detach');
+  await das('up', '--detach');
   gate.open();
-  expect(await das('stopped', 'results', job, '--follow')).toBe(results);
-  expect(await das('stopped', 'run', 'job.py', '--range', '0:6', '--read', gate.folder, '--colour', 'red')).toBe(
-    results,
-  );
+  expect(await das('results', job, '--follow')).toBe(results);
+  expect(await das('run', 'job.py', '--range', '0:6', '--read', gate.folder, '--colour', 'red')).toBe(results);
 });

@@ -101,10 +101,11 @@ export class Site {
   /** Starts `das up` or `das join`, and does not wait for it. `env`: further variables as `NAME=value`. */
   boot(host: string, args: readonly string[], env: readonly string[] = []): Command {
     const prefix = this.#disks.has(host) ? freshMemory : [];
-    return this.start(host, [...prefix, 'env', ...env, process.execPath, this.#getProgram(host), ...args]);
+    return this.start(host, [...prefix, 'env', ...env, process.execPath, this.getProgram(host), ...args]);
   }
 
-  #getProgram(host: string): string {
+  /** Returns the main script of the `das` that a host has installed. */
+  getProgram(host: string): string {
     return this.installations.get(host)?.program ?? dasProgram;
   }
 
@@ -121,7 +122,7 @@ export class Site {
   }
 
   dasOn(host: string, ...args: string[]): Promise<string> {
-    return this.run(host, [process.execPath, this.#getProgram(host), ...args]);
+    return this.run(host, [process.execPath, this.getProgram(host), ...args]);
   }
 
   async up(...options: string[]): Promise<void> {

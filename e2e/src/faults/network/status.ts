@@ -1,5 +1,5 @@
 import type { Site } from './site.js';
-import { dasProgram, until } from '../../harness.js';
+import { until } from '../../harness.js';
 
 /** An entry of `troubles` in `das status --json`. */
 interface Trouble {
@@ -19,7 +19,7 @@ export async function runDas(
     'env',
     `HOME=${site.getHome(host)}-user`,
     process.execPath,
-    dasProgram,
+    site.getProgram(host),
     ...args,
   ]);
   return { code: await ended, text: out() };
