@@ -1,4 +1,16 @@
-import { chmodSync, cpSync, mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { softwareVersion } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
@@ -87,8 +99,10 @@ export class Installation {
     const files = build === 'next' ? patchBundles(readBundles()) : readBundles();
     files.set('commit', versions[build].split('+')[1]!);
     const dist = dirname(this.program);
-    for (const path of ['dist', ...linked]) rmSync(join(this.folder, path), { recursive: true, force: true });
-    mkdirSync(dist);
+    // A running node may write its code cache, so the old folder cannot be deleted now.
+    if (existsSync(dist)) renameSync(dist, mkdtempSync(`${dist}-old-`));
+    for (const path of linked) rmSync(join(this.folder, path), { force: true });
+    mkdirSync(dist, { recursive: true });
     for (const [name, text] of files) writeFileSync(join(dist, name), text);
     for (const path of linked) symlinkSync(join(repository, path), join(this.folder, path));
   }

@@ -19,6 +19,8 @@ it(
       await das(client, ['login', oldUrl], token);
       const [invitation] = await readLine(moved, 'node', 'invite');
       await bootUntilReady(site, client, ['join', oldUrl, invitation, '--name', client]);
+      const readKnown = async () => (await readHomeRecord(getJoinHome(site.getHome(client)))).joined?.urls?.join();
+      expect(await readKnown()).toContain(`${site.network.address(other)}:`);
 
       await site.halt(moved);
       const address = await site.changeAddress(moved);
@@ -39,7 +41,6 @@ it(
       expect(urls.join()).toContain(`${address}:`);
 
       // The worker has joined at the old address, and renews at another one.
-      const readKnown = async () => (await readHomeRecord(getJoinHome(site.getHome(client)))).joined?.urls?.join();
       await until('the worker knows the new server', async () => (await readKnown())?.includes(`${address}:`), 300_000);
       await das(client, ['down']);
       ageCredential(site, client);

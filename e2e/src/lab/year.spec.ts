@@ -14,12 +14,13 @@ import { bootUntilReady, bootUntilRefused, lifetimes, typeDas, waitForExpiry, wa
 import { Installation, versions } from './next-version.js';
 import { followStep, runDas, waitForFault, waitForHealth } from './status.js';
 
-needs('root', 'tun', 'iproute', 'mount', 'loop', 'ext4', 'postgres-other');
+needs('root', 'tun', 'iproute', 'mount', 'loop', 'ext4', 'postgres-other', 'patroni');
 needsCluster();
 
 const testMs = 900_000;
 const [worker, lent] = ['worker', 'lent'];
 const oldPostgres = process.env['DAS_TEST_OTHER_PG_BIN'];
+const servers = ['server-2', 'server-3', 'server-4'] as const;
 const folder = createTestFolder();
 const gate = new Gate();
 const [onRoot, onWorker] = [new Installation(), new Installation()];
@@ -56,8 +57,8 @@ async function collectFiles(write: (into: string) => unknown): Promise<Record<st
 }
 
 /** Waits for a job, and returns its output files and the file `result`. */
-const download = (job: string) =>
-  collectFiles((into) => das(root, 'results', job, '--output', join(into, 'result'), '--output-dir', into));
+const download = (job: string, host: string = root) =>
+  collectFiles((into) => das(host, 'results', job, '--output', join(into, 'result'), '--output-dir', into));
 
 const waitForVersions = (...expected: string[]) =>
   until(`the nodes have the versions ${expected.join()}`, async () => {
@@ -83,7 +84,7 @@ async function spendFirstDay(): Promise<string[]> {
   return jobs;
 }
 
-/** The machine that wrote the files is given back. The others are off for longer than their credentials live. */
+/** The machine that wrote the files leaves the lab. The others are off for longer than their credentials live. */
 async function closeForHolidays(): Promise<void> {
   await site.halt(lent);
   await das(root, 'node', 'remove', lent);
@@ -143,15 +144,44 @@ async function upgrade(): Promise<void> {
     expect(await download(id)).toEqual({ result: lines(6, (item) => item * 2) });
 }
 
+/** Starts the server machine `host` with the line for servers that `das` prints on the machine `by`. */
+async function addServer(host: string, by: string, ...words: string[]): Promise<void> {
+  const [, invitation = '', url = ''] = /echo (\S+) \| das join (\S+)/.exec(await das(by, ...words)) ?? [];
+  await bootUntilReady(site, host, ['join', url, invitation, '--server', '--name', host]);
+}
+
+const waitForSurvival = (host: string) =>
+  until(
+    `${host} reports that the cluster is complete`,
+    async () => (await runDas(site, host, 'status')).text.includes('survives the loss of one machine: yes'),
+    300_000,
+  );
+
+/** The cluster grows to three servers, and replaces its first machine. No disk of the first day has data of the cluster then. */
+async function growAndReplace(): Promise<void> {
+  const [second, third, successor] = servers;
+  await das(root, 'down');
+  await bootUntilReady(site, root, ['up', '--bind', site.network.address(root), '--replicas', '3']);
+  for (const host of [second, third]) await addServer(host, root, 'node', 'invite', '--role', 'server');
+  await waitForSurvival(second);
+  await das(root, 'down');
+  await addServer(successor, second, 'server', 'replace', root, '--yes');
+  await waitForSurvival(successor);
+  await until('the worker runs a command', () => das(successor, 'exec', '--sandbox', '--node', worker, '--', 'true'));
+}
+
 beforeAll(async () => {
   await writeFiles(folder, { 'sums.py': sums, 'gated.py': gate.createJob(2).code.text });
-  site = await Site.of([root, worker, lent], allowGates, [root]);
-  site.installations.set(root, onRoot).set(worker, onWorker);
+  site = await Site.of([root, worker, lent, ...servers], allowGates, [root]);
+  for (const host of [root, ...servers]) site.installations.set(host, onRoot);
+  site.installations.set(worker, onWorker);
 });
 
 afterAll(async () => {
   gate.open();
-  for (const host of [worker, root]) await runDas(site, host, 'down');
+  // The nodes stop in order, so that they remove their control groups.
+  await Promise.all([worker, root, ...servers].map((host) => runDas(site, host, 'down')));
+  for (const host of site.network.hosts) await site.halt(host);
   await site.remove();
 }, testMs);
 
@@ -165,12 +195,13 @@ it(
     await changePostgres();
     await upgrade();
     expect(await bootUntilRefused(site, lent, ['join'])).toContain('was removed from the cluster');
+    await growAndReplace();
 
     // No clock was advanced, so only the policy shows that the jobs would not have expired.
-    expect(await das(root, 'config', 'get', 'job-retention')).toContain('400d');
+    expect(await das(servers[2], 'config', 'get', 'job-retention')).toContain('400d');
     for (const [index, { loop }] of firstJobs.entries()) {
       const serial = await collectFiles((cwd) => execFileSync('sh', ['-c', `(${loop}) > result`], { cwd }));
-      expect(await download(jobs[index]!)).toEqual(serial);
+      expect(await download(jobs[index]!, servers[2])).toEqual(serial);
     }
   },
   testMs,
