@@ -47,10 +47,10 @@ export const waitForExpiry = (site: Site, hosts: readonly string[]): Promise<unk
     hosts.every((host) => readCredential(site, host).expiresAt < Date.now()),
   );
 
-/** Makes the credential of a stopped host useless, as if it had expired a year ago. Its keys stay. */
+/** Makes a stopped host believe that its credential has expired a year ago. A renewal needs its keys and its JWT, so they stay. */
 export function ageCredential(site: Site, host: string): void {
   const expiresAt = Date.now() - 365 * 86_400_000;
-  const aged = { ...readCredential(site, host), issuedAt: expiresAt - 1, expiresAt, natsJwt: 'expired' };
+  const aged = { ...readCredential(site, host), issuedAt: expiresAt - 1, expiresAt };
   writeFileSync(getCredentialFile(site, host), JSON.stringify(aged));
 }
 
