@@ -12,11 +12,12 @@ needsCluster();
 const [early, late] = ['node-2', 'node-3'];
 const hosts = [root, early, late];
 const items = { input: { range: [0, 6] }, itemsPerPart: 1 };
+const installations = new Map(hosts.map((host) => [host, new Installation(host === early ? 'next' : 'current')]));
 let site: Site;
 
 beforeAll(async () => {
   site = await Site.of(hosts, allowGates);
-  for (const host of hosts) site.installations.set(host, new Installation(host === early ? 'next' : 'current'));
+  for (const [host, installation] of installations) site.installations.set(host, installation);
   await site.up();
   await Promise.all([site.join(early), site.join(late)]);
 });
@@ -43,7 +44,7 @@ it('an old first machine runs jobs on a new worker, and refuses a new option', a
 });
 
 it('a new first machine runs jobs on an old worker, but none with a new option', async () => {
-  site.installations.get(root)!.install('next');
+  installations.get(root)!.install('next');
   await site.das('restart');
   const expected = [versions.next, versions.next, versions.current].join();
   await until('all nodes have reported', async () => {
@@ -60,7 +61,7 @@ it('a new first machine runs jobs on an old worker, but none with a new option',
 it('a worker gets a job with a new option as soon as it is upgraded', async () => {
   using gate = new Gate();
   const { id } = await site.rest.submit({ ...gate.createJob(), ...items, colour: 'red' });
-  site.installations.get(late)!.install('next');
+  installations.get(late)!.install('next');
   await site.dasOn(late, 'restart');
   await waitForHeldParts(site.rest, id, late);
   gate.open();
