@@ -72,7 +72,8 @@ function explainFailure(urls: readonly string[], errors: readonly unknown[]): St
     errors.filter((error): error is StartError => error instanceof kind),
   );
   if (explained[0]) return explained[0];
-  const [where, reason] = [urls.join(', '), getErrorMessage(errors[0])];
+  const reasons = [...new Set(errors.map(getErrorMessage))];
+  const [where, reason] = [urls.join(', '), reasons.join('; ')];
   return /certificate/i.test(reason)
     ? new StartError(`${where} has no valid certificate of this node's cluster (${reason})`, {
         hint: 'check the address and the clock; after `das authority rotate`, this machine needs a new invitation',
