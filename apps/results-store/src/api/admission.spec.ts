@@ -1,4 +1,4 @@
-import { recordRevokedKeys, renewNodeCredential, revokeNatsKeys } from '@das/authority';
+import { readRevokedKeys, renewNodeCredential, revokeNatsKeys } from '@das/authority';
 import { forwardRenewal, issueCredential, softwareVersion } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { Admission } from './admission.js';
@@ -7,6 +7,7 @@ jest.mock('@das/authority', () => ({
   toNatsKey: jest.fn(),
   loadAuthority: jest.fn(),
   issueNodeCredential: jest.fn(),
+  readRevokedKeys: jest.fn(),
   recordRevokedKeys: jest.fn(),
   renewNodeCredential: jest.fn(),
   revokeNatsKeys: jest.fn(),
@@ -42,7 +43,7 @@ it('treats a node as removed if a restored backup lists its revoked key', async 
   const node = { name: 'w', role: 'worker', natsKey: 'key of w' };
   const { handlers } = await startAdmission({ findNode: async () => ({ node }) });
   const findKnown = async (revoked: string[]) => {
-    jest.mocked(recordRevokedKeys).mockResolvedValueOnce(revoked);
+    jest.mocked(readRevokedKeys).mockResolvedValueOnce(revoked);
     await handlers.get(forwardRenewal)!({ node: 'w' });
     return jest.mocked(renewNodeCredential).mock.lastCall?.[2];
   };

@@ -21,6 +21,12 @@ export const [database, bus] = ['database', 'bus'];
 const user = 'user';
 export const servers = [database, bus];
 
+interface Notice {
+  readonly kind: string;
+  readonly rest?: string;
+  readonly message?: string;
+}
+
 interface Facts {
   readonly url: string;
   readonly token?: string;
@@ -141,7 +147,7 @@ export class DistantCluster {
     const child = onHost(this.network, node, [process.execPath, nodeProgram], env, log);
     closeSync(log);
     this.#children.push(child);
-    const { rest, message } = await firstWord<{ rest?: string; message?: string }>(child, node);
+    const { rest, message } = await firstWord<Notice>(child, node, ({ kind }) => ['started', 'failed'].includes(kind));
     if (rest === undefined) throw new Error(`${node} did not start: ${message ?? ''}`);
     this.#rests.set(node, rest);
   }

@@ -15,13 +15,17 @@ export function onHost(
   return spawn(file, args, { env, stdio: ['ignore', log, log, 'ipc'] });
 }
 
-/** Resolves with the first message of a child process. @throws Error if the process exits first. */
-export async function firstWord<T>(child: ChildProcess, what: string): Promise<T> {
+/** Resolves with the first wanted message of a child process. @throws Error if the process exits first. */
+export async function firstWord<T>(
+  child: ChildProcess,
+  what: string,
+  isWanted: (message: T) => boolean = () => true,
+): Promise<T> {
   const ended = once(child, 'exit').then(([code, signal]) => {
     throw new Error(`${what} exited (${String(code ?? signal)})`);
   });
-  const [message] = (await Promise.race([once(child, 'message'), ended])) as [T];
-  return message;
+  const heard = new Promise<T>((resolve) => child.on('message', (message: T) => isWanted(message) && resolve(message)));
+  return Promise.race([heard, ended]);
 }
 
 /** Closes the IPC channel of a program, which then exits. Resolves when it has exited. */
