@@ -13,7 +13,7 @@ import {
   readMqttUrl,
 } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
-import { followAddress } from './home/follow-address.js';
+import { followAddress } from './follow-address.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { type SecuredHome, secureHome } from './home/secured-home.js';

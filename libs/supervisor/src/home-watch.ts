@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
-import { checkDiskSpace } from './disk-space.js';
+import { checkDiskSpace } from './home/disk-space.js';
 import { rotateLog } from './processes/log-file.js';
 
 const checkIntervalMs = 10_000;

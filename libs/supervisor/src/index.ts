@@ -38,7 +38,7 @@ export { useHomeDatabase } from './home-database.js';
 export { convertPostgres, findHomePostgres, planPostgresConversion } from './postgres-conversion.js';
 export { hasPostgresData } from './postgres/data-folder.js';
 export { checkToken } from './token.js';
-export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
+export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './home/disk-space.js';
 export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';
 export {
   type Endpoint,

@@ -1,3 +1,4 @@
+// @isolated It replaces a module.
 import { readRevokedKeys, renewNodeCredential, revokeNatsKeys } from '@das/authority';
 import { forwardRenewal, issueCredential, softwareVersion } from '@das/contracts';
 import { FakeClock } from '@das/testing';

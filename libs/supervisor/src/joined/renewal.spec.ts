@@ -1,3 +1,4 @@
+// @isolated It replaces a module.
 import {
   createAuthority,
   createNodeKeys,

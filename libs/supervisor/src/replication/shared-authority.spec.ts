@@ -1,4 +1,5 @@
 // @tier always
+// @isolated It replaces a module.
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 import type { Cancel, Clock } from '@das/kernel';
-import type { ClusterOptions } from '../cluster-options.js';
-import type { NodeProcess } from '../node-process.js';
-import type { Server } from '../server-watch.js';
-import { findBoundAddress, watchAddress } from './address-watch.js';
+import type { ClusterOptions } from './cluster-options.js';
+import type { NodeProcess } from './node-process.js';
+import type { Server } from './server-watch.js';
+import { findBoundAddress, watchAddress } from './home/address-watch.js';
 
 interface Parts {
   readonly clock: Clock;
