@@ -51,8 +51,9 @@ class Stacks:
         if self._is_started:
             return
         self._is_started = True
-        # The thread inherits this mask, so the signals of the script never go to it.
-        mask = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+        # The thread inherits this mask, so the signals of the script never go to it. It cannot unblock SIGWINCH itself,
+        # because native code may take the interpreter lock before the thread has run its first line.
+        mask = signal.pthread_sigmask(signal.SIG_SETMASK, signal.valid_signals() - {signal.SIGWINCH})
         size = _thread.stack_size(THREAD_STACK_BYTES)
         with contextlib.suppress(RuntimeError):
             _thread.start_new_thread(self._serve, ())
@@ -65,7 +66,6 @@ class Stacks:
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
     def _serve(self) -> None:
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGWINCH])
         answered = 0
         while True:
             sleep(LOOK_S)
