@@ -60,7 +60,8 @@ describe('the API of a node with a credential', () => {
     const expired = await api.createUser('old', ['admin'], { validMs: 1 });
     const revoked = await api.createUser('gone', ['admin']);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
-    api.clock.advance(2);
+    // The revocation has emptied the cache, so the time of the store decides.
+    api.store.clock.advance(2);
     for (const sender of ['me', 'abcdefghij', expired.id, revoked.id])
       await expectRefused(messages, sender, 'UNAUTHORIZED');
   });

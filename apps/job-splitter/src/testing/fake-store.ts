@@ -62,9 +62,10 @@ async function serveEvents(bus: ServiceBus, store: MemoryResultStore): Promise<v
  * configures.
  */
 export class FakeStore {
-  readonly #clock = new FakeClock();
+  /** It stands still unless a test advances it. */
+  readonly clock = new FakeClock();
   readonly #data = createEmptyData();
-  readonly #store = new MemoryResultStore(this.#clock, this.#data);
+  readonly #store = new MemoryResultStore(this.clock, this.#data);
   readonly jobs = this.#data.jobs;
   readonly keys: ReadonlyMap<string, { readonly job: JobId; digest: string | undefined }> = this.#data.keys;
   readonly abandoned: JobId[] = [];
@@ -94,7 +95,7 @@ export class FakeStore {
   async start(): Promise<this> {
     const { bus } = this;
     const store = this.#store;
-    await serveEvents(bus, new MemoryResultStore(this.#clock));
+    await serveEvents(bus, new MemoryResultStore(this.clock));
     await bus.handle(createJob, (body, { raw }) => this.#create(body, raw));
     await bus.handle(appendBlock, (body, { raw }) => this.#append(body, raw));
     await bus.handle(sealJob, async (body) => {
@@ -187,7 +188,7 @@ export class FakeStore {
   async #create(request: RequestOf<typeof createJob>, raw: Uint8Array): Promise<ReplyOf<typeof createJob>> {
     this.#checkFault();
     // Each job has its own creation time, which determines the order of lists.
-    this.#clock.advance(1);
+    this.clock.advance(1);
     this.onTouched(request.spec.job);
     const reply = await this.#store.createJob(request, raw);
     return reply.job.sealed && !reply.existed ? this.#replySealed(request.spec.job, reply) : this.#deliverReply(reply);
