@@ -20,7 +20,7 @@ export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { sleep } from './sleep.js';
-export { CredentialError, StartError } from './start-error.js';
+export { CredentialError, StartError, findClusterHint } from './start-error.js';
 export { unlessAborted } from './unless-aborted.js';
 export { yieldTurn } from './yield-turn.js';
 export { getCaMark } from './http/ca-mark.js';

@@ -10,3 +10,7 @@ export class StartError extends DasError {
 
 /** The credential of a node that has joined has expired or was revoked. Its supervisor renews an expired one, and otherwise gives up. */
 export class CredentialError extends StartError {}
+
+/** The next step for a joined machine that does not reach its cluster. */
+export const findClusterHint =
+  'start the first machine; if it has a new address, run `das join NEW_URL` here, without an invitation';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, toLocalHost } from '@das/kernel';
 import type { ClusterOptions } from './cluster-options.js';
 import type { NodeProcess } from './node-process.js';
 import type { Server } from './server-watch.js';
@@ -17,7 +17,7 @@ export function followAddress({ bind, joined, note }: ClusterOptions, parts: Par
   const find = bind === undefined ? parts.findGossipBind : (used?: string) => findBoundAddress(bind, used);
   if (find === undefined) return () => undefined;
   const step =
-    bind !== undefined && isIP(bind) && !/^(0\.0\.0\.0|::)$/.test(bind)
+    bind !== undefined && isIP(bind) && toLocalHost(bind) === bind
       ? `if it does not return, run \`das down\`; \`das ${joined ? 'join' : 'up'}\` then names the next step`
       : 'the nodes wait for a new one';
   const onMoved = (address: string): boolean => {

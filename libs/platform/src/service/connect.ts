@@ -7,7 +7,7 @@ import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
-import { CredentialError, StartError } from '../start-error.js';
+import { CredentialError, StartError, findClusterHint } from '../start-error.js';
 
 /** Pause before the service tries again to connect to NATS (ms). */
 const connectAgainMs = 250;
@@ -136,9 +136,7 @@ export async function watchBrokers(
 const createUnreachableError = (url: string, reason: string, waitedMs: number, own?: NodeCredential): StartError =>
   new StartError(`cannot reach NATS at ${url} (${reason}; tried for ${waitedMs / 1000} s)`, {
     hint:
-      own && own.role !== 'authority'
-        ? 'start the first machine; if it has a new address, run `das join NEW_URL` here, without an invitation'
-        : 'start nats-server there, or set DAS_NATS_URL to its address',
+      own && own.role !== 'authority' ? findClusterHint : 'start nats-server there, or set DAS_NATS_URL to its address',
   });
 
 const createRejectedTokenError = (url: string, reason: string): StartError =>

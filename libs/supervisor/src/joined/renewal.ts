@@ -1,6 +1,6 @@
 import { type NodeCredential, api, problemSchema, toHttpRequest } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { CredentialError, StartError, requestHttp } from '@das/platform/basics';
+import { CredentialError, StartError, findClusterHint, requestHttp } from '@das/platform/basics';
 import { type ClusterOptions, isMqttUrl } from '../cluster-options.js';
 import { withApiTunnel } from '../relay/cluster-relay.js';
 
@@ -79,7 +79,7 @@ function explainFailure(urls: readonly string[], errors: readonly unknown[]): St
         hint: 'check the address and the clock; after `das authority rotate`, this machine needs a new invitation',
       })
     : new StartError(`no cluster at ${where} (${reason})`, {
-        hint: 'start the first machine; if it has a new address, run `das join NEW_URL` here, without an invitation',
+        hint: findClusterHint,
       });
 }
 

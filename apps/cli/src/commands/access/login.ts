@@ -12,9 +12,9 @@ import { warnOfSecretArgument } from '../../output/secret-words.js';
 export async function logIn(context: Context, url: string, [, given]: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
   if (given !== undefined) warnOfSecretArgument(io, 'token', 'das login URL');
-  const { token, ca } = (await readLogin(io.env).catch(() => undefined)) ?? {};
+  const old = await readLogin(io.env).catch(() => undefined);
   // With the pin, the stored token goes only to its own cluster.
-  const stored = token && ca && `${token}.${computePin(ca)}`;
+  const stored = old?.token && old.ca && `${old.token}.${computePin(old.ca)}`;
   const text = (given ?? (await askForToken(context, Boolean(stored)))).trim() || (stored ?? '');
   if (!/^[!-~]+$/.test(text))
     throw new UsageError('the token is empty or has invalid characters', {
@@ -26,7 +26,6 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
   await client.learn();
   // A later command cannot know whether a plain port still belongs to the cluster, so only the user may name one.
   const urls = client.urls.filter((known) => endpoint.urls.includes(known) || known.startsWith('https:'));
-  const old = await readLogin(io.env).catch(() => undefined);
   if (old && !old.urls.some((known) => urls.includes(known)))
     context.note(`this replaces the login at ${old.urls.join(', ')}`);
   await writeLogin(io.env, { urls, token: endpoint.token ?? text, ca: endpoint.ca });

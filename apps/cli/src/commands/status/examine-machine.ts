@@ -14,7 +14,7 @@ import {
 } from '@das/supervisor';
 import { resolveHome, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { formatShellWords } from '../../core/format.js';
+import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import type { LocalNode, MachineFacts, Probe } from '../../core/status/facts.js';
 import { probe } from './probe.js';
 
@@ -25,7 +25,8 @@ const serverNames = { nats: 'NATS', postgres: 'Postgres', etcd: 'etcd', patroni:
  * Returns undefined if the home has never run a node that can be started again.
  * @throws HomeAccessError; HomeInUseError if the cluster of the home runs elsewhere.
  */
-export async function examineMachine({ options, io }: Context): Promise<MachineFacts | undefined> {
+export async function examineMachine(context: Context): Promise<MachineFacts | undefined> {
+  const { options, io } = context;
   const [homes, used] = [resolveHomes(options, io), resolveHome(options, io)];
   const state = (await findSupervisor(used)) && (await readState(used));
   const [servers, { joined, join: start }] = await Promise.all([
@@ -44,7 +45,7 @@ export async function examineMachine({ options, io }: Context): Promise<MachineF
   ]);
   return {
     home,
-    das: formatShellWords(options.home === undefined ? ['das'] : ['das', '--home', homes.up]),
+    das: formatHomeCommand(context, homes.up),
     role: servers ? 'server' : member ? (member.role === 'worker' ? 'worker' : 'control') : 'first',
     phase: state?.state ?? 'stopped',
     refusal,
