@@ -13,7 +13,7 @@ export const lifetimes = {
   usual: ['DAS_CREDENTIAL_LIFETIME_MS=2592000000'],
 };
 
-/** Returns the words that run `das` for the user of a host, who has a login of their own. `input` is one line. */
+/** Returns the words that run `das` on a host. Each host has its own login. `input` is one line. */
 export const typeDas = (site: Site, host: string, args: readonly string[], input = ''): string[] => [
   ...['sh', '-c', 'echo "$0" | exec "$@"', input],
   ...['env', `HOME=${site.getHome(host)}-user`, process.execPath, site.getProgram(host), ...args],

@@ -62,7 +62,7 @@ async function serveEvents(bus: ServiceBus, store: MemoryResultStore): Promise<v
  * configures.
  */
 export class FakeStore {
-  /** It stands still unless a test advances it. */
+  /** Only a test advances this clock. */
   readonly clock = new FakeClock();
   readonly #data = createEmptyData();
   readonly #store = new MemoryResultStore(this.clock, this.#data);

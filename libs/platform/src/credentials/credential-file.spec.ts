@@ -4,7 +4,7 @@ import { type CredentialFile, watchExpiry } from './credential-file.js';
 it.each([
   ['worker', [{ message: expect.stringContaining('of far expired'), hint: expect.stringContaining('das join') }]],
   ['authority', []],
-])('tells a running %s whether it must stop for its expired credential', (role, expected) => {
+])('reports whether a running %s must stop for its expired credential', (role, expected) => {
   const [clock, errors] = [new FakeClock(), [] as Error[]];
   const file = { current: { name: 'far', role, expiresAt: clock.now() + 60_000 } } as CredentialFile;
   watchExpiry(file, clock, (error) => errors.push(error));

@@ -40,7 +40,7 @@ export interface TrackedNode {
   slots: number;
   gpus: number;
   workerMemoryBytes: number | undefined;
-  /** The options that the node knows in addition to those of the first release. They change only with the epoch. */
+  /** The options that the node knows and that the first release lacks. They change only with the epoch. */
   newOptions: readonly string[] | undefined;
   draining: boolean;
   /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
