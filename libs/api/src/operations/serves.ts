@@ -46,7 +46,7 @@ export function Serves<O extends ApiOperation>(
 ): <M extends Handler<O>>(target: object, key: string, descriptor: TypedPropertyDescriptor<M>) => void {
   const { http, bus, paged } = operation;
   return (target, key, descriptor: PropertyDescriptor) => {
-    const apply = (...decorators: MethodDecorator[]): void => applyDecorators(...decorators)(target, key, descriptor);
+    const apply = (...decorators: MethodDecorator[]) => applyDecorators(...decorators)(target, key, descriptor);
     apply(SetMetadata(OPERATION, operation));
     if (http === undefined) return bus && HandlesRequest(bus)(target, key, descriptor);
     apply(...toRouteDecorators(http, operation));
