@@ -184,7 +184,10 @@ def map(item):
   });
 
   it('leaves no process after the executor was killed, because its reaper stops them', async () => {
+    await until(() => bench.pool.size === 2);
     const [, pids] = await startsChildren();
+    // A worker that is still starting would write into its folder while the reaper deletes it.
+    await until(() => bench.pool.size === 3);
     const folders = await bench.folders();
     // The stdin of the reaper is closed, as if the executor had been killed. The reaper receives no further request.
     await bench.reaper.close();
