@@ -54,7 +54,6 @@ x-control: &control
     <<: *after-setup
     bus: { condition: service_healthy }
     db: { condition: service_healthy }
-    db-2: { condition: service_healthy, required: false }
     mqtt: { condition: service_healthy, required: false }
 
 x-client: &client
@@ -62,35 +61,13 @@ x-client: &client
   DAS_TOKEN_FILE: /setup/admin/token
   DAS_CA_FILE: /setup/admin/ca.crt
 
-x-bus: &bus
-  <<: [*restricted, *server]
-  image: nats:2-alpine
-  # The owner of the files of `setup`.
-  user: '1000:1000'
-  volumes: ['bus:/setup/bus:nocopy']
-  depends_on: *after-setup
-  healthcheck:
-    test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8222/healthz']
-    interval: 2s
-    timeout: 2s
-    start_period: 60s
-
-x-db: &db
-  <<: *server
-  image: postgres:17
-  shm_size: 256m
-  stop_grace_period: 30s
-  # While the image creates the database, only its socket accepts connections.
-  healthcheck:
-    { test: [CMD, pg_isready, -h, 127.0.0.1, -U, das_node, -d, das], interval: 2s, timeout: 5s, start_period: 120s }
-
 services:
   setup:
     <<: *restricted
     image: das-node
     build: { context: ., dockerfile: infra/Dockerfile }
     network_mode: none
-    command: das setup --out /setup --nodes node-1,node-2,node-3 --bus ${DAS_BUS_HOSTS:-bus} --database ${DAS_DATABASE_HOSTS:-db}
+    command: das setup --out /setup --nodes node-1,node-2,node-3 --bus bus --database db
     volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus', 'db-setup:/setup/db']
     healthcheck: { disable: true }
 
@@ -149,34 +126,35 @@ services:
     volumes: ['${DAS_PROJECT:-.}:/project', 'admin:/setup/admin:ro']
     healthcheck: { disable: true }
 
-  bus: { <<: *bus, command: -c /setup/bus/bus.conf }
-  bus-2: { <<: *bus, command: -c /setup/bus/bus-2.conf, profiles: [replicated] }
-  bus-3: { <<: *bus, command: -c /setup/bus/bus-3.conf, profiles: [replicated] }
+  bus:
+    <<: [*restricted, *server]
+    image: nats:2-alpine
+    command: -c /setup/bus/bus.conf
+    # The owner of the files of `setup`.
+    user: '1000:1000'
+    volumes: ['bus:/setup/bus:nocopy']
+    depends_on: *after-setup
+    healthcheck:
+      test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8222/healthz']
+      interval: 2s
+      timeout: 2s
+      start_period: 60s
 
   db:
-    <<: *db
-    command: postgres -c hba_file=/etc/pg_hba.conf -c wal_keep_size=1GB -c synchronous_standby_names=${DAS_DATABASE_STANDBY:-}
+    <<: *server
+    image: postgres:17
+    shm_size: 256m
+    stop_grace_period: 30s
+    # While the image creates the database, only its socket accepts connections.
+    healthcheck:
+      { test: [CMD, pg_isready, -h, 127.0.0.1, -U, das_node, -d, das], interval: 2s, timeout: 5s, start_period: 120s }
+    command: postgres -c hba_file=/etc/pg_hba.conf
     environment: { POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/postgres.password }
     volumes:
       - db:/var/lib/postgresql/data
       - db-setup:/docker-entrypoint-initdb.d:ro,nocopy
       - ./infra/compose/pg_hba.conf:/etc/pg_hba.conf:ro
     depends_on: *after-setup
-
-  db-2:
-    <<: *db
-    profiles: [replicated]
-    entrypoint: [bash, -ec]
-    command:
-      - |
-        [ -s "$$PGDATA/PG_VERSION" ] || PGPASSWORD=$$(cat /setup/db/das_standby.password) gosu postgres \
-          pg_basebackup -d 'host=db user=das_standby application_name=standby' -D "$$PGDATA" --write-recovery-conf --checkpoint=fast
-        exec docker-entrypoint.sh postgres -c hba_file=/etc/pg_hba.conf
-    volumes:
-      - db-2:/var/lib/postgresql/data
-      - db-setup:/setup/db:ro,nocopy
-      - ./infra/compose/pg_hba.conf:/etc/pg_hba.conf:ro
-    depends_on: { db: { condition: service_healthy } }
 
   # The password of an MQTT broker is the token of the cluster.
   mqtt:
@@ -226,7 +204,6 @@ volumes:
   bus:
   db-setup:
   db:
-  db-2:
   node-1:
   node-2:
   node-3:

@@ -42,6 +42,6 @@ export default {
   collectCoverage: process.env.DAS_TEST_TIER === 'always',
   coverageProvider: 'babel',
   coverageDirectory: `${root}/coverage/${process.env.NX_TASK_TARGET_PROJECT ?? 'all'}`,
-  collectCoverageFrom: ['<rootDir>/src/**/core/**/*.ts', '!**/*.spec.ts', '!**/index.ts', '!**/*.scenario.ts'],
+  collectCoverageFrom: ['<rootDir>/src/**/core/**/*.ts', '!**/*.spec.ts', '!**/index.ts'],
   coverageReporters: ['json-summary'],
 };

@@ -4,8 +4,8 @@
 // `--job-s` is the ideal duration of the job. `--stop-s` stops the run after that many virtual seconds; with 0, the job runs to its end.
 // Writes the figures to bench/results/many-slots.json. Exits with code 1 if the scheduler needs more than 0.4 cores.
 import process from 'node:process';
-import { createJobRecord } from '../libs/scheduler/dist/core/assigner/assigner.scenario.js';
-import { VirtualCluster } from '../libs/scheduler/dist/core/virtual-cluster.scenario.js';
+import { createJobRecord } from '../libs/scheduler/dist/testing/assigner.scenario.js';
+import { VirtualCluster } from '../libs/scheduler/dist/testing/virtual-cluster.scenario.js';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 
 const options = readOptions({ nodes: 1_000, slots: 64, 'item-ms': 100, 'job-s': 1_800, 'stop-s': 200 });

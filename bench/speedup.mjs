@@ -9,7 +9,7 @@ import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { drawLineChart } from '../tools/gossip-scale/plot.mjs';
+import { drawLineChart } from './lib/plot.mjs';
 import { median, withCluster } from './lib/cluster.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 

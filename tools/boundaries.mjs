@@ -10,8 +10,8 @@ const services = ['kernel', 'contracts', 'messaging', 'platform'];
 
 /**
  * The import rules of every project. `das`: the libraries that the project may import (never apps). `npm`: the packages. `node`: whether
- * the project may import `node:*`. boundaries.spec.mjs checks that `das` is equal to the `@das/*` dependencies in the package.json of the
- * project.
+ * the project may import `node:*`. `testing`: whether it may import from a folder `testing`. boundaries.spec.mjs checks that `das` is equal
+ * to the `@das/*` dependencies in the package.json of the project.
  */
 export const projects = {
   'libs/kernel': { das: [], npm: [], node: false },
@@ -67,6 +67,7 @@ export const projects = {
     npm: ['pg', 'zod'],
     node: true,
   },
+  'libs/slurm': { das: ['kernel', 'contracts', 'client', 'platform'], npm: ['zod'], node: true },
   'libs/testing': { das: ['kernel', 'supervisor'], npm: ['pg'], node: true },
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
@@ -95,6 +96,7 @@ export const projects = {
       'client',
       'platform',
       'supervisor',
+      'slurm',
       'sandbox',
       'workspace',
       'bundles',
@@ -111,9 +113,9 @@ export const projects = {
     das: ['kernel', 'contracts', 'scheduler', 'store', 'execution', 'election', 'memberlist'],
     npm: [],
     node: true,
+    testing: true,
   },
   'tools/reliability': { das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'], npm: [], node: true },
-  'tools/gossip-scale': { das: ['memberlist'], npm: [], node: true },
 };
 
 /**
@@ -143,6 +145,7 @@ export const inTests = {
     'mqtt',
   ],
   node: true,
+  testing: true,
 };
 
 /** The files that count as tests. They include fixtures, and the contract suites, which every adapter of a port must pass. */
@@ -167,7 +170,6 @@ export const folders = {
     core: [],
     ports: [],
     typed: ['core', 'ports'],
-    memory: ['core', 'ports'],
     nats: ['core', 'ports'],
     mqtt: ['ports'],
     nest: ['ports'],
@@ -192,7 +194,8 @@ export const folders = {
     cache: ['client', 'memory'],
   },
   'libs/scheduler': { core: [] },
-  'libs/store': { core: [], ports: ['core'], memory: ['core', 'ports'], database: [], backup: ['database'] },
+  'libs/slurm': { core: [] },
+  'libs/store': { core: [], ports: ['core'], database: [], backup: ['database'] },
   'libs/memberlist': {
     core: [],
     ports: ['core'],

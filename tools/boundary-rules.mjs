@@ -23,6 +23,11 @@ function createImportPatterns(allowed, where) {
       message: 'Import other projects by package name, not by path.',
     },
   ];
+  if (!allowed.testing)
+    patterns.push({
+      regex: '^(?:@das/[\\w-]+|\\.[\\w./-]*)/testing(?:$|/)',
+      message: 'Only tests and the simulator may import from a folder `testing`.',
+    });
   if (!allowed.node)
     patterns.push({ regex: '^node:', message: `${where} does no I/O, so it must not import Node.js built-ins.` });
   return patterns;

@@ -39,7 +39,7 @@ it('gives each secret only to the containers that need it', () => {
   const control = ['setup', 'node-1', 'node-2', 'node-3'];
   assert.deepEqual(listReaders('authority'), control);
   assert.deepEqual(listReaders('admin'), [...control, 'invite', 'das', 'mqtt']);
-  assert.deepEqual(listReaders('bus'), ['setup', 'bus', 'bus-2', 'bus-3']);
-  assert.deepEqual(listReaders('db-setup'), ['setup', 'db', 'db-2']);
+  assert.deepEqual(listReaders('bus'), ['setup', 'bus']);
+  assert.deepEqual(listReaders('db-setup'), ['setup', 'db']);
   assert.deepEqual(listReaders('invitation'), ['invite', 'worker']);
 });

@@ -10,11 +10,6 @@ it('Postgres in Compose requires a password from every other container', () => {
   assert.deepEqual(new Set(remote.map((line) => line.split(' ').at(-1))), new Set(['scram-sha-256']));
 });
 
-it('a replicated Postgres in Compose confirms a commit only after the standby has it', () => {
-  assert.match(read('docker-compose.yml'), /-c synchronous_standby_names=\$\{DAS_DATABASE_STANDBY/);
-  assert.match(read('infra/compose/replicated.env'), /^DAS_DATABASE_STANDBY=\w/m);
-});
-
 it('Postgres in Kubernetes confirms no commit without a standby, and promotes only a standby with all commits', () => {
   const chart = read('infra/helm/das-node/templates/database.yaml');
   assert.match(chart, /synchronous: \{.*number: 1, dataDurability: required, failoverQuorum: true\}/);

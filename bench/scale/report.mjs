@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { formatAs } from '../../tools/format.mjs';
-import { drawLineChart, formatNumber } from '../../tools/gossip-scale/plot.mjs';
+import { drawLineChart, formatNumber } from '../lib/plot.mjs';
 
 const docs = join(import.meta.dirname, '../../docs');
 const percent = (share) => `${(share * 100).toFixed(1)} %`;

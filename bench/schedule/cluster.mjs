@@ -2,7 +2,7 @@
 import * as contracts from '../../libs/contracts/dist/index.js';
 import { heartbeatMs } from '../../libs/execution/dist/index.js';
 import * as scheduling from '../../libs/scheduler/dist/index.js';
-import { createEmptyData } from '../../libs/store/dist/memory.js';
+import { createEmptyData } from '../../libs/store/dist/testing/index.js';
 import { noBytes, operations } from '../../tools/simulator/dist/cluster/operations.js';
 import { SchedulerRunner } from '../../tools/simulator/dist/cluster/scheduler-runner.js';
 import { SimulatedExecutor } from '../scale/executor.mjs';

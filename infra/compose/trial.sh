@@ -1,7 +1,7 @@
 #!/bin/bash
 # Tries docker-compose.yml on the engine that DOCKER_HOST names, as the project das-trial, and deletes this project afterwards.
 # It uses the image das-node, so run `docker compose build` first. CI does not run it.
-# Usage: infra/compose/trial.sh [mqtt | replicated]
+# Usage: infra/compose/trial.sh [mqtt]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 variant=${1:-}
@@ -38,19 +38,12 @@ check_secrets() {
 
 kill_node() { docker kill "$(docker compose ps -q node-1)" > /dev/null; }
 restart_nodes() { for node in node-1 node-2 node-3; do restart $node; done; }
-fail_over() {
-  docker compose kill bus db
-  docker compose exec -T db-2 psql -U postgres -c 'select pg_promote()' > /dev/null
-}
 
 step 'start'
 start
 step 'a job cannot read secrets'
 check_secrets
-if [ "$variant" = replicated ]; then
-  step 'lose a NATS server and the primary during a job'
-  during_job fail_over
-elif [ -z "$variant" ]; then
+if [ -z "$variant" ]; then
   step 'two workers'
   start --scale worker=2
   workers=$(list_workers)

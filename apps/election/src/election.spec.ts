@@ -9,7 +9,8 @@ import {
   splitterHeartbeat,
 } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { ConfigError, type RunningService, startService } from '@das/platform';
 import { FakeClock, createTestLog } from '@das/testing';
 import { service } from './service.js';

@@ -1,7 +1,8 @@
 import { type Member, claimTerm, getLeader, memberJoined, membershipMetrics } from '@das/contracts';
 import { type Vote, type VoteStore } from '@das/election';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type RunningService, startService } from '@das/platform';
 import { FakeClock, createTestLog } from '@das/testing';
 import { ElectionModule } from './election.module.js';

@@ -15,7 +15,7 @@ import {
   defineHealth,
   formatPartId,
 } from '@das/contracts';
-import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store/contract';
+import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store/testing/contract';
 import { type JobId, parseNodeId } from '@das/kernel';
 import { StoreEventLog, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, StartError, SystemClock, createId, startService } from '@das/platform';

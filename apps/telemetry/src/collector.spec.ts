@@ -8,7 +8,8 @@ import {
   slotHistory,
 } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { type MemoryBus, MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { type MemoryBus, MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type RunningService, startService } from '@das/platform';
 import { FakeClock, createTestLog } from '@das/testing';
 import { service } from './service.js';

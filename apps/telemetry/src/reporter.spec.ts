@@ -1,6 +1,7 @@
 import { reporterPresence } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
 import { Reporter } from './reporter.js';
 

@@ -1,6 +1,7 @@
 import { attemptFinished, clusterStatus, coordinator, executorHeartbeat, serviceLog } from '@das/contracts';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { ConfigError, type LogFields, type Logger, type RunningService, StartError, startService } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
 import { startTestServer } from '@das/testing/http';

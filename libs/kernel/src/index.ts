@@ -20,6 +20,7 @@ export { deleteOldest } from './oldest.js';
 export { formatBytes } from './size.js';
 export { formatDuration } from './duration.js';
 export { isNestedDeeper } from './json-depth.js';
+export { formatShellWords } from './shell-words.js';
 export { isSimilar } from './similar.js';
 export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';

@@ -1,4 +1,4 @@
-import { createCipher, golden, toHex, createKeyring, unhex, createWire } from './golden.fixture.js';
+import { createCipher, golden, toHex, createKeyring, unhex, createWire } from './testing/golden.fixture.js';
 import { decodeCompound, encodeCompound } from './core/codec/compound.js';
 import { compress, decompress } from './core/codec/compress.js';
 import { addCrc, crc32, hasCrc, removeCrc } from './core/codec/crc.js';

@@ -1,8 +1,8 @@
 import { formatIp, parseIp } from './core/address.js';
 import { localConfig } from './core/config.js';
 import { limits } from './core/limits.js';
-import { encodeAscii } from './golden.fixture.js';
-import { Lab } from './memberlist.fixture.js';
+import { encodeAscii } from './testing/golden.fixture.js';
+import { Lab } from './testing/memberlist.fixture.js';
 import type { Memberlist } from './memberlist.js';
 
 /** Starts the nodes `a` and `b`, which know each other. */

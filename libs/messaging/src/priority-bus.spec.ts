@@ -1,7 +1,7 @@
 import { claimTerm, currentTerm, renewTerm } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { FakeClock } from '@das/testing';
-import { MemoryHub } from './memory/hub.js';
+import { MemoryHub } from './testing/memory/hub.js';
 import { createPriorityBus } from './priority-bus.js';
 import { TypedServiceBus } from './typed/typed-service-bus.js';
 

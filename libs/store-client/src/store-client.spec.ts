@@ -1,6 +1,7 @@
 import { defineOperation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import { createId } from '@das/platform';
 import { sleep } from '@das/platform/basics';
 import { FakeClock } from '@das/testing';

@@ -9,7 +9,6 @@ export {
   storeOperationNames,
   storeOperations,
 } from './ports/result-store.js';
-export { MemoryResultStore } from './memory/memory-result-store.js';
 export {
   decideCommit,
   isSameCommit,

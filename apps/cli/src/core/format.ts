@@ -54,6 +54,4 @@ const formatTotal = (total: number, final: boolean): string =>
 export const getHookName = (outcome: 'succeeded' | 'failed' | undefined): string =>
   outcome === 'failed' ? 'on_failure' : 'on_success';
 
-/** Returns a command line that a shell splits into exactly these words. */
-export const formatShellWords = (words: readonly string[]): string =>
-  words.map((word) => (/^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+export { formatShellWords } from '@das/kernel';

@@ -3,7 +3,8 @@ import { type Assignment, type JobSpec, type PartKind, commitPart, jobDefaults }
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { testNodeLimits } from '@das/sandbox';
 import { parseJobId } from '@das/kernel';
-import { type EventLog, MemoryEventLog } from '@das/messaging';
+import { type EventLog } from '@das/messaging';
+import { MemoryEventLog } from '@das/messaging/testing';
 import { FakeClock, flushPromises } from '@das/testing';
 import type { Commit } from '@das/execution';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';

@@ -1,6 +1,7 @@
 import type { JobEvent } from '@das/contracts';
 import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
-import { type EventLog, MemoryEventLog } from '@das/messaging';
+import { type EventLog } from '@das/messaging';
+import { MemoryEventLog } from '@das/messaging/testing';
 import { FakeClock, flushPromises } from '@das/testing';
 import { quiet, quietLog } from '../testing/fixtures.js';
 import { JobLogs, endMs } from './job-logs.js';

@@ -28,7 +28,8 @@ import {
   formatPartId,
   appendEvents,
 } from '@das/contracts';
-import { MemoryEventLog, type TypedReply, type ServiceBus } from '@das/messaging';
+import { type TypedReply, type ServiceBus } from '@das/messaging';
+import { MemoryEventLog } from '@das/messaging/testing';
 import { EventRecorder } from './event-recorder.js';
 
 export interface RecordedCommit extends CommitRequest {

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { type Caller, Locks, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
-import { MemoryResultStore } from '@das/store';
+import { MemoryResultStore } from '@das/store/testing';
 import type { ServiceBus } from '@das/messaging';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
 import type { Response } from 'express';

@@ -3,7 +3,7 @@ import { apiLimits } from '@das/api';
 import { type JobEvent, type PartsPage, Fault, jobsWaiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { createPart } from '@das/store';
-import type { MemoryJob } from '@das/store/memory';
+import type { MemoryJob } from '@das/store/testing';
 import { sleep } from '@das/platform';
 import { natsServer, until } from '@das/testing';
 import { asText, restToken, testApi } from '../testing/test-api.js';

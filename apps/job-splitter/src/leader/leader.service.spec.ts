@@ -12,7 +12,8 @@ import {
   type RequestOf,
 } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
 import { LeaderSettings } from './leader.config.js';
 import { LeaderShell } from './leader.service.js';

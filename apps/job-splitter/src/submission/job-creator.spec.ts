@@ -1,9 +1,10 @@
 import { type RequestOf, assignParts, countFreeSlots, createJob } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import type { Logger } from '@das/platform';
-import { MemoryResultStore } from '@das/store';
-import { createJobSpec } from '@das/store/contract';
+import { MemoryResultStore } from '@das/store/testing';
+import { createJobSpec } from '@das/store/testing/contract';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { RunningUploads } from './input/running-uploads.js';

@@ -36,8 +36,9 @@ import {
   sealJob,
   summarizeJobs,
 } from '@das/contracts';
-import { MemoryResultStore, createPart } from '@das/store';
-import { type MemoryJob, createEmptyData } from '@das/store/memory';
+import { createPart } from '@das/store';
+import { MemoryResultStore } from '@das/store/testing';
+import { type MemoryJob, createEmptyData } from '@das/store/testing';
 import { type JobId, toEpochMs } from '@das/kernel';
 import type { TypedReply, ServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';

@@ -31,7 +31,8 @@ import {
   parseIp,
   createRng,
 } from '@das/memberlist';
-import { type MemoryBus, MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { type MemoryBus, MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type Logger, type RunningService, startService } from '@das/platform';
 import { type FakeClock, flushPromises } from '@das/testing';
 import type { KeyRing } from '../core/key-ring.js';

@@ -1,6 +1,6 @@
 // @tier always
 import { formatPartId } from '@das/contracts';
-import { Scenario, createLines, createJobSpec } from '@das/store/contract';
+import { Scenario, createLines, createJobSpec } from '@das/store/testing/contract';
 import type { JobId } from '@das/kernel';
 import { Client } from 'pg';
 import { withRivalTransaction as commitBehind, hasBlockedQuery } from '../testing/concurrent-transaction.js';

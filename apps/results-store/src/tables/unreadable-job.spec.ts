@@ -1,6 +1,6 @@
 // @tier always
 import { type JobRecord, listJobs, loadJobs } from '@das/contracts';
-import { Scenario, createJobSpec } from '@das/store/contract';
+import { Scenario, createJobSpec } from '@das/store/testing/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import { hideIfTooNew } from './unreadable-job.js';
 

@@ -12,7 +12,8 @@ import {
   readPolicies,
 } from '@das/contracts';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type RunningService, startService } from '@das/platform';
 import { FakeClock, flushPromises, createTestLog } from '@das/testing';
 import { startTestServer } from '@das/testing/http';

@@ -1,7 +1,8 @@
 import { Fault, sessionLimits } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
 import { type CredentialFile, hashToken } from '@das/platform';
-import { MemoryResultStore, storeOperationNames, storeOperations } from '@das/store';
+import { storeOperationNames, storeOperations } from '@das/store';
+import { MemoryResultStore } from '@das/store/testing';
 import { FakeClock } from '@das/testing';
 import { Sessions } from './sessions.js';
 

@@ -1,5 +1,5 @@
 import { BroadcastQueue } from './broadcast-queue.js';
-import { encodeAscii } from '../golden.fixture.js';
+import { encodeAscii } from '../testing/golden.fixture.js';
 
 const text = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
 const createQueue = (limit: number): BroadcastQueue => new BroadcastQueue(() => limit);

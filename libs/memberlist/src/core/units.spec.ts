@@ -11,7 +11,7 @@ import {
   calculateSuspicionTimeout,
 } from './timing.js';
 import type { Member } from './types.js';
-import { golden } from '../golden.fixture.js';
+import { golden } from '../testing/golden.fixture.js';
 
 describe('awareness', () => {
   it('keeps its score within the limits, and multiplies timeouts by score + 1', () => {

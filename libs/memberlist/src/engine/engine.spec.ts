@@ -6,7 +6,7 @@ import { decodePacket } from '../core/codec/packet.js';
 import { type StreamMessage, encodeStream } from '../core/codec/stream-message.js';
 import { StreamReader } from '../core/codec/stream-reader.js';
 import { createRng } from '../core/random.js';
-import { createWire } from '../golden.fixture.js';
+import { createWire } from '../testing/golden.fixture.js';
 import { type SimulatedNode, Simulation } from '../memory/simulation.js';
 import type { MemoryTransport } from '../memory/memory-network.js';
 import { VirtualClock } from '../memory/virtual-clock.js';

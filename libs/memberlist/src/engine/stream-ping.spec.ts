@@ -1,6 +1,6 @@
 import { limits } from '../core/limits.js';
 import { type StreamMessage, encodeStream } from '../core/codec/stream-message.js';
-import { createWire } from '../golden.fixture.js';
+import { createWire } from '../testing/golden.fixture.js';
 import type { MemoryTransport } from '../memory/memory-network.js';
 import { type SimulatedNode, Simulation } from '../memory/simulation.js';
 import { VirtualClock } from '../memory/virtual-clock.js';

@@ -7,8 +7,8 @@ import { limits } from '../core/limits.js';
 import { type Node, createNode } from '../core/node.js';
 import { createRng } from '../core/random.js';
 import { getNextWake, step } from '../core/protocol/step.js';
-import { encodeAscii, golden, unhex, createWire } from '../golden.fixture.js';
-import { createCorpus, measureHeap, keyring, mutate } from './mutate.fixture.js';
+import { encodeAscii, golden, unhex, createWire } from '../testing/golden.fixture.js';
+import { createCorpus, measureHeap, keyring, mutate } from '../testing/mutate.fixture.js';
 
 /** The seed of the run. This package depends on no other, so it reads the variable itself. */
 const testSeed = Number(process.env['DAS_TEST_SEED'] ?? 1);

@@ -3,7 +3,7 @@ import { compress } from '../core/codec/compress.js';
 import { decodePacket } from '../core/codec/packet.js';
 import { StreamReader } from '../core/codec/stream-reader.js';
 import { limits } from '../core/limits.js';
-import { unhex, createWire } from '../golden.fixture.js';
+import { unhex, createWire } from '../testing/golden.fixture.js';
 
 const nack = unhex('0b81a55365714e6f07');
 const bomb = compress(new Uint8Array(limits.packetInflatedBytesMax + 1));

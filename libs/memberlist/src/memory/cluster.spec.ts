@@ -1,5 +1,5 @@
 import { BroadcastQueue } from '../core/broadcast-queue.js';
-import { encodeAscii, createKeyring, createWire } from '../golden.fixture.js';
+import { encodeAscii, createKeyring, createWire } from '../testing/golden.fixture.js';
 import { localConfig } from '../core/config.js';
 import { type SimulatedNode, Simulation } from './simulation.js';
 

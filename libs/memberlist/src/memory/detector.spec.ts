@@ -1,4 +1,4 @@
-import { createKeyring, createWire } from '../golden.fixture.js';
+import { createKeyring, createWire } from '../testing/golden.fixture.js';
 import { clusterConfig, localConfig } from '../core/config.js';
 import { Simulation } from './simulation.js';
 

@@ -1,6 +1,6 @@
 import type { Delegates } from '../delegates.js';
 import type { Memberlist } from '../memberlist.js';
-import { startNode as start, stopNodes } from './start-node.fixture.js';
+import { startNode as start, stopNodes } from '../testing/start-node.fixture.js';
 
 afterEach(stopNodes);
 

@@ -4,7 +4,7 @@ import os from 'node:os';
 import { formatIp, parseIp } from '../core/address.js';
 import type { Delegates } from '../delegates.js';
 import { getAdvertisedAddress, isPublic } from './interfaces.js';
-import { startNode, stopNodes } from './start-node.fixture.js';
+import { startNode, stopNodes } from '../testing/start-node.fixture.js';
 import { UdpTcpTransport } from './udp-tcp-transport.js';
 
 afterEach(stopNodes);

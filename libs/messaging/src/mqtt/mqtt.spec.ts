@@ -4,9 +4,9 @@ import { Fault, limits } from '@das/contracts';
 import { SystemClock, createId } from '@das/platform';
 import { type Mosquitto, mosquittoServer, startMosquitto } from '@das/testing';
 import { connectAsync } from 'mqtt';
-import { floodContract } from '../ports/contract/flood.contract.js';
-import { bytes, collector, decodePayload, getFaultCode, message } from '../ports/contract/tools.contract.js';
-import { messageBusContract } from '../ports/message-bus.contract.js';
+import { floodContract } from '../testing/contract/flood.contract.js';
+import { bytes, collector, decodePayload, getFaultCode, message } from '../testing/contract/tools.contract.js';
+import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import type { BusHandler, MessageBus } from '../ports/message-bus.js';
 import { connectMqtt } from './mqtt-message-bus.js';
 

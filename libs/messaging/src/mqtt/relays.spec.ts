@@ -1,7 +1,7 @@
 import { SystemClock, createId } from '@das/platform/basics';
 import { Relay } from '@das/supervisor';
 import { mosquittoServer, until } from '@das/testing';
-import { messageBusContract } from '../ports/message-bus.contract.js';
+import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectMqtt } from './mqtt-message-bus.js';
 
 describe('relays', () => {

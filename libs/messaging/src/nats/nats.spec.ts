@@ -1,8 +1,8 @@
 import { type NatsServer, startNatsServer } from '@das/supervisor';
 import { natsServer } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { floodContract } from '../ports/contract/flood.contract.js';
-import { messageBusContract } from '../ports/message-bus.contract.js';
+import { floodContract } from '../testing/contract/flood.contract.js';
+import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectNats } from './connect.js';
 import type { NatsMessageBus } from './nats-message-bus.js';
 

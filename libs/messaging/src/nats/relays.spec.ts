@@ -1,7 +1,7 @@
 import { SystemClock } from '@das/platform';
 import { Relay } from '@das/supervisor';
 import { natsServer, until } from '@das/testing';
-import { messageBusContract } from '../ports/message-bus.contract.js';
+import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectNats } from './connect.js';
 
 const server = natsServer();

@@ -15,7 +15,7 @@ import { MessagePattern } from '@nestjs/microservices';
 import { Test } from '@nestjs/testing';
 import { map } from 'rxjs';
 import { z } from 'zod';
-import { MemoryHub } from '../memory/hub.js';
+import { MemoryHub } from '../testing/memory/hub.js';
 import type { TypedReply, CallContext } from '../ports/service-bus.js';
 import { TypedServiceBus } from '../typed/typed-service-bus.js';
 import { BusStrategy } from './bus-strategy.js';

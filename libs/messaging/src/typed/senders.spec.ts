@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
 import { mayReplyTo } from '../reply-rule.js';
-import { MemoryHub } from '../memory/hub.js';
+import { MemoryHub } from '../testing/memory/hub.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 
 const ofNode = z.object({ node: nodeIdSchema });

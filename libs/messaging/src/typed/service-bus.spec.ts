@@ -8,7 +8,7 @@ import {
 import { parseNodeId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
-import { MemoryHub } from '../memory/hub.js';
+import { MemoryHub } from '../testing/memory/hub.js';
 import type { BusMessage } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
 import { TypedServiceBus } from './typed-service-bus.js';

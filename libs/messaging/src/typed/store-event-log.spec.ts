@@ -1,9 +1,9 @@
 import { Fault, appendEvents, eventsAdded, findNewestEvent, readEvents } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { MemoryResultStore } from '@das/store';
+import { MemoryResultStore } from '@das/store/testing';
 import { FakeClock, flushPromises } from '@das/testing';
-import { MemoryHub } from '../memory/hub.js';
-import { eventLogContract, follower } from '../ports/event-log.contract.js';
+import { MemoryHub } from '../testing/memory/hub.js';
+import { eventLogContract, follower } from '../testing/contract/event-log.contract.js';
 import { StoreEventLog } from './store-event-log.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 

@@ -1,7 +1,7 @@
 import { lockReleased } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
-import { MemoryHub } from '../memory/hub.js';
+import { MemoryHub } from '../testing/memory/hub.js';
 import { SharedSubscriptions, listen } from './subscriptions.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 

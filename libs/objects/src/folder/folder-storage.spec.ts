@@ -1,7 +1,7 @@
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder, listSyncs } from '@das/testing/folder';
-import { objectStorageContract } from '../ports/object-storage.contract.js';
+import { objectStorageContract } from '../testing/object-storage.contract.js';
 import { FolderObjectStorage } from './folder-storage.js';
 
 let folder: string;

@@ -3,7 +3,7 @@ import { type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import process from 'node:process';
 import { S3Client } from '@aws-sdk/client-s3';
-import { objectStorageContract } from '../ports/object-storage.contract.js';
+import { objectStorageContract } from '../testing/object-storage.contract.js';
 import { S3Server } from '../testing/s3-server.js';
 import { S3ObjectStorage, parseS3Url } from './s3-storage.js';
 

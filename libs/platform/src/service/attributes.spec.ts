@@ -1,6 +1,7 @@
 import { type BodyOf, nodeAttributes } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
 import { Module } from '@nestjs/common';
 import { attributesEveryMs } from './attributes.js';

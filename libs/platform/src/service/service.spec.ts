@@ -1,6 +1,7 @@
 import { defineOperation, defineHealth, serviceLog } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { HandlesRequest, MemoryEventLog, MemoryHub, TypedServiceBus, connectNats } from '@das/messaging';
+import { HandlesRequest, TypedServiceBus, connectNats } from '@das/messaging';
+import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
 import { Controller, Get, Inject, Module } from '@nestjs/common';
 import { createServer } from 'node:net';

@@ -1,7 +1,8 @@
 // @isolated Tracing registers itself globally, and reads process.env.
 import { defineAnnouncement, defineOperation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
 import { createId } from '../ids.js';

@@ -1,6 +1,6 @@
 import { type OpenPart, formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { createJobRecord } from './assigner/assigner.scenario.js';
+import { createJobRecord } from '../testing/assigner.scenario.js';
 import { toFirstAssignment } from './first-assignment.js';
 
 const range = { part: formatPartId('map', 0, 1, 0), from: 0, to: 1, tries: 0 };

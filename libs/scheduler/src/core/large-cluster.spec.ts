@@ -1,9 +1,9 @@
-import { createHeartbeat, createJobRecord, openPart } from './assigner/assigner.scenario.js';
+import { createHeartbeat, createJobRecord, openPart } from '../testing/assigner.scenario.js';
 import { stepMax } from './assigner/plan-limits.js';
 import { countSlots } from './assigner/state.js';
 import { queuedMax } from './scheduler-types.js';
 import { stepScheduler } from './scheduler.js';
-import { VirtualCluster } from './virtual-cluster.scenario.js';
+import { VirtualCluster } from '../testing/virtual-cluster.scenario.js';
 
 const itemMs = 100;
 

@@ -1,6 +1,6 @@
 import { formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { checkState, createJobRecord, createHeartbeat } from './assigner/assigner.scenario.js';
+import { checkState, createJobRecord, createHeartbeat } from '../testing/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { stepScheduler, createScheduler } from './scheduler.js';
 import { type SchedulerEffect, type SchedulerEvent, type SchedulerState, queuedMax } from './scheduler-types.js';

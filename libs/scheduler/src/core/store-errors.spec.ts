@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { checkState, createHeartbeat, createJobRecord } from './assigner/assigner.scenario.js';
+import { checkState, createHeartbeat, createJobRecord } from '../testing/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toRefusal } from './assigner/conditions/store-errors.js';
 import { createScheduler, stepScheduler } from './scheduler.js';

@@ -1,6 +1,6 @@
 // @tier always
 import process from 'node:process';
-import { runtimeContract } from '../ports/runtime.contract.js';
+import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { typedScripts } from '../testing/nodejs-scripts.js';
 import { benchHarness } from '../testing/bench-harness.js';

@@ -1,6 +1,6 @@
 // @tier always
 import process from 'node:process';
-import { filterContract } from '../ports/runtime.contract.js';
+import { filterContract } from '../testing/contract/runtime.contract.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { mapItems, mapRange, runPart } from '../testing/runtime-parts.js';

@@ -4,7 +4,7 @@ import { NotStartedError } from '@das/sandbox';
 import { isRunning, until } from '@das/testing';
 import { WorkerExitedError } from '../ports/errors.js';
 import { type LaunchMode, workerBench } from '../testing/worker-bench.js';
-import { testWorkerPool } from './worker-pool.contract.js';
+import { testWorkerPool } from '../testing/contract/worker-pool.contract.js';
 
 const readParent = (pid: number): number =>
   Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);

@@ -1,5 +1,5 @@
 // @tier always
-import { type UnsupportedRules, mapContract } from '../ports/runtime.contract.js';
+import { type UnsupportedRules, mapContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import type { MapScripts } from '../testing/runtime-scripts.js';
 import { launchModes } from '../testing/worker-bench.js';

@@ -1,5 +1,5 @@
 // @tier always
-import { runtimeContract } from '../ports/runtime.contract.js';
+import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';
 import { launchModes } from '../testing/worker-bench.js';

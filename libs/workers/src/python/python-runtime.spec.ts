@@ -1,4 +1,4 @@
-import { runtimeContract } from '../ports/runtime.contract.js';
+import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';
 

@@ -1,6 +1,6 @@
 // @tier always
 import { needs } from '@das/testing/run';
-import { runtimeContract } from '../ports/runtime.contract.js';
+import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';
 import { VenvFolder } from '../testing/venvs.js';

@@ -1,6 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import { isPartOpen } from '@das/store';
-import type { MemoryData } from '@das/store/memory';
+import type { MemoryData } from '@das/store/testing';
 import { ExpectedJobs } from './expected-jobs.js';
 import type { Act, StoreRequest } from './operations.js';
 

@@ -1,5 +1,5 @@
 import type { SchedulerEffect, SchedulerEvent, SchedulerState, onCoordinator } from '@das/scheduler';
-import type { MemoryData } from '@das/store/memory';
+import type { MemoryData } from '@das/store/testing';
 import type { ExecutorEvent, ExecutorState, Step } from '@das/execution';
 import type { Operations } from './operations.js';
 

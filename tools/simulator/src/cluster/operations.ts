@@ -1,7 +1,7 @@
 import type * as contracts from '@das/contracts';
 import type { Fault, ReplyOf, RequestOf } from '@das/contracts';
 import type { WithRaw } from '@das/store';
-import * as memory from '@das/store/memory';
+import * as memory from '@das/store/testing';
 
 export interface StoreReply<Reply> {
   readonly reply: Reply;

@@ -1,6 +1,6 @@
 import { type Assignment, type JobSpec, countNeededSlots } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
-import type { MemoryData } from '@das/store/memory';
+import type { MemoryData } from '@das/store/testing';
 import type { VirtualTime } from '../election/virtual-time.js';
 import { nodeCapacity } from '../workload.js';
 import type { Machine, Process } from './machine.js';

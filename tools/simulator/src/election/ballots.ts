@@ -1,6 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import type { RaftMessage, ElectorState } from '@das/election';
-import type { BullyState, RaftState } from '@das/election/internal';
+import type { BullyState, RaftState } from '@das/election/testing';
 import type { SimNode } from './sim-node.js';
 
 type AnyState = Partial<BullyState & RaftState> & ElectorState;

@@ -1,5 +1,5 @@
 import { type ElectionEffect, type ElectorState, type ElectionStrategy } from '@das/election';
-import { raft, type RaftState, RaftProbe } from '@das/election/internal';
+import { raft, type RaftState, RaftProbe } from '@das/election/testing';
 import type { Mutation } from './cluster-options.js';
 import { SimCluster } from './sim-cluster.js';
 

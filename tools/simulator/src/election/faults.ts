@@ -1,6 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import type { StrategyName } from '@das/election';
-import type { RaftState } from '@das/election/internal';
+import type { RaftState } from '@das/election/testing';
 import type { SimCluster } from './sim-cluster.js';
 
 type Fault = (cluster: SimCluster, name: string, other: string) => void;

@@ -7,7 +7,7 @@ import {
   type ElectorState,
   type StrategyName,
 } from '@das/election';
-import type { RaftState, StepFunction, Mono } from '@das/election/internal';
+import type { RaftState, StepFunction, Mono } from '@das/election/testing';
 import * as directed from './directed.js';
 import type { DirectedScenario } from './directed.js';
 import type { Mutation } from './cluster-options.js';

@@ -1,5 +1,5 @@
 import type { Vote } from '@das/election';
-import { encodeSlot, mayFollow, readSlots } from '@das/election/internal';
+import { encodeSlot, mayFollow, readSlots } from '@das/election/testing';
 
 /** How much of an interrupted write is on the disk after a crash. */
 const afterCrash = ['nothing', 'torn', 'all'] as const;

@@ -1,25 +1,27 @@
 import { api } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { createUuid } from '@das/platform/basics';
+import {
+  type Allocator,
+  type SavedLedger,
+  checkSbatchArguments,
+  emptyLedger,
+  failuresMax,
+  listFailures,
+  listSbatchArguments,
+  readAllocators,
+  readLedgers,
+  runSlurm,
+  saveAllocator,
+} from '@das/slurm';
 import { findSupervisor, readHomeRecord, waitUntil } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { emptyLedger, failuresMax, listFailures } from '../../core/allocations.js';
 import { formatShellWords, formatTable } from '../../core/format.js';
 import { planLifetime } from '../../core/lifetime.js';
 import { UsageError, parseDuration, parseInteger } from '../../core/parse.js';
-import { checkSbatchArguments } from '../../core/slurm.js';
 import { isReachable } from '../../output/cluster/join-command.js';
-import {
-  type Allocator,
-  type SavedLedger,
-  listSbatchArguments,
-  readAllocators,
-  readLedgers,
-  saveAllocator,
-} from './allocator-files.js';
-import { runSlurm } from './slurm-programs.js';
 
 type AddOptions = GlobalOptions &
   Readonly<Record<'timeLimit' | 'idleExit' | 'max' | 'backlog' | 'nodes', string>> &

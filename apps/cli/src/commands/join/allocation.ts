@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
 import { countCores, createUuid } from '@das/platform/basics';
+import { readQueue, readSlurmJob, toSlurmSettings } from '@das/slurm';
 import type { Context } from '../../context.js';
 import { planLifetime } from '../../core/lifetime.js';
 import { UsageError } from '../../core/parse.js';
-import { readSlurmJob, toSlurmSettings } from '../../core/slurm.js';
-import { readQueue } from '../alloc/slurm-programs.js';
 import type { JoinOptions } from '../up/up-options.js';
 
 /**

@@ -1,8 +1,9 @@
 import { apiLimits } from '@das/api';
 import { type JobRecord, Fault, type Submission, jobsUploading, limits, submissionSchema } from '@das/contracts';
-import { createJobSpec } from '@das/store/contract';
+import { createJobSpec } from '@das/store/testing/contract';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import type { Logger } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';

@@ -1,10 +1,11 @@
 import { apiLimits } from '@das/api';
 import { type ErrorCode, Fault, type JobRecord, type JobState, limits } from '@das/contracts';
-import { createJobSpec } from '@das/store/contract';
+import { createJobSpec } from '@das/store/testing/contract';
 import { parseNodeId } from '@das/kernel';
-import { MemoryHub, TypedServiceBus } from '@das/messaging';
+import { TypedServiceBus } from '@das/messaging';
+import { MemoryHub } from '@das/messaging/testing';
 import type { Logger } from '@das/platform';
-import type { MemoryJob } from '@das/store/memory';
+import type { MemoryJob } from '@das/store/testing';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { FakeStore, readInput } from '../../testing/fake-store.js';

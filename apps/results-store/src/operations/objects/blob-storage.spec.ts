@@ -1,4 +1,4 @@
-import { objectStorageContract } from '@das/objects/contract';
+import { objectStorageContract } from '@das/objects/testing';
 import { SystemClock } from '@das/platform';
 import { openTestDatabase, storeDatabasePerTest } from '../../testing/test-store.js';
 import { BlobObjectStorage } from './blob-storage.js';

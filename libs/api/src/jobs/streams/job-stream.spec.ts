@@ -1,5 +1,5 @@
 import { parseJobId } from '@das/kernel';
-import { MemoryEventLog } from '@das/messaging';
+import { MemoryEventLog } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
 import type { StoreClient } from '@das/store-client';
 import type { JobSignals } from '../job-end-signals.js';

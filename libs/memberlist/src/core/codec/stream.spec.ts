@@ -1,4 +1,4 @@
-import { encodeAscii, golden, createKeyring, unhex, createWire } from '../../golden.fixture.js';
+import { encodeAscii, golden, createKeyring, unhex, createWire } from '../../testing/golden.fixture.js';
 import { limits } from '../limits.js';
 import { concat } from './bytes.js';
 import { compress } from './compress.js';

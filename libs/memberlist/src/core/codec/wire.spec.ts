@@ -1,4 +1,4 @@
-import { encodeAscii, toHex, createKeyring, unhex, createWire } from '../../golden.fixture.js';
+import { encodeAscii, toHex, createKeyring, unhex, createWire } from '../../testing/golden.fixture.js';
 import { decodeCompound, encodeCompound, packMessages } from './compound.js';
 import { compress, decompress } from './compress.js';
 import { addCrc } from './crc.js';

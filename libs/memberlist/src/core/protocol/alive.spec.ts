@@ -2,7 +2,7 @@ import type { NodeState } from '../codec/stream-message.js';
 import type { Effect } from '../effects.js';
 import { limits } from '../limits.js';
 import type { Member } from '../types.js';
-import { SingleNode, createAddress, elsewhere, listChanges, vsn } from './single-node.fixture.js';
+import { SingleNode, createAddress, elsewhere, listChanges, vsn } from '../../testing/single-node.fixture.js';
 
 describe('an alive', () => {
   it('gets the port of this node if it has none, and loses surplus versions', () => {

@@ -1,4 +1,4 @@
-import { SingleNode } from './single-node.fixture.js';
+import { SingleNode } from '../../testing/single-node.fixture.js';
 import { getNextWake } from './step.js';
 
 it('a node that is alone does not wake up to gossip, and gossips within one interval after another member has joined', () => {

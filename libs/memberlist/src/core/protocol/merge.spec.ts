@@ -1,5 +1,5 @@
-import { encodeAscii } from '../../golden.fixture.js';
-import { SingleNode, createAddress, listChanges, vsn } from './single-node.fixture.js';
+import { encodeAscii } from '../../testing/golden.fixture.js';
+import { SingleNode, createAddress, listChanges, vsn } from '../../testing/single-node.fixture.js';
 import type { NodeState } from '../codec/stream-message.js';
 import type { step } from './step.js';
 

@@ -1,6 +1,6 @@
-import { encodeAscii } from '../../golden.fixture.js';
-import { createAddress, vsn } from './single-node.fixture.js';
-import { Bench } from './bench.fixture.js';
+import { encodeAscii } from '../../testing/golden.fixture.js';
+import { createAddress, vsn } from '../../testing/single-node.fixture.js';
+import { Bench } from '../../testing/bench.fixture.js';
 
 describe('an ack', () => {
   const source = { sourceAddr: createAddress(9).addr, sourcePort: 7_000, sourceNode: 'p9' };

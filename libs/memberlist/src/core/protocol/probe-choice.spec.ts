@@ -1,6 +1,6 @@
-import { encodeAscii } from '../../golden.fixture.js';
-import { createAddress, vsn } from './single-node.fixture.js';
-import { Bench } from './bench.fixture.js';
+import { encodeAscii } from '../../testing/golden.fixture.js';
+import { createAddress, vsn } from '../../testing/single-node.fixture.js';
+import { Bench } from '../../testing/bench.fixture.js';
 import type { MessageOf } from '../codec/message.js';
 
 const choice = { probeChoice: 16, probeIntervalMs: 1_000, probePeriodMs: 300, probeTimeoutMs: 100 };

@@ -1,6 +1,6 @@
-import { encodeAscii } from '../../golden.fixture.js';
-import { createAddress, vsn } from './single-node.fixture.js';
-import { Bench } from './bench.fixture.js';
+import { encodeAscii } from '../../testing/golden.fixture.js';
+import { createAddress, vsn } from '../../testing/single-node.fixture.js';
+import { Bench } from '../../testing/bench.fixture.js';
 import type { Node } from '../node.js';
 
 describe('a probe', () => {

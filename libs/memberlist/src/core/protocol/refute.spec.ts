@@ -1,5 +1,5 @@
 import { getIncarnationMax } from './refute.js';
-import { SingleNode } from './single-node.fixture.js';
+import { SingleNode } from '../../testing/single-node.fixture.js';
 
 describe.each(['hearAlive', 'suspect', 'hearDead'] as const)('a false message (%s)', (hear) => {
   it.each(['me', 'a'])('cannot use up the incarnations of %s', (name) => {

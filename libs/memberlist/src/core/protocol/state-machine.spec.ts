@@ -1,5 +1,5 @@
-import { encodeAscii } from '../../golden.fixture.js';
-import { SingleNode, createAddress, listChanges, elsewhere, vsn } from './single-node.fixture.js';
+import { encodeAscii } from '../../testing/golden.fixture.js';
+import { SingleNode, createAddress, listChanges, elsewhere, vsn } from '../../testing/single-node.fixture.js';
 import { createPushPull } from './push-pull.js';
 
 describe('alive', () => {

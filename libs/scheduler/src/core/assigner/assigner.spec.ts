@@ -2,7 +2,7 @@ import type { CommandSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { type AttemptFinished, formatPartId, limits } from '@das/contracts';
 import { type Plan, mustSave } from './plan.js';
-import { Scenario, createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat, noFunctions, openPart } from '../../testing/assigner.scenario.js';
 
 const node2 = parseNodeId('node-2');
 const functions = (...names: Array<keyof typeof noFunctions>) => ({

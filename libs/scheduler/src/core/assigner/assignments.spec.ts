@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, noFunctions, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
 
 const spec = (step: 'map' | 'main' | 'gather' | 'reduce' | 'on_success') => ({
   functions: { ...noFunctions, map: step !== 'main', [step]: true },

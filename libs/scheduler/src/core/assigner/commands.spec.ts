@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, createHeartbeat, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../testing/assigner.scenario.js';
 
 const spec = {
   language: 'command' as const,

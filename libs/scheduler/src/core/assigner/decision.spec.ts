@@ -1,6 +1,6 @@
 import { type Decision, type JobRecord, type OpenPart, limits, formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
 
 const hook = formatPartId('hook', 0, 1, 0);
 const createDecision = (outcome: Decision['outcome']): Decision => ({

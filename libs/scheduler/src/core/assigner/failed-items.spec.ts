@@ -1,5 +1,5 @@
 import type { JobSpec } from '@das/contracts';
-import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
 
 const failure = (item: number) => ({ code: 'ITEM_RAISED', message: 'ValueError: no', item });
 const failures = (count: number) => Array.from({ length: count }, (_, i) => failure(i));

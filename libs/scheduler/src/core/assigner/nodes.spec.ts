@@ -1,6 +1,6 @@
 import { AttemptLister, type NodeAttempt } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, openPart } from './assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
 import type { Plan } from './plan.js';
 
 const node = parseNodeId('node-1');

@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, createHeartbeat } from './assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat } from '../../testing/assigner.scenario.js';
 
 const options = { ...createJobRecord('x', 1).spec.options, itemsPerPart: 1 };
 const slow = { busyMs: 1_000 };

@@ -1,5 +1,5 @@
 import { toEpochMs } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord } from './assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord } from '../../testing/assigner.scenario.js';
 import { collectProgress } from './progress.js';
 
 const at = toEpochMs(5);

@@ -1,6 +1,6 @@
 import type { OpenPart } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
+import { Scenario, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
 
 const nodes = Array.from({ length: 5 }, (_, i) => parseNodeId(`node-${i + 1}`));
 

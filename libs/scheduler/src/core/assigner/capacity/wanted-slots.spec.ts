@@ -1,5 +1,5 @@
 import { parseJobId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { listWaiting } from '../conditions/waiting.js';
 import { countWantedSlots } from './wanted-slots.js';
 

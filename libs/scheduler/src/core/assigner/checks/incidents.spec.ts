@@ -1,5 +1,5 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
 import type { Incident } from './incidents.js';
 

@@ -1,4 +1,4 @@
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
 import { listInconsistencies } from './self-check.js';
 

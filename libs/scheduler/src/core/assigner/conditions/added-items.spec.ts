@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, openPart } from '../assigner.scenario.js';
+import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import { listWaiting } from './waiting.js';
 
 const input = { kind: 'blocks', open: { idleMs: 300_000, leaseMs: 30_000 } } as const;

@@ -1,7 +1,7 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { Plan } from '../plan.js';
 import { recheckAfterMs, awayMs } from './compatibility.js';
-import { Scenario, createJobRecord, createHeartbeat, openPart } from '../assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
 
 type Attempt = Plan['attempts'][number];
 

@@ -1,6 +1,12 @@
 import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, JobSpec, NodeAttempt } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../assigner.scenario.js';
+import {
+  Scenario,
+  createHeartbeat,
+  createJobRecord,
+  noFunctions,
+  openPart,
+} from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
 import { copyDelayMs } from '../queues/copying.js';
 import { awayMs } from './compatibility.js';

@@ -1,6 +1,6 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, openPart } from '../assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import { countWantedSlots } from '../capacity/wanted-slots.js';
 import type { Plan } from '../plan.js';
 import { awayMs } from './compatibility.js';

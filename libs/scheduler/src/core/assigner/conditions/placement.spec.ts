@@ -2,7 +2,7 @@ import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { awayMs } from './compatibility.js';
 import { listWaiting } from './waiting.js';
-import { Scenario, createJobRecord, createHeartbeat } from '../assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat } from '../../../testing/assigner.scenario.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 4, itemsPerPart: 1 };
 

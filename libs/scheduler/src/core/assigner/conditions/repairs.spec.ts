@@ -1,6 +1,6 @@
 import type { JobCounts, OpenPart } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, openPart } from '../assigner.scenario.js';
+import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
 
 const node = parseNodeId('node-1');

@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 
 const options = { ...createJobRecord('x', 1).spec.options, itemsPerPart: 1 };
 const returned = { outcome: 'abandoned' as const, reason: 'no space left on device' };

@@ -1,6 +1,6 @@
 import type { StoredOptions } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, openPart } from '../assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
 import { awayMs } from './compatibility.js';
 import { listWaiting } from './waiting.js';

@@ -1,6 +1,6 @@
 import type { StoredOptions } from '@das/contracts';
 import { parseNodeId, toEpochMs } from '@das/kernel';
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { collectProgress } from '../progress.js';
 
 const node = parseNodeId('node-1');

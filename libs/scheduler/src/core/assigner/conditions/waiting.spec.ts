@@ -1,6 +1,6 @@
 import type { Waiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, createHeartbeat, openPart } from '../assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
 import { recordStoreError } from './store-errors.js';
 import { listWaiting } from './waiting.js';
 

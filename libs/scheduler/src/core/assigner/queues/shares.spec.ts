@@ -1,5 +1,5 @@
 import type { JobId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 
 interface Options {
   readonly concurrency?: number;

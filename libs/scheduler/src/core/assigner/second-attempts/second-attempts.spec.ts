@@ -1,6 +1,12 @@
 import type { ExecutorHeartbeat, JobSpec, NodeAttempt } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../assigner.scenario.js';
+import {
+  Scenario,
+  createHeartbeat,
+  createJobRecord,
+  noFunctions,
+  openPart,
+} from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
 import { ItemTimes } from './item-times.js';
 

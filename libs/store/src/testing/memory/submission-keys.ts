@@ -1,0 +1,43 @@
+import type { ReplyOf, RequestOf, createJob, sealJob } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import { compareKey } from '../../core/submission-key.js';
+import type { MemoryJob, MemoryContext } from './data.js';
+
+type Create = RequestOf<typeof createJob>;
+
+function compareWithStored({ data, clock }: MemoryContext, { spec, key }: Create): ReturnType<typeof compareKey> {
+  const held = key && data.keys.get(toRowKey(key));
+  const state = held && data.jobs.get(held.job)?.state;
+  return compareKey(held && { ...held, state }, { job: spec.job, digest: key?.digest }, clock.now());
+}
+
+/** Returns the job that already has the key of a submission. */
+export function findJobByKey(context: MemoryContext, request: Create): MemoryJob | undefined {
+  if (!request.key || compareWithStored(context, request) === 'free') return undefined;
+  const held = context.data.keys.get(toRowKey(request.key));
+  return held && context.data.jobs.get(held.job);
+}
+
+/** If the key belongs to another job, returns how the bodies of both submissions compare. Otherwise returns an empty object. */
+export function compareStoredKey(context: MemoryContext, request: Create): Pick<ReplyOf<typeof createJob>, 'key'> {
+  const verdict = compareWithStored(context, request);
+  if (!request.key || verdict === 'free' || verdict === 'own') return {};
+  const digest = context.data.keys.get(toRowKey(request.key))?.digest;
+  return { key: { verdict, digest } };
+}
+
+export function claimKey({ data, clock }: MemoryContext, { spec, key }: Create): void {
+  if (key) data.keys.set(toRowKey(key), { job: spec.job, digest: key.digest, createdAt: clock.now() });
+}
+
+/** Stores the digest of the complete body with the submission key of the job. */
+export function sealKey({ data }: MemoryContext, { job, digest }: RequestOf<typeof sealJob>): void {
+  for (const held of data.keys.values()) if (held.job === job) held.digest = digest;
+}
+
+export function releaseKey({ data }: MemoryContext, job: JobId): void {
+  for (const [row, held] of data.keys) if (held.job === job) data.keys.delete(row);
+}
+
+/** Neither owner nor key contains a space, so the combination is unique. */
+const toRowKey = ({ owner, key }: { owner: string; key: string }): string => `${owner} ${key}`;

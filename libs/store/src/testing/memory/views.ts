@@ -1,0 +1,143 @@
+import {
+  type JobCounts,
+  type OpenPart,
+  formatJobCursor,
+  getOwner,
+  limits,
+  isJobEnded,
+  isOutputOfItems,
+  parseJobCursor,
+} from '@das/contracts';
+import type { PartId } from '@das/kernel';
+import { takeOutputPage } from '../../core/pages.js';
+import { listParticipants } from '../../ports/participants.js';
+import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
+import { takeFittingJson, takeFittingParts, pages } from '../../ports/reply-pages.js';
+import {
+  type MemoryOperation,
+  type MemoryJob,
+  comparePosition,
+  countParts,
+  toJobCounts,
+  requireJob,
+  toJobRecord,
+} from './data.js';
+
+const sortByCreation = (jobs: Iterable<MemoryJob>): MemoryJob[] =>
+  [...jobs].sort((a, b) => a.createdAt - b.createdAt || (a.spec.job < b.spec.job ? -1 : 1));
+
+export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job }) => {
+  const toView = (j: MemoryJob) => ({ record: toJobRecord(j, context), counts: toJobCounts(j) });
+  if (job !== undefined) {
+    const only = context.data.jobs.get(job);
+    return { jobs: only ? [toView(only)] : [], more: false };
+  }
+  const all = sortByCreation(context.data.jobs.values());
+  const rest = all
+    .slice(all.findIndex((j) => j.spec.job === after) + 1)
+    .filter(({ state }) => state !== 'submitted' && !isJobEnded(state));
+  return { jobs: rest.slice(0, pages.jobsMax).map(toView), more: rest.length > pages.jobsMax };
+};
+
+export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {
+  const job = requireJob(context, request.job);
+  if (request.generation !== job.generation) return { parts: [], more: false };
+  const { range } = request;
+  const isInside = ({ kind, from, to }: StoredPart): boolean =>
+    range === undefined || (kind === range.kind && from >= range.from && to <= range.to);
+  const { page, more } = listPartsAfter(
+    job,
+    (part) => isPartOpen(part) && isInside(part),
+    request.after,
+    pages.openPartsMax,
+  );
+  const parts = takeFittingParts(
+    page.map((part): OpenPart => toOpenPart(part, context.clock.now())),
+    limits.pageBytesMax,
+  );
+  const counts = range && { counts: countParts([...job.parts.values()].filter(isInside)) };
+  return { parts, more: more || parts.length < page.length, ...counts };
+};
+
+export const listParts: MemoryOperation<'listParts'> = (context, request) => {
+  const job = requireJob(context, request.job);
+  const isListed = ({ state }: StoredPart): boolean =>
+    request.failedOnly === true ? state === 'failed' : request.withDivided === true || state !== 'replaced';
+  const { page, more } = listPartsAfter(job, isListed, request.after, request.limit);
+  const parts = page.map((part) => toPartView(part, job));
+  const fitting = takeFittingJson(parts, limits.pageBytesMax);
+  return { parts: fitting, more: more || fitting.length < parts.length, generation: job.generation };
+};
+
+function listPartsAfter(job: MemoryJob, wanted: (part: StoredPart) => boolean, after: PartId | undefined, max: number) {
+  const last = after && job.parts.get(after);
+  const rest = [...job.parts.values()].filter((part) => wanted(part) && (!last || comparePosition(part, last) > 0));
+  rest.sort(comparePosition);
+  return { page: rest.slice(0, max), more: rest.length > max };
+}
+
+type RowKey = { readonly commit?: number | undefined; readonly from: number; readonly seq: number };
+const compareRows = (a: RowKey, b: RowKey): number =>
+  (a.commit ?? 0) - (b.commit ?? 0) || a.from - b.from || a.seq - b.seq;
+
+export const readOutput: MemoryOperation<'readOutput'> = (context, request) => {
+  const job = requireJob(context, request.job);
+  const { after, kind, bucket } = request;
+  const earlier = isOutputOfItems(request) ? job.resultsOf.flatMap(({ outputs }) => [...outputs.values()]) : [];
+  const byCommit = after?.commit !== undefined;
+  const kept = earlier.filter(({ failed }) => !failed).map((row) => ({ ...row, commit: 0 }));
+  const rows = [...job.outputs.values(), ...kept]
+    .filter((row) => row.kind === kind && row.bucket === bucket)
+    .filter(({ commit, from, seq }) => !after || compareRows({ commit: byCommit ? commit : 0, from, seq }, after) > 0)
+    .map(({ commit = 0, ...row }) => ({ ...row, ...(byCommit && { commit }) }))
+    .sort(compareRows);
+  const page = takeOutputPage(rows, request, true, limits.pageBytesMax);
+  const { state, generation } = job;
+  const heads = page.rows.map(({ data: _, ...head }) => head);
+  return {
+    body: { rows: heads, more: page.more, state, generation },
+    raw: Buffer.concat(page.rows.map(({ data }) => data)),
+  };
+};
+
+export const getJob: MemoryOperation<'getJob'> = (context, request) => {
+  const job = context.data.jobs.get(request.job);
+  if (job === undefined) return {};
+  const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
+  if (request.withNodes !== true || job.spec.workspace === undefined) return view;
+  const events = context.data.events.map(({ event }) => event).filter((event) => event.job === request.job);
+  return { ...view, nodes: listParticipants(job.nodeWork.values(), events) };
+};
+
+/** Lists jobs, newest first. */
+export const listJobs: MemoryOperation<'listJobs'> = (context, request) => {
+  const after = request.cursor === undefined ? undefined : parseJobCursor(request.cursor);
+  const isAfter = ({ createdAt, spec }: MemoryJob): boolean =>
+    after === undefined || createdAt < after.createdAt || (createdAt === after.createdAt && spec.job < after.job);
+  const rest = sortByCreation(context.data.jobs.values())
+    .reverse()
+    .filter(isAfter)
+    .filter(({ state }) => request.state === undefined || state === request.state)
+    .filter(({ spec }) => request.owner === undefined || request.owner === getOwner(spec))
+    .filter(({ spec }) => request.code === undefined || request.code === spec.code)
+    .filter(({ spec }) => request.once === undefined || request.once === (spec.command?.once === true))
+    .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));
+  const views = rest
+    .slice(0, request.limit)
+    .map((job) => ({ record: toJobRecord(job, context), counts: toListedCounts(job) }));
+  const page = takeFittingJson(views, limits.pageBytesMax);
+  const last = page.at(-1);
+  return {
+    jobs: page.map(({ record }) => record),
+    counts: page.map(({ counts }) => counts),
+    ...(rest.length > page.length &&
+      last && {
+        next: formatJobCursor(last.record.createdAt, last.record.spec.job),
+      }),
+  };
+};
+
+function toListedCounts(job: MemoryJob): JobCounts {
+  const { committed, failed, open } = toJobCounts(job);
+  return { committed, failed, open };
+}

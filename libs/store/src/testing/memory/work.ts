@@ -1,0 +1,185 @@
+import { type OutputRow, type PartKind, type RequestOf, isWeak, isJobEnded } from '@das/contracts';
+import type * as contracts from '@das/contracts';
+import type { PartId } from '@das/kernel';
+import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js';
+import { checkRows, isRowInside } from '../../core/commit-check.js';
+import type { PartTally } from '../../core/advance-decision.js';
+import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../../core/advance.js';
+import { addNodeWork } from '../../ports/participants.js';
+import { decideSave, listOmitted } from '../../core/save-plan.js';
+import { checkKeptResults } from '../../core/input.js';
+import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
+import { cancelFailure, pages, createStagedRowsFault } from '../../ports/reply-pages.js';
+import { sliceRows } from '../../ports/request-checks.js';
+import {
+  type MemoryOperation,
+  type MemoryJob,
+  type MemoryRow,
+  type MemoryContext,
+  toJobCounts,
+  toJobFacts,
+  requireJob,
+  moveJob,
+  toJobRecord,
+} from './data.js';
+import { restartSplit } from './input.js';
+
+type Ask<O> = RequestOf<O>;
+
+export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
+  const { data, clock } = context;
+  const { term } = data;
+  if (request.leaderRef.term !== term) return { outcome: 'staleTerm', term, stale: [] };
+  const acts = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended];
+  const decided = [...new Set(acts.map((act) => act.job))].map((id) => {
+    const job = data.jobs.get(id);
+    const now = clock.now();
+    const decision = decideSave({ id, job: job && toJobFacts(job), parts: job?.parts ?? new Map(), request, now });
+    for (const part of [...decision.inserted, ...decision.updated]) job?.parts.set(part.part, part);
+    if (job) job.cut = decision.cut;
+    return { id, decision };
+  });
+  return { outcome: 'saved', term, ...listOmitted(decided) };
+};
+
+export const advanceJob: MemoryOperation<'advanceJob'> = (context, request) => {
+  if (request.leaderRef.term !== context.data.term) return { outcome: 'staleTerm' };
+  const job = requireJob(context, request.job);
+  const tally = { ...toTally(job), done: hasDoneItem(job), hook: findHookFailure(job) };
+  const decided = decideAdvance(toJobFacts(job), tally, request, context.clock.now());
+  job.decision ??= decided.decision;
+  job.hookFailure ??= decided.hookFailure;
+  if (decided.to) moveJob(context, job, decided.to, decided.failure);
+  for (const part of decided.parts) job.parts.set(part.part, part);
+  return { outcome: decided.outcome, job: toJobRecord(job, context) };
+};
+
+function toTally(job: MemoryJob): PartTally {
+  const { open, failed, fatal } = toJobCounts(job);
+  return { open, failed, fatal: fatal !== undefined };
+}
+
+const hasDoneItem = (job: MemoryJob): boolean =>
+  [...job.parts.values()].some(({ kind, state }) => kind === 'map' && state === 'committed');
+
+const findHookFailure = (job: MemoryJob) =>
+  [...job.parts.values()].find(({ kind, state }) => kind === 'hook' && state === 'failed')?.failure;
+
+export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
+  const job = context.data.jobs.get(request.job);
+  const outcome = decideCancel(job?.state);
+  if (!job) return { outcome };
+  if (outcome === 'cancelled') moveJob(context, job, 'cancelled', cancelFailure(request.reason));
+  return { outcome, job: toJobRecord(job, context) };
+};
+
+export const stageOutput: MemoryOperation<'stageOutput'> = (context, { attempt, runId, rows }, raw) => {
+  const job = requireJob(context, attempt.job);
+  if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
+  const part = job.parts.get(attempt.part);
+  if (attempt.generation !== job.generation || !part || !mayCommit(part, attempt.attempt))
+    return { outcome: 'staleAttempt' };
+  checkRows(part, [part], rows);
+  const key = toStagedKey(attempt, runId);
+  const staged = new Map(job.staged.get(key));
+  for (const row of toMemoryRows(rows, raw)) staged.set(toOutputKey(row), row);
+  if (staged.size > pages.stagedRowsMax) throw createStagedRowsFault();
+  job.staged.set(key, staged);
+  return { outcome: 'staged' };
+};
+
+const toStagedKey = ({ part, attempt }: { part: string; attempt: number }, run = ''): string =>
+  `${part} ${attempt} ${run}`;
+const toOutputKey = (row: OutputRow): string => `${row.kind} ${row.bucket} ${row.from} ${row.seq}`;
+
+function toMemoryRows(rows: readonly OutputRow[], raw: Uint8Array): MemoryRow[] {
+  const data = sliceRows(rows, raw);
+  return rows.map((row, i) => ({ ...row, failed: false, data: (data[i] ?? new Uint8Array()).slice() }));
+}
+
+export const keepResults: MemoryOperation<'keepResults'> = (context, request, raw) => {
+  const { rows = [], objects = [], gaps = [], totals } = request;
+  const job = requireJob(context, request.job);
+  checkKeptResults(job);
+  for (const row of toMemoryRows(rows, raw)) job.outputs.set(toOutputKey(row), row);
+  for (const sha256 of objects) job.objects.add(sha256);
+  for (const part of gaps.map(({ from, to }) => createPart('map', from, to, 0))) job.parts.set(part.part, part);
+  Object.assign(job, totals);
+  return {};
+};
+
+export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw) => {
+  const job = requireJob(context, request.attempt.job);
+  const rows = toMemoryRows(request.rows, raw);
+  const part = job.parts.get(request.attempt.part);
+  const now = context.clock.now();
+  const decision = decideCommit({ job: toJobFacts(job), part, request, now });
+  if (decision.outcome === 'itemsDiffer') {
+    restartSplit(context, { attempt: request.attempt, reason: decision.reason });
+    return { outcome: 'staleAttempt', children: [], failed: [] };
+  }
+  if (decision.outcome === 'alreadyCommitted') {
+    const findParts = (ids: readonly PartId[]) => ids.flatMap((id) => job.parts.get(id) ?? []);
+    const open = findParts(decision.children).filter(isPartOpen);
+    return {
+      outcome: 'alreadyCommitted',
+      ...(isSameCommit(decision, open) && { isSame: true }),
+      children: open.map((child) => toOpenPart(child, now)),
+      failed: findParts(decision.failed).flatMap((failed) => failed.failure ?? []),
+      ...(hasEndedJob(request, toJobFacts(job)) && { ended: true }),
+    };
+  }
+  if (decision.outcome === 'committed') {
+    const staged = [...job.staged.keys()].some((key) => key.startsWith(`${request.attempt.part} `));
+    apply(context, job, request, rows, decision);
+    const hasOtherRows = staged || decision.errorLines.length > 0;
+    const told = {
+      children: decision.children.map((child) => toOpenPart(child, now)),
+      failed: [...decision.failed],
+      ...(decision.hasResults && { commit: job.lastCommit, hasOtherRows }),
+    };
+    if (request.mayEndJob !== true || !part || !endIfOver(context, job, part.kind))
+      return { outcome: 'committed', ...told };
+    return {
+      outcome: 'committed',
+      ...told,
+      ended: true,
+      ...(!staged && isWholeResult(part, toJobFacts(job), request.rows) && { whole: true }),
+    };
+  }
+  return { outcome: decision.outcome, children: [], failed: [] };
+};
+
+function endIfOver(context: MemoryContext, job: MemoryJob, kind: PartKind): boolean {
+  const over = completesJob(kind, { ...toJobFacts(job), gathers: job.spec.functions.gather }, toTally(job));
+  if (over) moveJob(context, job, 'succeeded');
+  return over;
+}
+
+function apply(
+  context: MemoryContext,
+  job: MemoryJob,
+  request: Ask<typeof contracts.commitPart>,
+  rows: readonly MemoryRow[],
+  decision: Committed,
+): void {
+  const staged = job.staged.get(toStagedKey(request.attempt, request.runId))?.values() ?? [];
+  const kind = job.parts.get(request.attempt.part)?.kind ?? 'map';
+  const kept = [...staged].filter((row) => isRowInside(kind, request.done, row));
+  const commit = decision.hasResults ? (job.lastCommit = (job.lastCommit ?? 0) + 1) : 0;
+  for (const row of [...kept, ...rows, ...decision.errorLines.map(toErrorRow)])
+    job.outputs.set(toOutputKey(row), { ...row, commit });
+  for (const part of [...decision.settled, ...decision.children]) job.parts.set(part.part, part);
+  for (const key of [...job.staged.keys()]) if (key.startsWith(`${request.attempt.part} `)) job.staged.delete(key);
+  if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
+  const work = addNodeWork(job.nodeWork.get(request.node), request);
+  if (work !== undefined) job.nodeWork.set(request.node, work);
+  if (decision.sealed === undefined) return;
+  job.sealed = true;
+  moveJob(context, job, 'running');
+}
+
+function toErrorRow({ item, text }: { item: number; text: string }): MemoryRow {
+  const data = new TextEncoder().encode(text);
+  return { kind: 'map', bucket: 0, from: item, to: item + 1, seq: 0, bytes: data.length, failed: true, data };
+}
