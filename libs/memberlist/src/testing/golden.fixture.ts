@@ -49,7 +49,7 @@ interface Golden {
   };
 }
 
-const file = join(__dirname, '../testdata/golden-v0.2.2.json');
+const file = join(__dirname, '../../testdata/golden-v0.2.2.json');
 
 /** Test data: messages that HashiCorp memberlist encoded. */
 export const golden = JSON.parse(readFileSync(file, 'utf8')) as Golden;

@@ -1,4 +1,4 @@
-import { formatBytes } from './size.js';
+import { formatBytes } from './format.js';
 
 const mib = 1024 * 1024;
 
