@@ -33,8 +33,8 @@ const checkTexts = async (texts: readonly string[]): Promise<string[]> =>
   (await Promise.all(texts.flatMap(listCommands).map(findErrors))).flat();
 
 describe('the command line accepts the commands and options of', () => {
-  // Decision records describe earlier states.
-  it.each(listPages('README.md', 'docs', ':!docs/adr'))('%s', async (page) => {
+  // Decision records and the changelog describe earlier states.
+  it.each(listPages('*.md', ':!docs/adr', ':!CHANGELOG.md'))('%s', async (page) => {
     const text = readPage(page);
     const scripts = listBlocks(text).filter(({ language, code }) => language === 'sh' && !code.startsWith('$ '));
     const complete = [...scripts.map(({ code }) => code), ...listSteps(text).map(({ command }) => command)];
