@@ -39,7 +39,17 @@ async function measureJob({ das }, link, words) {
 /** Returns the time from the end of one item to the end of the next one (ms). So it includes the return of files, but not the start. */
 async function measureWarmItem({ das }, node) {
   const command = 'rm -f {.}.out; cksum {} > {.}.out; sleep 1; date +%s%3N';
-  const output = await das('run', '--node', node, '--items-per-part', '1', '--files', ...inputs, '--command', command);
+  const output = await das(
+    'run',
+    '--node',
+    node,
+    '--set',
+    'items-per-part=1',
+    '--files',
+    ...inputs,
+    '--command',
+    command,
+  );
   const ends = output.trim().split('\n').map(Number);
   if (ends.length !== inputs.length) throw new Error(`das run printed:\n${output}`);
   return (Math.max(...ends) - Math.min(...ends)) / (ends.length - 1);

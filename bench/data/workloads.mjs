@@ -182,7 +182,7 @@ export const workloads = [
     },
   },
   { id: 'G', title: '`echo {}`, 2,000 items', goal: 1.06, ...compareEcho() },
-  { id: 'G-cpu-time', title: 'G with `--cpu-time`', goal: 1.06, ...compareEcho('--cpu-time', '1m') },
+  { id: 'G-cpu-time', title: 'G with `--limit cpu-time`', goal: 1.06, ...compareEcho('--limit', 'cpu-time=1m') },
   { id: 'H', title: '5,000 files of 10 kB, `cp`, in place', goal: 1.3, ...copyInPlace(small) },
   { id: 'I', title: '100 files of 5 MB, `cp`, in place', goal: 1.2, ...copyInPlace(large) },
   {

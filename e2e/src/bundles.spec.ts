@@ -53,7 +53,7 @@ describe('das run with several files', () => {
         .filter((entry) => entry.isFile())
         .map(({ parentPath, name }) => join(parentPath, name));
     const before = await listObjects();
-    const first = await das('run', root, '--range', '0:40', '--items-per-part', '1');
+    const first = await das('run', root, '--range', '0:40', '--set', 'items-per-part=1');
     expect(first.stderr).toContain('succeeded');
     expect(first.stdout).toBe(Array.from({ length: 40 }, (_, n) => `["größe",${2 * n},"main.py"]\n`).join(''));
     const job = await running.node(2).view(readJobId(first));
@@ -98,7 +98,7 @@ describe('a large file of --include', () => {
   beforeAll(() => files('large', { 'job.py': script, 'edited.py': `${script}\n`, 'data/x.bin': 'x'.repeat(bytes) }));
 
   it('is uploaded once, and all jobs of a node read the same copy in their working directory', async () => {
-    const first = await inLarge('run', 'job.py', ...include, '--range', '0:20', '--items-per-part', '1');
+    const first = await inLarge('run', 'job.py', ...include, '--range', '0:20', '--set', 'items-per-part=1');
     const second = await inLarge('run', 'edited.py', ...include, '--range', '0:1', '--output-dir', 'out');
     expect([first, second].map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
       [0, true],

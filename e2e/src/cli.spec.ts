@@ -29,7 +29,7 @@ const file = async (name: string, text: string): Promise<string> => {
 /** Starts `das run` through `program`, and waits until it shows the progress of a job that the gate holds. */
 async function startHeldRun(program: readonly string[], gate: Gate) {
   const words = ['run', await file('held.py', gate.createJob(4).code.text), '--range', '0:8', '--read', gate.folder];
-  const started = startProgram(running, folder, [...program, ...words, '--items-per-part', '1']);
+  const started = startProgram(running, folder, [...program, ...words, '--set', 'items-per-part=1']);
   await until('the job runs', async () => /job j-\w+\n[^]*items/.test(started.stderr()));
   return started;
 }

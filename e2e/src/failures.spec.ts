@@ -55,7 +55,7 @@ describe('a job with failed items', () => {
 
   it('stops as soon as too many items failed, with --halt', async () => {
     await writeFile(join(folder, 'first.py'), 'def map(n):\n    return 1 // n\n');
-    const command = 'run first.py --range 0:500 --items-per-part 1 --retries 0 --halt soon --json';
+    const command = 'run first.py --range 0:500 --set items-per-part=1 --retries 0 --halt soon --json';
     const { code, stderr } = await das(command);
     const job = parseLines<{ items?: { committed: number } }>(stderr).at(-1);
     expect([code, (job?.items?.committed ?? 500) < 400]).toEqual([1, true]);

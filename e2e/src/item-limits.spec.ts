@@ -82,7 +82,7 @@ describe('a limit fails the same item with small and with large parts', () => {
     await compareAll(jobs, wall, `item ${last}: ran for more than 1.5 s`);
   });
 
-  it('--cpu-time', async () => {
+  it('--limit cpu-time', async () => {
     const jobs = { alone: python(burner), 'several items at once': { ...python(burner), itemsPerSlot: 2 } };
     await compareAll(jobs, cpu, 'needed more than 1 s of CPU time');
   });
@@ -92,8 +92,8 @@ describe('a limit fails the same item with small and with large parts', () => {
     await compareCuts('a command that prints its lines at the end', job, 'no progress for 1.5 s');
   });
 
-  it('--output-size', async () => {
+  it('--limit output-size', async () => {
     const text = `import das\ndef map(n):\n    for _ in range(3 if n == ${last} else 2): das.put(b'12345')\n    return n`;
-    await compareCuts('objects', { ...python(text), limits: { outputFileBytes: 10 } }, 'raise --output-size');
+    await compareCuts('objects', { ...python(text), limits: { outputFileBytes: 10 } }, 'raise --limit output-size');
   });
 });

@@ -57,7 +57,7 @@ describe('limits of a job', () => {
     const limits = { logLinesPerSecond: 20, logBytes: 1_000 };
     const job = await running.runJob({ code: script(text), input: { range: [0, 1] }, limits });
     const logs = await running.node(2).text(api.getLogs, { job: job.id });
-    expect(logs).toMatch(/… 4\d\d lines dropped: one attempt may print .*--log-rate/);
+    expect(logs).toMatch(/… 4\d\d lines dropped: one attempt may print .*--limit log-rate/);
   });
 
   it('are refused if no node permits them, with the largest value that exists', async () => {

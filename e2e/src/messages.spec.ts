@@ -69,7 +69,7 @@ it('shows a limited part of much standard error, and none of the standard output
   const text =
     'import sys\ndef map(n):\n    print("plain")\n    sys.stderr.write("\\33]0;title\\aloud\\n" * 90)\n    return 1\n';
   await writeFiles(folder, { 'loud.py': text });
-  const { code, stdout, stderr } = await das('run', 'loud.py', '--range', '0:30', '--items-per-part', '1');
+  const { code, stdout, stderr } = await das('run', 'loud.py', '--range', '0:30', '--set', 'items-per-part=1');
   expect([code, stdout, stderr.match(/loud/g)?.length]).toEqual([0, '1\n'.repeat(30), 1_000]);
   for (const hidden of ['plain', '\u001b']) expect(stderr).not.toContain(hidden);
 });

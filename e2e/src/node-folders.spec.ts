@@ -100,7 +100,7 @@ describe('the folders of the nodes', () => {
     }));
 
   it('are used only on the nodes that permit them, and are created for writing', async () => {
-    const command = "--command 'echo {} > ~/.cache/new/{}' --range 0:4 --items-per-part 1";
+    const command = "--command 'echo {} > ~/.cache/new/{}' --range 0:4 --set items-per-part=1";
     expect(await das(`run ${command} --write ~/.cache/new`)).toMatchObject({ code: 0 });
     expect(readFileSync(join(home, '.cache/new/3'), 'utf8')).toBe('3\n');
     expect(statSync(join(home, '.cache/new/3')).mode).toBe(statSync(join(folder, 'a.txt')).mode);

@@ -10,6 +10,7 @@ import {
   type OptionUnit,
   type Submission,
   api,
+  formatFlag,
   getOption,
   optionFields,
 } from '@das/contracts';
@@ -103,7 +104,7 @@ interface Case {
 
 const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   switch: ['out', true],
-  toggle: ['', true],
+  toggle: ['off', false],
   text: [venv, venv],
   count: ['37', 37],
   duration: ['9m', 540_000],
@@ -119,8 +120,8 @@ const pythonVersion = /3\.\d+/.exec(String(spawnSync('/usr/bin/python3', ['-V'])
 
 /** Values for the options whose sample exceeds what the node has or permits. */
 const smallSamples: Record<string, (typeof samples)[OptionUnit]> = {
-  '--item-output': ['3M', 3 * 2 ** 20],
-  '--python': [pythonVersion, pythonVersion],
+  '--limit item-output': ['3M', 3 * 2 ** 20],
+  '--set python': [pythonVersion, pythonVersion],
   '--cpus': ['2', 2],
   '--gpus': ['1', 1],
 };
@@ -129,7 +130,7 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const choice = choices?.at(-1);
   const sample = smallSamples[flag] ?? samples[unit];
   const [text, value] = choice === undefined ? sample : [choice, choice];
-  const given = ['switch', 'toggle'].includes(unit) && placeholder === undefined ? [flag] : [flag, text];
+  const given = (unit === 'switch' && placeholder === undefined ? flag : formatFlag(flag, text)).split(' ');
   const mapsOnly = ['script', ...commands];
   const refusals = { python: commands, command: scripts, lines: scripts, reduce: mapsOnly, steps: mapsOnly };
   return {
@@ -146,19 +147,18 @@ const cases: Record<string, Case> = {
   ...Object.fromEntries(
     optionFields.filter(({ flag }) => flag !== '--resume').map((field) => [field.flag, toCase(field)]),
   ),
-  '--no-second-attempts': { words: ['--no-second-attempts'], check: has({ secondAttempts: false }) },
   '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
   '--param': { words: ['--param', 'k=7'], check: has({ params: { k: 7 } }) },
-  '--env-file': { words: ['--env-file', 'job.env'], check: has({ env: { KEY: null } }) },
-  '--param-json': { words: ['--param-json', 'params.json'], check: has({ params: { k: 7 } }) },
+  '--env @FILE': { words: ['--env', '@job.env'], check: has({ env: { KEY: null } }) },
+  '--param @FILE': { words: ['--param', 'k=1', '--param', '@params.json'], check: has({ params: { k: 7 } }) },
   '--input': hasItems('"a|b"\n"x|y"\n', '--input', 'rows.txt'),
   '--files': hasItems(expect.stringContaining('"name":"ref.txt"'), '--files', 'ref.txt'),
   '--range': hasItems('4\n5\n', '--range', '4:6'),
   '--grid': hasItems('{"a":"x","b":0}\n{"a":"x","b":1}\n', '--grid', 'a=x', '--grid', 'b=0:2'),
   '--format': hasItems('"1"\n', '--input', 'items.txt', '--format', 'lines'),
   '--delimiter': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--delimiter', '|'),
-  '--header': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header'),
-  '--no-header': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--no-header'),
+  '--header on': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header', 'on'),
+  '--header off': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--header', 'off'),
   '--include': {
     words: ['--include', 'ref.txt'],
     check: has({ code: { bundle: expect.any(String) } }),
@@ -179,7 +179,7 @@ const others = [
   '--no-sandbox',
   '--resume',
   '--command',
-  '--language',
+  '--set language',
   '--detach',
   '--output',
   '--overwrite',
@@ -191,7 +191,8 @@ const others = [
 
 it('has a case for every option of das run', () => {
   const run = buildProgram({} as ProcessIo, '0').commands.find((command) => command.name() === 'run');
-  expect(run?.options.map(({ long }) => long).sort()).toEqual([...Object.keys(cases), ...others].sort());
+  const flags = [...Object.keys(cases), ...others].map((flag) => flag.split(' ')[0]);
+  expect(new Set(run?.options.flatMap(({ long }) => long ?? []))).toEqual(new Set(flags));
 });
 
 describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) => {
@@ -232,10 +233,10 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       expect(await end(clone.id)).toEqual(stored);
     });
 
-    it('gets or refuses --language', async () => {
-      const { code: exitCode, err } = await run('--detach', '--language', 'javascript');
+    it('gets or refuses --set language', async () => {
+      const { code: exitCode, err } = await run('--detach', '--set', 'language=javascript');
       // The code is no JavaScript, so the cluster refuses it if the option arrives.
-      const reason = { script: /line 1/, bundle: /\.js/, program: /line 1/, command: /--language cannot/ }[kind];
+      const reason = { script: /line 1/, bundle: /\.js/, program: /line 1/, command: /--set language cannot/ }[kind];
       expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
     });
   });
@@ -395,11 +396,14 @@ describe('a retry of the failed items', () => {
   });
 
   it('keeps the format of the results, and says how many come from other code or parameters', async () => {
-    const first = await das('run', ...failSecond, '--output-format', 'json');
+    const first = await das('run', ...failSecond, '--set', 'output-format=json');
     expect(first.code).toBe(1);
     const again = (old: { err: string }, ...words: string[]) => das('retry', findJob(old), ...words);
-    const refused = await again(first, '--output-format', 'text');
-    expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/--output-format: .*json results[^]*--all/) });
+    const refused = await again(first, '--set', 'output-format=text');
+    expect(refused).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/--set output-format: .*json results[^]*--all/),
+    });
     const same = await again(first);
     expect(same.err).not.toContain('come from');
     const changed = await again(same, '--param', 'k=100');
@@ -463,8 +467,8 @@ describe('--resume in a sandbox', () => {
 
   it('takes the newest job that matches, names the differences if none does, and notes outside data', async () => {
     const { id, lines } = await run('a');
-    const other = await run('a', '--resume', '--param', 'k=1', '--strict-json');
-    expect(other.err).toContain(`all items run, because job ${id} differs in the parameters, and in --strict-json`);
+    const other = await run('a', '--resume', '--param', 'k=1', '--set', 'strict-json');
+    expect(other.err).toContain(`all items run, because job ${id} differs in the parameters, and in --set strict-json`);
     expect(other.lines).not.toEqual(lines);
     const resumed = await run('a', '--resume', '--network');
     expect(resumed.lines).toEqual(lines);

@@ -107,7 +107,15 @@ describe('the files that a script writes', () => {
   });
 
   it('are in a pack if they are small, also for a job that reuses them', async () => {
-    const run = ['run', '--command', 'echo file {} > {}.txt; touch {}.nil', '--range', '0:3', '--items-per-part', '3'];
+    const run = [
+      'run',
+      '--command',
+      'echo file {} > {}.txt; touch {}.nil',
+      '--range',
+      '0:3',
+      '--set',
+      'items-per-part=3',
+    ];
     const id = await succeed(...run, '--output-dir', 'small');
     const job = await succeed(...run, '--resume', '--output-dir', 'reused');
     expect((await das('delete', id, '--yes')).code).toBe(0);
@@ -161,12 +169,12 @@ describe('the files that a script writes', () => {
 
   it('fail only the item whose files exceed the limit', async () => {
     const write = 'bytes=1; [ {} != 3 ] || bytes=900000; head -c $bytes /dev/zero > {}.bin';
-    const args = ['--range', '0:4', '--items-per-part', '4', '--retries', '0', '--tolerate', '1'];
-    const limited = [...args, '--output-size', '800K', '--output-dir', 'limited'];
+    const args = ['--range', '0:4', '--set', 'items-per-part=4', '--retries', '0', '--tolerate', '1'];
+    const limited = [...args, '--limit', 'output-size=800K', '--output-dir', 'limited'];
     const job = await succeed('run', '--command', write, ...limited);
     expect(await list('limited')).toEqual(['0.bin', '1.bin', '2.bin']);
     expect((await das('failures', job)).stdout).toContain(
-      'item 3: wrote files of more than 800 KiB (raise --output-size)',
+      'item 3: wrote files of more than 800 KiB (raise --limit output-size)',
     );
   });
 });

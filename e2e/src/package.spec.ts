@@ -114,10 +114,10 @@ describe('the installed package', () => {
     expect(await installed.run('das run --range 0:2 --command "echo item {}"')).toBe('item 0\nitem 1\n');
   });
 
-  it('uses the Python of the user, hides the home from scripts, and takes --env-file for its own option', async () => {
+  it('uses the Python of the user, hides the home from scripts, and reads a file of variables', async () => {
     await writeFiles(installed.home, { 'job.env': `FILE=${installed.home}/square.py\n` });
     const version = await installed.run('"${DAS_PYTHON:-python3}" -c "import sys; print(sys.hexversion)"');
-    expect(await installed.run('das run peek.py --range 0:1 --env-file job.env')).toBe(`[false,${version.trim()}]\n`);
+    expect(await installed.run('das run peek.py --range 0:1 --env @job.env')).toBe(`[false,${version.trim()}]\n`);
   });
 
   it('serves the page', async () => {

@@ -69,7 +69,7 @@ describe('the folders that a script controls', () => {
   async function checkTree(actions: readonly unknown[], node: number): Promise<void> {
     const client = await createClient();
     const before = listProtected(client);
-    const args = ['--range', '0:1', '--retries', '1', '--node', `node-${node}`, '--output-size', '10M'];
+    const args = ['--range', '0:1', '--retries', '1', '--node', `node-${node}`, '--limit', 'output-size=10M'];
     const output = ['--param', `tree=${JSON.stringify(actions)}`, '--output-dir', join(client, 'out')];
     const { code, stderr } = await das('run', 'tree.py', ...args, ...output);
     expect([0, 1]).toContain(code);
@@ -113,15 +113,26 @@ describe('the folders that a script controls', () => {
   );
 
   it('do not affect the next part of the same worker, however deep they are', async () => {
-    const parts = ['--range', '0:2', '--items-per-part', '1', '--retries', '0', '--tolerate', '1', '--node', 'node-1'];
+    const parts = [
+      '--range',
+      '0:2',
+      '--set',
+      'items-per-part=1',
+      '--retries',
+      '0',
+      '--tolerate',
+      '1',
+      '--node',
+      'node-1',
+    ];
     expect((await das('run', 'deep.js', ...parts, '--output-dir', 'deep')).code).toBe(0);
   });
 
   it.each([
-    ['.', '--output-size', 'item 0: wrote files of more than 2 MiB'],
-    ['$HOME', '--scratch', 'item 0: its files needed more than 2 MiB'],
+    ['.', 'output-size', 'item 0: wrote files of more than 2 MiB'],
+    ['$HOME', 'scratch', 'item 0: its files needed more than 2 MiB'],
   ])('are watched while the item runs: files in %s exceed %s', async (where, option, message) => {
-    const args = ['--param', `folder=${where}`, option, '2M', '--node', 'node-2', '--max-time', '90s'];
+    const args = ['--param', `folder=${where}`, '--limit', `${option}=2M`, '--node', 'node-2', '--max-time', '90s'];
     const { code, stderr } = await das('run', 'endless.py', ...once, ...args, '--output-dir', 'endless');
     expect([code, stderr]).toEqual([1, expect.stringContaining(message)]);
   });

@@ -87,19 +87,19 @@ describe('jobs with a virtual environment', () => {
       }),
     );
 
-    it('never get the active environment without --venv', async () => {
+    it('never get the active environment without --set venv', async () => {
       const { code, stdout } = await run(`VIRTUAL_ENV=${green} das run prefix.py`);
       expect([code, stdout]).toEqual([0, expect.not.stringContaining(green)]);
     });
 
     it('get no other folder through pyvenv.cfg, but those that they request', async () => {
       await writeFiles(await createVenv(join(project, 'forged')), { 'pyvenv.cfg': `home = ${project}/bin\n` });
-      expect((await run('das run prefix.py --venv forged')).stderr).toContain('scripts may not read the Python');
+      expect((await run('das run prefix.py --set venv=forged')).stderr).toContain('scripts may not read the Python');
       await createVenv(join(project, 'own'));
       await writeFiles(project, {
         'list.py': `import colours, os\ndef main(params): return sorted(os.listdir("${project}"))\n`,
       });
-      expect((await run('das run list.py --venv own --read wheel')).stdout).toBe('"own"\n"wheel"\n');
+      expect((await run('das run list.py --set venv=own --read wheel')).stdout).toBe('"own"\n"wheel"\n');
     });
   });
 

@@ -1,11 +1,5 @@
 // Generates docs/reference/options.md from the schema of job options.
-import {
-  formatOptionUsage,
-  negateFlag,
-  optionFields,
-  optionGroups,
-  optionNeeds,
-} from '../../libs/contracts/dist/index.js';
+import { formatOptionUsage, optionFields, optionGroups, optionNeeds } from '../../libs/contracts/dist/index.js';
 import { formatFacts, formatSentence, formatText, joinBlocks } from './markdown.mjs';
 
 const introduction = `# Options of a job
@@ -15,12 +9,12 @@ and NATS. In a submission, times are milliseconds and sizes are bytes. A job is 
 keeps every option that it does not change. [\`das run\`](cli.md#das-run) has further flags, which name local files.`;
 
 function formatOption(field) {
-  const { flag, unit, path, help, fallback, range, choices, needs } = field;
+  const { flag, path, help, fallback, range, choices, needs } = field;
   return [
     `### \`${flag}\``,
     formatSentence(needs === undefined ? help : `${help}. Only for ${optionNeeds[needs]}`),
     formatFacts({
-      Usage: `\`${formatOptionUsage(field)}\`${unit === 'toggle' ? `, \`${negateFlag(flag)}\`` : ''}`,
+      Usage: `\`${formatOptionUsage(field)}\``,
       Field: `\`${path}\``,
       Default: formatText(fallback),
       Values: range ?? choices?.join(', '),

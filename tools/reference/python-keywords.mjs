@@ -1,5 +1,5 @@
 // Generates the keywords of the Python client from the schema of job options. A new option becomes a keyword unless it is listed here.
-import { optionFields } from '../../libs/contracts/dist/index.js';
+import { getOptionName, optionFields } from '../../libs/contracts/dist/index.js';
 
 /** Calls are Python, and are never reduced. */
 const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
@@ -43,7 +43,7 @@ const ownKeywords = [
   ],
 ].map(([name, type, text]) => ({ name, type, text }));
 
-const toSnakeCase = (flag) => flag.slice(2).replaceAll('-', '_');
+const toSnakeCase = (flag) => getOptionName({ flag }).replaceAll('-', '_');
 
 /** Replaces the terms of the command line. */
 const translate = (text) =>

@@ -141,7 +141,7 @@ describe('das', () => {
     [['run', 'job.py', '--input', 'nope'], /there is no .*nope/],
     [['run', 'job.py', '--input', '-', '--range', '0:1'], /--input and --range/],
     [['run', 'job.py', '--format', 'lines'], /--format requires --input/],
-    [['run', 'job.py', '--range', '0:1', '--no-header'], /--no-header requires --input/],
+    [['run', 'job.py', '--range', '0:1', '--header', 'off'], /--header requires --input/],
     [['run', 'job.py', '--what'], /unknown option '--what'/],
     [['run'], /no script or command specified/],
     [['set', 'last', 'rate=5'], /field: rate/],
@@ -253,7 +253,7 @@ describe('das', () => {
 
   it('prints its help and version', async () => {
     const help = await das(['run', '--help']);
-    expect([help.code, help.out]).toEqual([0, expect.stringContaining('--items-per-part')]);
+    expect([help.code, help.out]).toEqual([0, expect.stringContaining('items-per-part')]);
     expect((await das(['--version'])).out).toMatch(/^\d+\.\d+\.\d+/);
   });
 

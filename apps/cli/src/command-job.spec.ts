@@ -27,8 +27,8 @@ describe('das run with a command', () => {
     expect(
       await submitCommand(
         '--per-item',
-        '--output-format',
-        'json',
+        '--set',
+        'output-format=json',
         '--range',
         '0:3',
         '--command',
@@ -93,7 +93,7 @@ describe('das run with a command', () => {
     [[], 'no script or command specified'],
     [['job.py', 'more'], 'takes no arguments'],
     [['job.py', '--per-item'], 'can only be used with commands'],
-    [['--command', 'wc', '--output-format', 'xml'], 'text or json'],
+    [['--command', 'wc', '--set', 'output-format=xml'], 'text or json'],
     [['binary'], 'is not text'],
     [['fit.jl'], 'the interpreter of fit.jl is unknown'],
   ])('rejects %j', async (words, reason) => {

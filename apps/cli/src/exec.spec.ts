@@ -22,15 +22,15 @@ describe('das exec', () => {
     const problem = {
       status: 400,
       code: 'REQUEST_INVALID',
-      field: 'limits.stepOutputBytes',
+      field: 'command.graceMs',
       detail: 'too small',
       title: 'Invalid',
       type: 'about:blank',
       retryable: false,
     };
     stub.routes['POST /v1/jobs'] = (_, response) => void response.writeHead(400).end(JSON.stringify(problem));
-    const { err } = await stub.das(['exec', '--output-size', '0', '--', 'x']);
-    expect(err).toContain('field: --output-size');
+    const { err } = await stub.das(['exec', '--grace', '1h', '--', 'x']);
+    expect(err).toContain('field: --grace');
   });
 
   it('reports the nodes on which the command failed', async () => {

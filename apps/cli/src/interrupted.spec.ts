@@ -13,7 +13,7 @@ describe('an interrupted das run', () => {
     let state = 'running';
     routes['GET /v1/jobs/j-1/events'] = (_, response) => {
       response.write(sse(progress));
-      routes['DELETE /v1/jobs/j-1'] = (_request, answer) => {
+      routes['POST /v1/jobs/j-1/cancel'] = (_request, answer) => {
         state = 'cancelled';
         answer.end(JSON.stringify(view(state)));
         response.end(sse(newEndedEvent(state)));
@@ -37,7 +37,7 @@ describe('an interrupted das run', () => {
         response.writeHead(202).end(JSON.stringify(submitted));
       });
     };
-    routes['DELETE /v1/jobs/j-1'] = (request, response) => {
+    routes['POST /v1/jobs/j-1/cancel'] = (request, response) => {
       methods.push(request.method ?? '');
       state = 'cancelled';
       response.end(JSON.stringify(view(state)));
@@ -47,7 +47,7 @@ describe('an interrupted das run', () => {
     for (const detach of [[], ['--detach']]) {
       state = 'running';
       const { code, out, err } = await das(['run', 'job.py', '--range', '0:3', ...detach]);
-      expect([code, out, methods.splice(0)]).toEqual([130, '', ['DELETE']]);
+      expect([code, out, methods.splice(0)]).toEqual([130, '', ['POST']]);
       expect(err).toContain('job j-1 cancelled');
       expect(err).not.toContain('before the job was submitted');
     }
@@ -56,7 +56,7 @@ describe('an interrupted das run', () => {
   describe('after the cancellation', () => {
     const cancel = (more: object): void => {
       routes['GET /v1/jobs/j-1/events'] = (_, response) => {
-        routes['DELETE /v1/jobs/j-1'] = (_request, answer) => (answer.end('{}'), response.end());
+        routes['POST /v1/jobs/j-1/cancel'] = (_request, answer) => (answer.end('{}'), response.end());
         stub.interrupt?.();
       };
       routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('cancelled', more)));
@@ -105,7 +105,7 @@ describe('an interrupted das run', () => {
         stub.interrupt?.();
       };
     });
-    routes['DELETE /v1/jobs/j-1'] = () => stub.interrupt?.();
+    routes['POST /v1/jobs/j-1/cancel'] = () => stub.interrupt?.();
     const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
     expect([code, err.split('\n').at(-2)]).toEqual([
       130,

@@ -1,10 +1,13 @@
+import { jobStateSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
+import { suggest } from './completion/command-table.js';
 import { changesHelp, suggestPause } from './core/changes.js';
 import { UsageError } from './core/parse.js';
 import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
 
+const states = jobStateSchema.options;
 const folderHelp =
   'folder for the files; {#} is replaced by the number of the item, from 1. Existing files with the same content are skipped';
 const overwriteHelp = 'replace files in --output-dir that have other content';
@@ -14,15 +17,12 @@ export function addJobCommands(program: Command, bound: Bind): void {
   program
     .command('jobs')
     .description('list jobs, newest first')
-    .option(
-      '--state <state>',
-      'state of the listed jobs: submitted, splitting, running, gathering, finalizing, succeeded, failed or cancelled (default: any)',
-    )
+    .addOption(suggest(new Option('--state <state>', `one of ${states.join(', ')} (default: any)`), states))
     .option('--owner <user>', 'list the jobs of this user; needs the scope operate (default: your own jobs)')
     .addOption(
       new Option('--all', 'list the jobs of all users, with their owners; needs the scope operate').conflicts('owner'),
     )
-    .option('--limit <n>', 'maximum number of jobs, 1 to 1000', '20')
+    .option('--last <n>', 'maximum number of jobs, 1 to 1000', '20')
     .action(bound(async () => (await import('./commands/jobs.js')).printJobs));
   program
     .command('job <id>')
@@ -46,15 +46,15 @@ export function addJobCommands(program: Command, bound: Bind): void {
     )
     .option('--partial', 'print {"item":…,"value":…} for each item that is done, even if the job failed or still runs')
     .option(
-      '--follow',
+      '-f, --follow',
       'print results as they arrive; they are provisional until the job succeeds (exit code 1 if it fails, 130 if it is cancelled)',
     )
     .option('--unordered', unorderedHelp)
-    .option('--output <file>', outputHelp)
+    .option('-o, --output <file>', outputHelp)
     .option('--with-items', withItemsHelp)
     .option('--output-dir <dir>', folderHelp)
     .option('--overwrite', overwriteHelp)
-    .option('--quiet', quietHelp)
+    .option('-q, --quiet', quietHelp)
     .action(bound(async () => (await import('./commands/results.js')).printResults));
   program
     .command('files <id>')

@@ -1,21 +1,26 @@
-import {
-  type OptionField,
-  type OptionGroup,
-  formatOptionUsage,
-  negateFlag,
-  optionFields,
-  optionGroups,
-} from '@das/contracts';
+import { type OptionField, type OptionGroup, formatOptionUsage, optionFields, optionGroups } from '@das/contracts';
+import { inputFormats } from '@das/input';
 import { type Command, Option } from 'commander';
+import { suggest } from './completion/command-table.js';
+import { type NamedOption, addNamedOptions } from './help/named-options.js';
+import { parseOptionText } from './core/options.js';
 
 /** Collects the values of an option that can be repeated. */
 export const collect = (value: string, before: readonly string[] = []): string[] => [...before, value];
 
-/**
- * Flags that the command line handles itself, by group. The values are their descriptions, with {@link collect} if they can be repeated.
- * All other flags come from `jobOptionsSchema`.
- */
-type Flags = { readonly [Group in OptionGroup]?: Readonly<Record<string, string | readonly [string, typeof collect]>> };
+/** The description of a flag, with the function that parses its value, and the values that a shell offers. */
+type Flag =
+  | string
+  | readonly [
+      text: string,
+      parse: typeof collect | typeof parseHeader | undefined,
+      choices?: readonly string[] | undefined,
+    ];
+
+/** Flags that the command line handles itself, by group and usage. All other flags come from `jobOptionsSchema`. */
+type Flags = { readonly [Group in OptionGroup]?: Readonly<Record<string, Flag>> };
+
+const parseHeader = (text: string): unknown => parseOptionText({ flag: '--header', unit: 'toggle' }, text);
 
 /** Flags of all commands that submit a job. */
 const nodeFlags: Flags = {
@@ -25,7 +30,6 @@ const nodeFlags: Flags = {
   },
   code: {
     '--no-sandbox': 'run in your own environment, even if the policy of the cluster is a sandbox',
-    '--env-file <file>': ['file with lines NAME=VALUE, as for --env, which overrides them; can be repeated', collect],
   },
   scheduling: { '--node <names>': 'nodes that may run the job: names or IDs, separated by commas (default: all)' },
 };
@@ -44,11 +48,17 @@ export const inputFlags: Flags = {
       'values of a field, as a,b,c, 1..3 (with the end), 0:3 (without) or 0:1:0.25; can be repeated; the items are objects with all combinations',
       collect,
     ],
-    '--format <format>':
-      'how the files contain the items: ndjson (a JSON value on each line), json (one array), csv (rows) or lines (text) (default: auto, detected)',
+    '--format <format>': [
+      'how the files contain the items: ndjson, json (one array), csv or lines (default: auto)',
+      undefined,
+      inputFormats,
+    ],
     '--delimiter <char>': 'character between the fields of a table, or tab (default: detected)',
-    '--header': 'the first row of a table contains the names of the columns, even if it looks like data',
-    '--no-header': 'the first row of a table is data; each item is a list of texts',
+    '--header <on|off>': [
+      'whether the first row of a table names the columns; with off, each item is a list (default: detected)',
+      parseHeader,
+      ['on', 'off'],
+    ],
   },
 };
 
@@ -63,18 +73,15 @@ export const withItemsHelp = 'write each result as an object with the fields of 
 /** Flags for the code, the parameters and the result of a job. */
 export const scriptFlags: Flags = {
   common: {
-    '--param <k=v>': [
-      'parameter of the script; the value is JSON if it is valid JSON, else text; can be repeated',
-      collect,
-    ],
-    '--output <file>': outputHelp,
+    '--param <k=v>': ['parameter of the script, as JSON or text; @FILE reads a JSON object; can be repeated', collect],
+    '-o, --output <file>': outputHelp,
   },
   results: {
     '--with-items': withItemsHelp,
-    '--follow':
+    '-f, --follow':
       'print results in order as soon as they exist; they are provisional until the job succeeds. The lines of a pipe then run while they arrive',
     '--unordered': unorderedHelp,
-    '--quiet': quietHelp,
+    '-q, --quiet': quietHelp,
     '--overwrite':
       'replace files in --output-dir that have other content (default: no file is downloaded if one would be replaced)',
   },
@@ -85,15 +92,14 @@ export const scriptFlags: Flags = {
     ],
     '--entry <file>':
       'script to run in a folder or archive (default: main, job, __main__ or index, or the only script at the top level)',
-    '--language <name>':
-      'language of the script: python, javascript or wasm (default: detected from the file extension)',
-    '--param-json <file>': 'file with parameters as one JSON object; --param overrides them',
+    '--set language=<name>': 'language of the script: python, javascript or wasm (default: by the file extension)',
   },
 };
 
 /** Additions to the help of options that also have an effect on the command line. */
 const additions: Readonly<Record<string, string>> = {
-  '--env': '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists',
+  '--env':
+    '. NAME alone takes the value from your shell, and keeps it out of process lists; @FILE reads lines NAME=VALUE',
   '--label': ', written as K=V, K=V1,V2 or K',
   '--output-dir':
     ', and download them to this folder; {#} is replaced by the number of the item, from 1. The result is then printed only if --output is also given',
@@ -101,24 +107,24 @@ const additions: Readonly<Record<string, string>> = {
 
 /** Adds the options of a job and the given flags to a command. The help shows them in groups. */
 export function addJobOptions(command: Command, flags: readonly Flags[], fields = optionFields): Command {
+  const named: NamedOption[] = [];
   for (const [group, heading] of Object.entries(optionGroups) as [OptionGroup, string][]) {
     const own = [...flags, nodeFlags].flatMap((table) => Object.entries(table[group] ?? {}));
-    const options = [
-      ...own.map(([usage, text]) =>
-        typeof text === 'string' ? new Option(usage, text) : new Option(usage, text[0]).argParser(text[1]),
-      ),
-      ...fields.filter((field) => field.group === group).flatMap(toOptions),
-    ];
-    for (const option of options) command.addOption(option.helpGroup(`${heading}:`));
+    for (const [usage, flag] of [...own, ...fields.filter((field) => field.group === group).map(toFlag)]) {
+      const [text, parse, choices] = typeof flag === 'string' ? [flag] : flag;
+      if (/^--\w+ \w/.test(usage)) named.push({ usage, text });
+      else {
+        const option = suggest(new Option(usage, text).helpGroup(`${heading}:`), choices);
+        command.addOption(parse === undefined ? option : option.argParser(parse as typeof collect));
+      }
+    }
   }
-  return command;
+  return addNamedOptions(command, named);
 }
 
-function toOptions(field: OptionField): Option[] {
-  const { flag, unit, help, range, fallback } = field;
+function toFlag(field: OptionField): [usage: string, Flag] {
+  const { flag, unit, help, range, fallback, choices } = field;
   const isRepeatable = ['variables', 'labels', 'paths'].includes(unit);
   const text = `${help}${additions[flag] ?? ''}${isRepeatable ? '; can be repeated' : ''}${range === undefined ? '' : `, ${range}`}`;
-  const option = new Option(formatOptionUsage(field), `${text} (default: ${fallback})`);
-  if (unit === 'toggle') return [option, new Option(negateFlag(flag), `turn ${flag} off`)];
-  return [isRepeatable ? option.argParser(collect) : option];
+  return [formatOptionUsage(field), [`${text} (default: ${fallback})`, isRepeatable ? collect : undefined, choices]];
 }

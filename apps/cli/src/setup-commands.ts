@@ -18,20 +18,20 @@ export function addSetupCommands(program: Command, bound: Bind): void {
       'Create the secrets and settings for servers and nodes that you start yourself, for example in containers. A repetition keeps all secrets. See docs/guides/cluster/containers.md and docs/guides/cluster/kubernetes.md.',
     )
     .option('--out <dir>', 'folder for the files (default with --nats: nats-server in the home)')
-    .option('--nodes <hosts>', 'host names of the control nodes, separated by commas')
+    .option('--control <hosts>', 'host names of the control nodes, separated by commas')
     .option('--bus <hosts>', 'host names of the NATS servers, separated by commas (default: bus)')
     .option('--database <hosts>', 'host names of Postgres and its standbys, separated by commas (default: db)')
     .addOption(
       new Option(
         '--nats',
         'only print the configuration for a NATS server of your own, with the authority of the home',
-      ).conflicts(['nodes', 'bus', 'database']),
+      ).conflicts(['control', 'bus', 'database']),
     )
     .addOption(
       new Option(
         '--kubernetes <release>',
         'print the Secrets for this release of the Helm chart, for `kubectl apply --server-side -f -`',
-      ).conflicts(['nodes', 'bus', 'database', 'nats']),
+      ).conflicts(['control', 'bus', 'database', 'nats']),
     )
     .action(bound(async () => (await import('./commands/access/setup.js')).setUp));
   const service = program

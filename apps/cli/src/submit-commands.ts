@@ -62,7 +62,6 @@ function addExecCommand(program: Command, bound: Bind): void {
       'send standard input to the cluster, and then start the command with it (default: empty standard input)',
     )
     .option('--grace <time>', 'time between SIGTERM and SIGKILL when the command is stopped, up to 10m (default: 10s)')
-    .option('--output-size <size>', 'size limit for the output; later output is dropped (default: 1G)')
     .option('--detach', 'print the ID of the job and exit; `das logs -f ID` shows the output')
     .showHelpAfterError('(put -- before the program: das exec -- ls -l)')
     .addHelpText('after', execCodesHelp)

@@ -192,7 +192,7 @@ def map(attack):
   it('cannot store more with das.put than the job permits', async () => {
     const text = 'import das, os\ndef map(x): return [das.put(os.urandom(400_000)) for _ in range(5)]';
     const outcome = await runAsEve(text, { limits: { outputFileBytes: 2 ** 20 } });
-    expect(outcome).toContain('raise --output-size');
+    expect(outcome).toContain('raise --limit output-size');
   });
 
   it('cannot make a node unpack a gzip file that looks like a tar archive', async () => {

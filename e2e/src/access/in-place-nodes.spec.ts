@@ -24,7 +24,7 @@ async function expectRefusal(node: string, reason: string): Promise<void> {
   const token = /das_[\w-]+/.exec(await run(`das token create for-${node} --scope submit`))![0];
   const submit = `DAS_TOKEN=${token} das run`;
   const command = `--command 'until [ -e go ]; do sleep 0.05; done; echo $DAS_NODE; : {}'`;
-  const job = await run(`${submit} --detach --range 0:4 --items-per-part 1 ${command}`);
+  const job = await run(`${submit} --detach --range 0:4 --set items-per-part=1 ${command}`);
   const note = new RegExp(`${node}.*${reason}.*--sandbox`);
   await until('the job has a note', async () => note.test(await run(`das events ${job}`))).finally(() =>
     run('touch go'),

@@ -20,7 +20,7 @@ async function listFiles(root: string) {
 const findAccount = (text: string) => /resolver_preload \{ (\w+): "([^"]+)"/.exec(text)!.slice(1) as [string, string];
 
 describe('das setup', () => {
-  const words = ['--out', 'out', '--nodes', 'one,two.example.com'];
+  const words = ['--out', 'out', '--control', 'one,two.example.com'];
   beforeAll(async () => expect(await setUp(...words)).toMatchObject({ code: 0 }));
 
   it('writes private files, and a repetition changes none', async () => {
@@ -60,6 +60,6 @@ describe('das setup', () => {
   });
 
   it('refuses a host that is a path', async () => {
-    expect((await setUp('--out', 'other', '--nodes', '../one')).stderr).toContain('host names in lower case');
+    expect((await setUp('--out', 'other', '--control', '../one')).stderr).toContain('host names in lower case');
   });
 });

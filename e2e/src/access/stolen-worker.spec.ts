@@ -139,7 +139,7 @@ describe('a stolen worker credential, while another node runs a job', () => {
   beforeAll(async () => {
     [thief, owner] = await Promise.all([connectAs(far, worker), connectAs(first, victim)]);
     await owner.bus.request(contracts.acquireLock, gate);
-    result = das('first', 'run', 'gated.py', '--range', '0:4', '--node', victim, '--items-per-part', '4');
+    result = das('first', 'run', 'gated.py', '--range', '0:4', '--node', victim, '--set', 'items-per-part=4');
     attempt = await until('the job runs', async () => {
       const [item] = (await owner.bus.request(contracts.listNodeItems, { limit: 1 })).body.items;
       return item && { job: item.job, generation: 1, part: item.part, attempt: 1 };
@@ -314,7 +314,17 @@ describe('a thief who also has the invitation of the worker', () => {
   });
 
   it('gets no script to parse that is placed on another node', async () => {
-    const run = das('first', 'run', 'private.py', '--range', '0:1', '--node', victim, '--venv', join(folder, 'none'));
+    const run = das(
+      'first',
+      'run',
+      'private.py',
+      '--range',
+      '0:1',
+      '--node',
+      victim,
+      '--set',
+      `venv=${join(folder, 'none')}`,
+    );
     await expect(run).rejects.toThrow('no node can use the virtual environment');
     expect(listReceived('.inspect.')).toEqual([]);
   });

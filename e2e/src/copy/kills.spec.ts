@@ -49,7 +49,8 @@ const listClients = (cluster: readonly number[]): string[] =>
     .filter((line) => /\/das\.[cm]?js\0|\/cli\//.test(line));
 
 describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, command }) => {
-  const submit = (range: string) => `das run --node lab-2 --range ${range} --items-per-part 1 --command '${command}'`;
+  const submit = (range: string) =>
+    `das run --node lab-2 --range ${range} --set items-per-part=1 --command '${command}'`;
 
   it.each(Object.entries(victims))('%s is killed, and each result and file arrives once', async (name, findVictims) => {
     await saveHome(site.terminal, { setup: `echo 5 | tee 0.in > 2.in; ${setup}` });

@@ -68,7 +68,7 @@ describe('a copy', () => {
     // The node has the programs from earlier tests, so it fetches only this file.
     await run(`head -c ${megabyte} /dev/urandom > ~/project/input`);
     const command = `--command 'eval "$HOLD"; cksum input > /dev/null; echo $DAS_NODE | tee {}.txt'`;
-    const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:8 --items-per-part 1 ${command})`);
+    const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:8 --set items-per-part=1 ${command})`);
     expect(await site.lab.shell('das join --detach')).toMatchObject({ code: 0 });
     await until('lab-2 has committed a part', site.hasCommitted).finally(release);
     const results = await run(`das results ${job}`);

@@ -16,7 +16,7 @@ it('the second machine has neither the account, the files nor the programs of th
 });
 
 it.each(['node-1', 'lab-2'])('--max-time applies to each item on %s', async (node) => {
-  const options = `--node ${node} --range 0:16 --items-per-part 99 --max-time 2s --retries 0 --tolerate 16`;
+  const options = `--node ${node} --range 0:16 --set items-per-part=99 --max-time 2s --retries 0 --tolerate 16`;
   const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
   await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
   expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 15 /);

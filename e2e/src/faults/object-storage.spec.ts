@@ -41,7 +41,7 @@ describe('a cluster with its objects in S3 storage', () => {
   it('completes a job with files although the storage is unavailable for some time, and runs other jobs meanwhile', async () => {
     using gate = new Gate();
     await writeFiles(folder, { 'copy.py': createCopyScript(gate) });
-    const options = `--items-per-part 1 --output-dir copies --read ${gate.folder}`;
+    const options = `--set items-per-part=1 --output-dir copies --read ${gate.folder}`;
     const copying = startLine(running, folder, `das run copy.py --files notes ${options}`);
     const id = await until('das run prints the job', async () => /^job (j-\w+)$/m.exec(copying.stderr())?.[1]);
     const rest = running.node(2);

@@ -34,7 +34,7 @@ async function startJob(gate: Gate): Promise<string> {
   await das('up', '--detach');
   expect([await das('--version'), await listVersions()]).toEqual([versions.current, [versions.current]]);
   await writeFiles(folder, { 'job.py': gate.createJob(2).code.text });
-  const options = ['--range', '0:6', '--items-per-part', '1', '--read', gate.folder];
+  const options = ['--range', '0:6', '--set', 'items-per-part=1', '--read', gate.folder];
   const job = await das('run', 'job.py', ...options, '--detach');
   const read = async () => JSON.parse(await das('--json', 'job', job)) as JobView;
   await until('two items are done', async () => (await read()).items.committed === 2);

@@ -122,7 +122,7 @@ async function changePostgres(): Promise<void> {
 
 /** One job runs during all steps: the first machine is upgraded, tries to go back, and the worker follows. */
 async function upgrade(): Promise<void> {
-  const gated = [join(folder, 'gated.py'), '--range', '0:6', '--items-per-part', '1', '--read', gate.folder];
+  const gated = [join(folder, 'gated.py'), '--range', '0:6', '--set', 'items-per-part=1', '--read', gate.folder];
   const job = await submit(...gated);
   await until('two items are done', async () => (await ask<JobView>('job', job)).items.committed === 2);
   onRoot.install('next');

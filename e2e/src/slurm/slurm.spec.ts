@@ -15,11 +15,13 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     expect(printed).toMatch(/ok +python:/);
     expect(printed).not.toMatch(/sandbox|bubblewrap|landlock|copies:|limits:/i);
     await run('python3 -m venv --without-pip shared/venv');
-    expect(await run('das run gated.py --range 0:1 --venv shared/venv --detach 2>&1; true')).toContain('no sandbox');
+    expect(await run('das run gated.py --range 0:1 --set venv=shared/venv --detach 2>&1; true')).toContain(
+      'no sandbox',
+    );
   });
 
   it('starts two nodes for a waiting job, loses nothing if an allocation ends, and lets the nodes leave', async () => {
-    const job = await submit('--range 0:6 --items-per-part 1');
+    const job = await submit('--range 0:6 --set items-per-part=1');
     await waitFor(`das job ${job}`, /no node is available/);
     const id = await addAllocator('--max 2 --backlog 2 -- --partition=short');
     const [first, second] = await waitForBusyWorkers(2);
@@ -51,7 +53,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
 
   it('accepts a job for unknown nodes, and starts an allocation with two machines', async () => {
     const id = await addAllocator('--max 1 --nodes 2');
-    const job = await submit('--range 0:2 --items-per-part 1 --label site=test --memory 500M');
+    const job = await submit('--range 0:2 --set items-per-part=1 --label site=test --memory 500M');
     const nodes = await waitForBusyWorkers(2);
     expect(nodes.map(({ name }) => name.split('-')[2])).toEqual(['0', '1']);
     expect(await finish(job)).toHaveLength(2);
@@ -60,7 +62,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
   });
 
   it('drains a node of das join before its time limit, and keeps its running item', async () => {
-    const job = await submit('--range 0:2 --items-per-part 1');
+    const job = await submit('--range 0:2 --set items-per-part=1');
     const invite = (role: string) => `$(das node invite --role ${role} | sed 's/das join/srun &/') --idle-exit 10s`;
     const start = (words: string) =>
       run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "${words}"`);

@@ -30,7 +30,7 @@ async function runWithFault(rest: Rest, victim: string, causeFault: (worker: num
   while [ -e ${gate.file} ]; do sleep 0.05; done
 fi
 echo $(({} * 2)) | tee {}.txt`;
-  const flags = ['--range', `0:${itemCount}`, '--items-per-part', '2', '--output-format', 'json', '--detach'];
+  const flags = ['--range', `0:${itemCount}`, '--set', 'items-per-part=2', '--set', 'output-format=json', '--detach'];
   const id = (await runDasWith(running, folder, ['run', ...flags, '--command', command], { env })).stdout.trim();
   await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
   const mark = await until('an item waits', async () => readdirSync(marks).find((name) => name.startsWith(victim)));

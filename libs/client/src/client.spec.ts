@@ -18,7 +18,7 @@ describe('a call of an operation', () => {
 
   it('is the same with the row of the table and with its route', async () => {
     const sent = ['DELETE', '/v1/jobs/j-1', null, ''];
-    expect(await client.call(api.cancelJob, { job: 'j-1' })).toEqual(sent);
+    expect(await client.call(api.deleteJob, { job: 'j-1' })).toEqual(sent);
     expect(await client.call('DELETE /v1/jobs/{id}', { job: 'j-1' })).toEqual(sent);
   });
 

@@ -26,7 +26,7 @@ export const commandOptionsSchema = z.strictObject({
     needs: 'command',
   }),
   items: defineOption(lineFormatSchema, {
-    flag: '--item-format',
+    flag: '--set item-format',
     unit: 'text',
     placeholder: 'format',
     group: 'input',
@@ -35,7 +35,7 @@ export const commandOptionsSchema = z.strictObject({
     needs: 'lines',
   }),
   results: defineOption(lineFormatSchema, {
-    flag: '--output-format',
+    flag: '--set output-format',
     unit: 'text',
     placeholder: 'format',
     group: 'results',

@@ -43,7 +43,7 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'the name of the script or program',
   }),
   venv: defineOption(venvSchema, {
-    flag: '--venv',
+    flag: '--set venv',
     unit: 'text',
     placeholder: 'dir',
     group: 'code',
@@ -52,7 +52,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'python',
   }),
   python: defineOption(pythonSchema, {
-    flag: '--python',
+    flag: '--set python',
     unit: 'text',
     placeholder: 'version',
     group: 'code',
@@ -101,7 +101,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'native',
   }),
   strictJson: defineOption(z.boolean(), {
-    flag: '--strict-json',
+    flag: '--set strict-json',
     unit: 'switch',
     group: 'results',
     help: 'reject results with NaN or infinite numbers',
@@ -125,7 +125,7 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {
-    flag: '--retry-delay',
+    flag: '--set retry-delay',
     unit: 'duration',
     group: 'failures',
     help: 'pause before the first retry, which doubles with each retry',

@@ -116,10 +116,10 @@ describe('the rows of a table', () => {
     ['a,b\n1,"x\n2,y\n3,"z\n', 'line 2 has text after the end of a quoted field', '--format lines'],
     [`a,b\n1,"${'2\n'.repeat(5_000)}`, 'line 2 is too long for an item', '--format lines'],
     [`a,b\n${','.repeat(25_000)}`, 'line 2 is too long for an item', '--format lines'],
-    ['a,b,a\n1,2,3\n', 'contains "a" twice', '--no-header'],
-    ['101,5.5\n102,6.5\n', 'looks like data: 101', '--no-header'],
-    ['ann,2020-01-31,NA\nbob,2020-02-01,3\n', 'looks like data: 2020-01-31', '--header'],
-    ['ann@example.org\n', 'looks like data', '--no-header'],
+    ['a,b,a\n1,2,3\n', 'contains "a" twice', '--header off'],
+    ['101,5.5\n102,6.5\n', 'looks like data: 101', '--header off'],
+    ['ann,2020-01-31,NA\nbob,2020-02-01,3\n', 'looks like data: 2020-01-31', '--header on'],
+    ['ann@example.org\n', 'looks like data', '--header off'],
     ['a;b,c\n1;2,3\n', 'can be divided at "," or at ";"', '--delimiter'],
   ])('are rejected with the reason and the option that helps (%#)', async (text, reason, option) => {
     for (const chunkBytes of [3, 10_000])

@@ -53,7 +53,7 @@ function readHeader(top: Row, second: Row | undefined, { name, header, onColumns
   if (data !== undefined)
     throw new InputError(`the first row of ${name} looks like data: ${decode(data).slice(0, 100)}`, {
       expected: 'a first row with the names of the columns',
-      hint: 'use --no-header to get each row as a list, or --header if the first row contains the names',
+      hint: 'use --header off to get each row as a list, or --header on if the first row contains the names',
     });
   const names = first.map((field, at) => field || `column ${at + 1}`);
   checkNames(name, names);
@@ -75,6 +75,6 @@ function checkNames(name: string, names: readonly string[]): void {
   if (twice === undefined) return;
   throw new InputError(`the first row of ${name} contains ${JSON.stringify(decode(twice))} twice`, {
     expected: 'a first row with a different name for each column',
-    hint: 'use --no-header to get each row as a list, or --format lines to get each line as text',
+    hint: 'use --header off to get each row as a list, or --format lines to get each line as text',
   });
 }

@@ -79,7 +79,7 @@ def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(clu
         link.cut()
         late = link.cluster.submit(abs, -1)
         assert [job.wait(TIMEOUT).state for job in jobs] == ['cancelled'] * 2
-        cluster._connection.request('POST', f'/v1/jobs/{jobs[1].id}/delete')
+        cluster._connection.request('DELETE', f'/v1/jobs/{jobs[1].id}')
         link.is_broken = False
     assert (sorted(kept), sorted(deleted), late.result(TIMEOUT)) == ([*range(6)], [*range(6)], 1)
     assert len([one for one in warned if 'keeps trying' in str(one.message)]) == 1

@@ -38,10 +38,7 @@ export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOp
   readonly sandbox?: boolean;
 }
 
-const ownFields = [
-  { path: 'command.graceMs', flag: '--grace', unit: 'duration' },
-  { path: 'limits.stepOutputBytes', flag: '--output-size', unit: 'size' },
-] as const;
+const ownFields = [{ path: 'command.graceMs', flag: '--grace', unit: 'duration' }] as const;
 
 /** Maximum number of commands that `--each` runs at the same time. */
 const atOnceMax = 64;
@@ -201,7 +198,8 @@ const stopIfClosed =
 /** Returns the exit code of the command. If the command did not run, was lost or reached a limit, prints the reason. */
 function reportEnd(context: Context, job: JobView): number {
   const { droppedBytes } = job.command ?? {};
-  if (droppedBytes !== undefined) context.note(`${droppedBytes} bytes of output were dropped; raise --output-size`);
+  if (droppedBytes !== undefined)
+    context.note(`${droppedBytes} bytes of output were dropped; raise --limit step-output`);
   // A copy can be refused after its command has exited with 0. The files of the command have not arrived then.
   const isLost = job.failure?.code === 'COMMAND_LOST' || job.failure?.code === 'WORKSPACE_UNAVAILABLE';
   const code = isLost ? exitCodes.notRun : getExitCode(job);

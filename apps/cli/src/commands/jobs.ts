@@ -18,7 +18,7 @@ import { type ConfirmOptions, confirmLoss } from './safety/confirm-loss.js';
 
 export interface JobsOptions extends GlobalOptions {
   readonly state?: string;
-  readonly limit?: string;
+  readonly last?: string;
   readonly owner?: string;
   readonly all?: boolean;
 }
@@ -32,13 +32,13 @@ const columns = ['JOB', 'NAME', 'CODE', 'STATE', 'ITEMS', 'FAILED', 'CREATED', '
 
 /** `das jobs`: lists jobs, newest first. */
 export async function printJobs(context: Context<JobsOptions>): Promise<void> {
-  const { state, limit = '20', all, owner = all ? '*' : undefined } = context.options;
+  const { state, last = '20', all, owner = all ? '*' : undefined } = context.options;
   const client = await context.createClient();
   // The node validates the state.
   const list = await client.call(api.listJobs, {
     state: state as JobView['state'],
     owner,
-    limit: parseInteger(limit, '--limit', 1),
+    limit: parseInteger(last, '--last', 1),
   });
   const isAnyWaiting = list.jobs.some(({ waiting }) => waiting !== undefined);
   const rows = list.jobs.map((job) => [

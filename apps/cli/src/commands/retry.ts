@@ -75,8 +75,9 @@ async function findJob(client: ClusterClient, given: string): Promise<JobView> {
 function checkCodeFlags(options: RetryOptions, flags: readonly (keyof RetryOptions)[]): void {
   const name = flags.find((flag) => options[flag] !== undefined);
   if (name === undefined || options.script !== undefined || options.command !== undefined) return;
-  throw new UsageError(`--${name} describes new code, but the retry uses the code of the old job`, {
-    field: `--${name}`,
+  const field = name === 'language' ? '--set language' : `--${name}`;
+  throw new UsageError(`${field} describes new code, but the retry uses the code of the old job`, {
+    field,
     hint: 'also give --script or --command',
   });
 }

@@ -34,7 +34,6 @@ export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions,
   /** The script that this call sends. */
   readonly script?: string | undefined;
   readonly param?: readonly string[];
-  readonly paramJson?: string;
   readonly venv?: string;
   readonly detach?: boolean;
   readonly output?: string;
@@ -186,16 +185,22 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
     ...resolveFolders(options, io),
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
     input: range === undefined ? (grid ? { grid } : parseFormat(options)) : { range: parseRange(range) },
-    params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io)),
+    params: await readParams(options.param ?? [], io),
     env: await readVariables(options, io),
     venv: venv === undefined ? undefined : await resolveVenv(venv, io.cwd),
   };
 }
 
-async function readParamsFile(file: string | undefined, { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
-  if (file === undefined) return {};
-  await checkSentFiles([resolve(cwd, file)], env, '--param-json');
-  return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param-json'), file);
+/** Reads the values of `--param`, which are `NAME=VALUE` or `@FILE`. Later values win. */
+async function readParams(given: readonly string[], { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
+  const readFile = async (file: string) => {
+    await checkSentFiles([resolve(cwd, file)], env, '--param');
+    return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param'), file);
+  };
+  let params = {};
+  for (const one of given)
+    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one])) };
+  return params;
 }
 
 /** Returns the line with the number of items and a description of the input. It is printed before the progress of the job. */

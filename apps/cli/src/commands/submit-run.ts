@@ -38,7 +38,7 @@ export function checkFormatFlags(
   const flags = {
     '--format': format,
     '--delimiter': delimiter,
-    [header === true ? '--header' : '--no-header']: header,
+    '--header': header,
   };
   const flag = Object.entries(flags).find(([, value]) => value !== undefined)?.[0];
   if (flag === undefined || input !== undefined || (isPiped && (files ?? range ?? grid) === undefined)) return;

@@ -1,6 +1,4 @@
-import { jobStateSchema, languages, optionFields } from '@das/contracts';
-import { inputFormats } from '@das/input';
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 
 /** What a shell offers for a value: the names of files or folders, or fixed words. An empty list offers nothing. */
 export type Values = 'files' | 'folders' | readonly string[];
@@ -24,13 +22,13 @@ export interface CommandRow {
   readonly values: Values;
 }
 
-/** The commands check these values themselves, because their messages are better than those of the parser. */
-const flagChoices: Readonly<Record<string, readonly string[] | undefined>> = {
-  ...Object.fromEntries(optionFields.map(({ flag, choices }) => [flag, choices])),
-  '--state': jobStateSchema.options,
-  '--format': inputFormats,
-  '--language': languages.filter((name) => name !== 'command'),
-};
+const suggestions = new WeakMap<Option, readonly string[] | undefined>();
+
+/** Sets the values that a shell offers for a flag. Unlike with `choices`, the command checks the value itself, with a better message. */
+export function suggest(option: Option, values: readonly string[] | undefined): Option {
+  suggestions.set(option, values);
+  return option;
+}
 
 function findValues(placeholder: string): Values {
   if (/^(files?|paths?|script|program|folder)$/.test(placeholder)) return 'files';
@@ -44,7 +42,8 @@ function listFlags(command: Command): Flag[] {
   const help = Object.assign(command.createHelp(), { showGlobalOptions: true });
   return [...help.visibleOptions(command), ...help.visibleGlobalOptions(command)].flatMap((option) => {
     const placeholder = /[<[]([\w-]*)/.exec(option.flags)?.[1];
-    const values = placeholder === undefined ? undefined : (flagChoices[option.long ?? ''] ?? findValues(placeholder));
+    const values =
+      placeholder === undefined ? undefined : (option.argChoices ?? suggestions.get(option) ?? findValues(placeholder));
     const names = [option.long, option.short].filter((name) => name !== undefined);
     return names.map((name) => ({ name, summary: summarize(option.description), values }));
   });

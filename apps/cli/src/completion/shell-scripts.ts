@@ -7,6 +7,8 @@ type Rows = readonly CommandRow[];
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const listNames = (words: readonly Word[]): string[] => words.map(({ name }) => name);
 const listPaths = (rows: Rows): string[] => rows.map(({ path }) => quote(path));
+/** A value follows `NAME=` without a space. */
+const endsOpen = (values: readonly string[]): boolean => values.some((value) => value.endsWith('='));
 
 interface Dialect {
   readonly offerValues: (values: Values) => string;
@@ -41,7 +43,7 @@ function formatBash(rows: Rows): string {
   const offerValues = (values: Values): string =>
     typeof values === 'string'
       ? `compopt -o ${values === 'files' ? 'default' : 'dirnames'}`
-      : `COMPREPLY=($(compgen -W ${quote(values.join(' '))} -- "$current"))`;
+      : `COMPREPLY=($(compgen -W ${quote(values.join(' '))} -- "$current"))${endsOpen(values) ? '; compopt -o nospace' : ''}`;
   return `_das() {
   local current=$2 previous=$3 before=("\${COMP_WORDS[@]:1:COMP_CWORD-1}")
   # bash splits --flag=value into three words.
@@ -55,7 +57,7 @@ function formatZsh(rows: Rows): string {
   const offerValues = (values: Values): string =>
     typeof values === 'string'
       ? `_files${values === 'files' ? '' : ' -/'}`
-      : `compadd -- ${values.map(quote).join(' ')}`;
+      : `compadd ${endsOpen(values) ? "-S '' " : ''}-- ${values.map(quote).join(' ')}`;
   const offerWords = (words: readonly Word[]): string =>
     `offers=(${words.map(({ name, summary }) => quote(`${name}:${summary}`)).join(' ')}); _describe das offers`;
   return `#compdef das

@@ -44,12 +44,13 @@ export const suggestPause = (job: string, word: string): { hint?: string } =>
 
 function createNameError(job: string, name: string): UsageError {
   const expected = `one of ${names}`;
-  if (!optionFields.some((field) => getOptionName(field) === name))
+  const flag = optionFields.find((field) => getOptionName(field) === name)?.flag;
+  if (flag === undefined)
     return new UsageError(`${JSON.stringify(name)} is not an option that das set knows`, {
       expected,
       ...suggestPause(job, name),
     });
-  const hint = `das cancel ${job}, and then das retry ${job} with --${name}, keeps the finished items and runs the others with this option`;
+  const hint = `das cancel ${job}, and then das retry ${job} with ${flag}, keeps the finished items and runs the others with this option`;
   return new UsageError(`${name} cannot change while a job runs`, { expected, hint });
 }
 

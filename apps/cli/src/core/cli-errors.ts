@@ -17,9 +17,9 @@ const options: Readonly<Record<string, string>> = {
   input: '--input',
   'input.delimiter': '--delimiter',
   'input.grid': '--grid',
-  'input.header': '--header or --no-header',
+  'input.header': '--header',
   'input.range': '--range',
-  limit: '--limit',
+  limit: '--last',
   params: '--param',
   state: '--state',
 };

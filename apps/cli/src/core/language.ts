@@ -10,7 +10,7 @@ export function resolveLanguage(script: string, given: string | undefined): Lang
     const known = languages.find((language) => language === given);
     if (known !== undefined) return known;
     throw new UsageError(`unknown language ${JSON.stringify(given)}`, {
-      field: '--language',
+      field: '--set language',
       expected: languages.join(', '),
     });
   }
@@ -22,6 +22,6 @@ export function resolveLanguage(script: string, given: string | undefined): Lang
       .flat()
       .map((extension) => `.${extension}`)
       .join(', ')}`,
-    hint: `or specify the language: --language ${languages.join('|')}`,
+    hint: `or specify the language: --set language=${languages.join('|')}`,
   });
 }

@@ -2,6 +2,7 @@ import {
   type OptionField,
   buildOptions,
   describeOptionText,
+  getOptionName,
   optionFields,
   optionUnits,
   parseOption,
@@ -18,9 +19,13 @@ export function parseOptionText(field: Omit<Field, 'path'>, text: string, name: 
   return value;
 }
 
-/** Returns the value that the parser of the command line has stored for a flag: `--cpu-time` is stored as `cpuTime`. */
+/** Returns the key under which the parser of the command line stores a flag: `cpuTime` for `--limit cpu-time`. */
+export const toOptionKey = (flag: string): string =>
+  getOptionName({ flag }).replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+
+/** Returns the value that the parser of the command line has stored for a flag. */
 export const getFlagValue = (options: object, flag: string): unknown =>
-  (options as Record<string, unknown>)[flag.slice(2).replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase())];
+  (options as Record<string, unknown>)[toOptionKey(flag)];
 
 /** Returns the fields of a submission that the flags of a job's options set. The cluster checks their ranges. @throws UsageError. */
 export function parseJobOptions(
@@ -33,7 +38,6 @@ export function parseJobOptions(
     // Paths depend on the working directory, so `resolveFolders` reads them.
     if (field.unit === 'paths') return [];
     const text = getFlagValue(options, field.flag) as string | undefined;
-    if (field.unit === 'toggle') return text === undefined ? [] : [[field.path, text] as const];
     const value =
       field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);
     return value === undefined ? [] : [[field.path, value] as const];
@@ -45,5 +49,5 @@ export function parseJobOptions(
 const omittedByExec = ['--output-dir', '--timeout'];
 /** The options of a job that apply to a command that runs once. */
 export const execFields = optionFields.filter(
-  ({ flag, needs }) => (needs === undefined || needs === 'native') && !omittedByExec.includes(flag),
+  ({ flag, needs }) => [undefined, 'native', 'steps'].includes(needs) && !omittedByExec.includes(flag),
 );

@@ -41,7 +41,6 @@ describe('parameters', () => {
     const params = parseParams(['id=12345678901234567890', 'version=3.10', 'rate=0.5']);
     expect(formatExactJson(params)).toBe('{"id":12345678901234567890,"version":3.10,"rate":0.5}');
   });
-  it('override the parameters of the file', () => expect(parseParams(['a=2'], { a: 1, b: 1 })).toEqual({ a: 2, b: 1 }));
   it.each(['x', '=1', ''])('cannot be %p', (pair) => expect(() => parseParams([pair])).toThrow(UsageError));
   it('can be read from a file with one object', () => expect(parseParamsFile('{"a":1}', 'p.json')).toEqual({ a: 1 }));
   it.each(['[1]', 'null', '5', 'not json'])('cannot be read from a file with %p', (text) =>

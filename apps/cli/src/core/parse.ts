@@ -43,14 +43,11 @@ export function parseInteger(text: string, field: string, min: number): number {
 }
 
 /** Parses `k=v` pairs. A value that is not valid JSON becomes a text. Numbers keep all their digits. @throws UsageError. */
-export function parseParams(
-  pairs: readonly string[],
-  base: Readonly<Record<string, unknown>> = {},
-): Record<string, unknown> {
-  const params: Record<string, unknown> = { ...base };
+export function parseParams(pairs: readonly string[]): Record<string, unknown> {
+  const params: Record<string, unknown> = {};
   for (const pair of pairs) {
     const at = pair.indexOf('=');
-    if (at < 1) throw createValueError(pair, 'a parameter', '--param', 'name=value');
+    if (at < 1) throw createValueError(pair, 'a parameter', '--param', 'name=value, or @FILE');
     params[pair.slice(0, at)] = parseTypedValue(pair.slice(at + 1));
   }
   return params;
@@ -61,7 +58,7 @@ export function parseParamsFile(text: string, file: string): Record<string, unkn
   const value = parseTypedValue(text);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;
   throw new UsageError(`${file} is not a JSON object`, {
-    field: '--param-json',
+    field: '--param',
     expected: 'one JSON object, e.g. {"url": "http://…"}',
   });
 }

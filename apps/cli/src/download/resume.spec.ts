@@ -58,7 +58,7 @@ describe('das run during an outage of an hour', () => {
       .spyOn(SystemClock.prototype, 'callAfter')
       .mockImplementation((ms, fire) => callAfter(ms < 1_000 ? 0 : ms, fire));
     jest.spyOn(SystemClock.prototype, 'monotonic').mockImplementation(() => toDurationMs(minute * 60_000));
-    stub.routes['DELETE /v1/jobs/j-1'] = () => undefined;
+    stub.routes['POST /v1/jobs/j-1/cancel'] = () => undefined;
     stub.routes['GET /v1/jobs/j-1/events'] = (_, response) => {
       onMinute((minute += 10));
       if (minute > 60) response.end(sse(newEndedEvent('succeeded')));

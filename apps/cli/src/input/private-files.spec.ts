@@ -34,7 +34,7 @@ const ways: Record<string, (io: ProcessIo) => Promise<unknown>> = {
   'a package': (io) => resolveProgram(['job.js'], {}, io),
   '--include of a script': (io) => resolveProgram(['job.py'], { include: ['data/key.py'] }, io),
   '--include of a command': (io) => resolveProgram([], { command: 'true', include: ['data'] }, io),
-  '--param-json': (io) => createSpec({ io, options: { paramJson: 'data/package.json' } } as never),
+  '--param @FILE': (io) => createSpec({ io, options: { param: ['@data/package.json'] } } as never),
   '--files': (io) => sendFiles(['.'], io),
   '--input': (io) => openInput(['*/*.py'], undefined, io),
 };

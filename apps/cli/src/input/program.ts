@@ -48,7 +48,10 @@ export function splitProgram(words: readonly string[], options: CommandOptions):
   if (options.command !== undefined) {
     checkCodeOptions(options, false);
     if (options.language !== undefined)
-      throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
+      throw new UsageError('--set language cannot be used with --command', {
+        field: '--set language',
+        expected: 'a script',
+      });
     return resolveCommand(options.command, words, options);
   }
   const [script, ...more] = words;

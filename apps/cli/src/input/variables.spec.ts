@@ -7,11 +7,11 @@ const io = { cwd: createTestFolder(), env: { SHELL_KEY: 'from shell' } };
 
 async function read(text: string, ...env: string[]) {
   await writeFile(join(io.cwd, '.env'), text);
-  return readVariables({ envFile: ['.env'], env }, io);
+  return readVariables({ env: ['@.env', ...env] }, io);
 }
 
-describe('--env and --env-file', () => {
-  it('take values from the shell, and --env wins', async () =>
+describe('the variables of --env', () => {
+  it('take values from the shell, and later values win', async () =>
     expect(await read('A=1\nB=2', 'B=x=y', 'C=', 'SHELL_KEY')).toEqual({
       A: '1',
       B: 'x=y',
@@ -34,7 +34,7 @@ describe('--env and --env-file', () => {
   it.each([
     ['A=1\nsk-secret\n', [], 'line 2 of .env is not valid'],
     ['A="secret\n', [], 'line 1 of .env is not valid'],
-    ['DAS_TOKEN=secret', [], '--env-file has a name that is not permitted'],
+    ['DAS_TOKEN=secret', [], '--env @.env has a name that is not permitted'],
     ['', ['sk-secret'], '--env has a name that is not permitted'],
     ['', ['CUDA_VISIBLE_DEVICES=0'], '--env has a name that is not permitted'],
     ['', ['MISSING'], 'the variable MISSING is not set'],

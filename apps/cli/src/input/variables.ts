@@ -8,24 +8,24 @@ import { readFileText } from './text.js';
 
 export interface VariableOptions {
   readonly env?: readonly string[];
-  readonly envFile?: readonly string[];
 }
 
 type Entry = readonly [name: string, value?: string | undefined];
 
-/** Returns the variables of `--env-file` and `--env`, or undefined if there are none. Later values win. @throws UsageError. */
+/** Returns the variables of `--env NAME[=VALUE]` and `--env @FILE`, or undefined if there are none. Later values win. @throws UsageError. */
 export async function readVariables(
-  { env = [], envFile = [] }: VariableOptions,
+  { env = [] }: VariableOptions,
   io: Pick<ProcessIo, 'env' | 'cwd'>,
 ): Promise<Variables | undefined> {
   const entries: [string, string][] = [];
-  for (const file of envFile) {
-    const text = await readFileText(resolve(io.cwd, file), file, '--env-file');
-    entries.push(...parseEnvFile(text, file).map((entry) => completeEntry(entry, io.env, '--env-file')));
-  }
   for (const given of env) {
+    const file = given.startsWith('@') ? given.slice(1) : undefined;
     const [name = '', value] = given.split(/=(.*)/s);
-    entries.push(completeEntry([name, value], io.env, '--env'));
+    const read: Entry[] =
+      file === undefined
+        ? [[name, value]]
+        : parseEnvFile(await readFileText(resolve(io.cwd, file), file, '--env'), file);
+    entries.push(...read.map((entry) => completeEntry(entry, io.env, file === undefined ? '--env' : `--env ${given}`)));
   }
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
@@ -58,7 +58,7 @@ function parseEnvFile(text: string, file: string): Entry[] {
   const read = matches.map(([whole]) => whole).join('');
   if (read.length < text.length)
     throw new UsageError(`line ${read.split('\n').length} of ${file} is not valid`, {
-      field: '--env-file',
+      field: '--env',
       expected: 'NAME=VALUE, NAME="VALUE", NAME or a comment with #',
     });
   return matches.flatMap(([, name, double, single, plain]): Entry[] => {

@@ -4,7 +4,7 @@ import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { resolveVenv } from './venv.js';
 
-describe('--venv', () => {
+describe('--set venv', () => {
   let folder: string;
   beforeEach(async () => {
     folder = createTestFolder();

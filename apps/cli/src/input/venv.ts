@@ -4,10 +4,10 @@ import { venvSchema } from '@das/contracts';
 import { UsageError } from '../core/parse.js';
 import { isFolder } from './code.js';
 
-const field = '--venv';
+const field = '--set venv';
 
 /**
- * Returns the absolute path of the virtual environment of `--venv`. The environment must have the same path on the nodes. It does not have
+ * Returns the absolute path of the virtual environment of `--set venv`. The environment must have the same path on the nodes. It does not have
  * to exist on this machine.
  * @throws UsageError if the folder exists on this machine, but is not a virtual environment.
  */

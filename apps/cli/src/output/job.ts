@@ -5,6 +5,7 @@ import {
   type Submission,
   describePart,
   getOption,
+  getOptionName,
   optionFields,
   optionUnits,
 } from '@das/contracts';
@@ -189,7 +190,7 @@ function describeHook(job: JobView, { id, outcome }: NonNullable<JobView['decisi
 function formatLimits(limits: JobView['limits'] = {}): string | undefined {
   const given = optionFields.flatMap(({ path, flag }) => {
     const value = getOption({ limits }, path) as number | undefined;
-    return value === undefined ? [] : [`${flag.slice(2)} ${formatLimit(path, value)}`];
+    return value === undefined ? [] : [`${getOptionName({ flag })} ${formatLimit(path, value)}`];
   });
   return given.length === 0 ? undefined : given.join(', ');
 }

@@ -87,6 +87,6 @@ function startOn(node: string | undefined, text: string, network: boolean): Prom
 /** Stops the command on all nodes where it still runs. */
 export async function stopRun({ jobs }: Run): Promise<void> {
   const open = jobs.filter((job) => ['waiting', 'running'].includes(getState(job, getNodeTime())));
-  await Promise.all(open.map(({ id }) => client.call('DELETE /v1/jobs/{id}', { job: id })));
+  await Promise.all(open.map(({ id }) => client.call('POST /v1/jobs/{id}/cancel', { job: id })));
   await queries.invalidateQueries({ queryKey: ['commands'] });
 }

@@ -10,10 +10,10 @@ import ui from '../ui/ui.module.css';
 /** Asks the user for confirmation in a dialog, and then cancels the job. */
 export function CancelButton({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const [isAsking, setAsking] = useState(false);
-  const isPermitted = useSupport('DELETE /v1/jobs/{id}');
+  const isPermitted = useSupport('POST /v1/jobs/{id}/cancel');
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
-    mutationFn: () => client.call('DELETE /v1/jobs/{id}', { job: job.id }),
+    mutationFn: () => client.call('POST /v1/jobs/{id}/cancel', { job: job.id }),
     onSuccess: async () => {
       setAsking(false);
       await queries.invalidateQueries({ queryKey: ['job'] });

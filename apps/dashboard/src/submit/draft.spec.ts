@@ -59,7 +59,7 @@ describe('the draft of a job', () => {
   it('has the same format on the command line and in the submission', () => {
     const format = { format: 'csv', delimiter: ';', header: 'no-header' } as const;
     expect(toCommandLine(draft({ format }), fields, 'files', ['a'])).toContain(
-      `--input a --format csv --delimiter ';' --no-header`,
+      `--input a --format csv --delimiter ';' --header off`,
     );
     expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
     expect(toInputFormat({ ...format, format: '' })).toEqual({ format: 'auto' });
@@ -114,7 +114,7 @@ describe('the clone of a job', () => {
     expect(
       toCommandLine(clone({ ...options, code: program, command, params: { id: '5' } }), fields, 'numbers', []),
     ).toBe(
-      `das run ./count.sh --include FILE… --range 0:1000 --param 'id="5"' --sandbox --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --output-format json -- -l`,
+      `das run ./count.sh --include FILE… --range 0:1000 --param 'id="5"' --sandbox --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --set output-format=json -- -l`,
     ));
 });
 

@@ -17,5 +17,5 @@ export function toInputFormat({ format, delimiter, header }: FormatDraft) {
 export function toFormatWords({ format, delimiter, header }: FormatDraft): string[] {
   if (format !== 'csv') return format === '' ? [] : ['--format', format];
   const words = ['--format', format, ...(delimiter === '' ? [] : ['--delimiter', delimiter])];
-  return header === '' ? words : [...words, `--${header}`];
+  return header === '' ? words : [...words, '--header', header === 'header' ? 'on' : 'off'];
 }

@@ -48,7 +48,7 @@ export function TrialPanel({ trial: { job, output } }: { readonly trial: Trial }
         <h2>Tried with {trialItems} items</h2>
         <p role="status">{describe(job, results?.lines.length, wallMs)}</p>
         {!hasEnded(job) && (
-          <Button small onClick={() => void client.call('DELETE /v1/jobs/{id}', { job: job.id })}>
+          <Button small onClick={() => void client.call('POST /v1/jobs/{id}/cancel', { job: job.id })}>
             Stop
           </Button>
         )}

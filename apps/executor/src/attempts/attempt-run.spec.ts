@@ -256,7 +256,11 @@ describe('an attempt with limits', () => {
   });
 
   it.each([
-    [{ code: null, signal: 'SIGXCPU' }, false, 'needed more than 2 s of CPU time (limit of the job; raise --cpu-time)'],
+    [
+      { code: null, signal: 'SIGXCPU' },
+      false,
+      'needed more than 2 s of CPU time (limit of the job; raise --limit cpu-time)',
+    ],
     [{ code: null, signal: 'SIGKILL' }, true, 'needed more than 64 MiB of memory (limit of the job; raise --memory)'],
     [{ code: null, signal: 'SIGKILL' }, false, 'the worker process was killed by SIGKILL (out of memory?)'],
   ])('reports why its worker exited: %j', async (exit, memory, words) => {

@@ -111,7 +111,7 @@ async function* readWithinLimits(source: FileSource, item: number): AsyncGenerat
     if (files > limits.filesPerItemMax || bytes > bytesMax) {
       const excess =
         bytes > bytesMax
-          ? `files of more than ${formatBytes(bytesMax)} (raise --output-size)`
+          ? `files of more than ${formatBytes(bytesMax)} (raise --limit output-size)`
           : `more than ${limits.filesPerItemMax} files`;
       throw new OutputFilesError(`${formatItem(kind, item)}: wrote ${excess}`, item);
     }

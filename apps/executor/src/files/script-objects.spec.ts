@@ -63,7 +63,7 @@ describe('the objects of a script', () => {
       for (const text of pieces) await add(text);
       return objects.ask({ op: 'store', item });
     };
-    const refused = { reason: expect.stringContaining('--output-size') };
+    const refused = { reason: expect.stringContaining('--limit output-size') };
     await put(0, '123');
     expect(await put(0, '45', '6')).toMatchObject(refused);
     await put(1, 'abcde');

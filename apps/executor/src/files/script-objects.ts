@@ -94,7 +94,8 @@ export class ScriptObjects {
   /** Describes the limit that an item with these amounts exceeds. */
   #findExcess(bytes: number, objects: number): string | undefined {
     const { bytesPerItem } = this.allowance;
-    if (bytes > bytesPerItem || this.#isFlooded) return `${formatBytes(bytesPerItem)} per item; raise --output-size`;
+    if (bytes > bytesPerItem || this.#isFlooded)
+      return `${formatBytes(bytesPerItem)} per item; raise --limit output-size`;
     return objects > limits.filesPerItemMax ? `${limits.filesPerItemMax} objects per item; combine them` : undefined;
   }
 

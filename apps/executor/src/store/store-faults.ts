@@ -37,5 +37,5 @@ export const createRefusalFailure = (part: string, { code, message, hint }: Faul
   message: `${describePart(part)}: ${message}`.slice(0, limits.messageChars),
   hint: hint ?? (code === 'PAYLOAD_TOO_LARGE' ? smaller : lookAtLogs),
 });
-const smaller = 'return less per item, or lower --items-per-part';
+const smaller = 'return less per item, or lower --set items-per-part';
 const lookAtLogs = 'check the logs of the node and of its results-store, then run the job again';

@@ -94,7 +94,7 @@ describe('access', () => {
     const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
     const { id } = (await ann.post('/v1/jobs').send(script).expect(202)).body as { id: string };
     await eve.patch(`/v1/jobs/${id}`).send({ priority: 500 }).expect(200);
-    await ann.delete(`/v1/jobs/${id}`);
+    await ann.post(`/v1/jobs/${id}/cancel`);
     for (const [user, priority] of [
       [ann, 100],
       [eve, 500],

@@ -59,7 +59,7 @@ describe('the relay of files', () => {
   it('reports the end of a job to its service', async () => {
     const job = await submit(key);
     await poll(job, key);
-    await api.rest.delete(`/v1/jobs/${job}`).expect(200);
+    await api.rest.post(`/v1/jobs/${job}/cancel`).expect(200);
     await poll(job, key, createPoll({ waits: true }));
     expect(await poll(job, key)).toMatchObject({ code: 'JOB_ENDED' });
   });

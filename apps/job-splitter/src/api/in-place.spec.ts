@@ -20,7 +20,7 @@ describe('a job in place', () => {
 
   async function endJob(body: object, given?: string): Promise<string> {
     const { id } = await submit(body, given);
-    await api.rest.delete(`/v1/jobs/${id}`).expect(200);
+    await api.rest.post(`/v1/jobs/${id}/cancel`).expect(200);
     return id;
   }
 

@@ -203,7 +203,7 @@ describe('reading a job', () => {
 
     it('can be cancelled twice, but not after they ended', async () => {
       const job = await submitJob();
-      const cancel = () => api.rest.delete(`/v1/jobs/${getJobId(job)}`);
+      const cancel = () => api.rest.post(`/v1/jobs/${getJobId(job)}/cancel`);
       expect((await cancel()).body.state).toBe('cancelled');
       expect((await cancel()).status).toBe(200);
       job.state = 'succeeded';
@@ -232,7 +232,7 @@ describe('reading a job', () => {
 
     it.each(['j-nothere', 'not%20an%20id', '..%2f'])('%s is not found', async (id) => {
       expect((await get(`/v1/jobs/${id}`)).body).toMatchObject({ status: 404, code: 'JOB_NOT_FOUND' });
-      expect((await api.rest.delete(`/v1/jobs/${id}`)).status).toBe(404);
+      expect((await api.rest.post(`/v1/jobs/${id}/cancel`)).status).toBe(404);
     });
 
     it('list their parts', async () => {

@@ -10,7 +10,7 @@ describe('the checks of a submission', () => {
 
   async function endJob(submission: object): Promise<string> {
     const { id } = (await post('/v1/jobs', submission)).body as JobView;
-    await api.rest.delete(`/v1/jobs/${id}`);
+    await api.rest.post(`/v1/jobs/${id}/cancel`);
     return id;
   }
 
@@ -38,7 +38,7 @@ describe('the checks of a submission', () => {
     const origin = { client: '0@admin-laptop', output: '/usr/local/bin/ls', sources: [] };
     const { token } = (await post('/v1/tokens', { user: 'eve' })).body as { token: string };
     const foreign = (await post('/v1/jobs', { ...map, origin }).auth(token, { type: 'bearer' })).body as JobView;
-    await api.rest.delete(`/v1/jobs/${foreign.id}`);
+    await api.rest.post(`/v1/jobs/${foreign.id}/cancel`);
     const retry = async (job: string): Promise<unknown> => {
       const { id } = (await post(`/v1/jobs/${job}/retry`, {})).body as JobView;
       return (await api.rest.get(`/v1/jobs/${id}/submission`).expect(200)).body;

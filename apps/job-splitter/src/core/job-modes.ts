@@ -28,7 +28,7 @@ const refusedInPlace: readonly Refusal[] = [
   {
     field: 'venv',
     applies: ({ venv }) => venv !== undefined,
-    message: '--venv needs --sandbox',
+    message: '--set venv needs --sandbox',
     hint: 'without it, activate the environment: the job uses the python3 of your PATH',
   },
   {
@@ -114,7 +114,7 @@ export function checkVariableSource({ job, workspace }: ModalJob): void {
     `envFrom: job ${job} is a job in place, so the cluster does not have its variables`,
     {
       field: 'envFrom',
-      hint: 'give the values with --env or --env-file',
+      hint: 'give the values with --env',
     },
   );
 }

@@ -75,7 +75,7 @@ function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void
   const reason = `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${itemsPerSlot} items at once`;
   throw new Fault('REQUEST_INVALID', `itemsPerSlot: ${reason}`, {
     field: 'itemsPerSlot',
-    hint: `use --items-per-part ${itemsPerSlot} or more`,
+    hint: `use --set items-per-part=${itemsPerSlot} or more`,
   });
 }
 

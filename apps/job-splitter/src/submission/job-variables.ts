@@ -80,7 +80,7 @@ export class JobVariables {
       `env: the values of job ${job} were encrypted with another token of the cluster`,
       {
         field,
-        hint: 'give the values of all variables again, with --env or --env-file',
+        hint: 'give the values of all variables again, with --env',
       },
     );
   }

@@ -10,7 +10,7 @@ export interface RefusedTask extends Task {
 export function repeat(count: number, command: string, finish = 'true'): Pick<Task, 'serial' | 'das'> {
   return {
     serial: `for n in $(seq 0 ${count - 1}); do ${command.replaceAll('{}', '$n')}; done; ${finish}`,
-    das: `das run --range 0:${count} --items-per-part 1 --command 'eval "$HOLD"; ${command}' && { ${finish}; }`,
+    das: `das run --range 0:${count} --set items-per-part=1 --command 'eval "$HOLD"; ${command}' && { ${finish}; }`,
   };
 }
 
@@ -37,7 +37,7 @@ def map(item):
   },
   profile: 'cd',
   serial: `python3 -c 'import job; [print(job.map(item)) for item in range(6)]'`,
-  das: 'das run job.py --range 0:6 --items-per-part 1',
+  das: 'das run job.py --range 0:6 --set items-per-part=1',
   prints: /^10\n11\n/,
   reason: /an item reads ~/,
 };

@@ -103,7 +103,7 @@ export async function startFileJob(servers: Servers, contact: string, gate: Gate
   const inputs = indexes.map((index) => [`in/${getName(index)}`, 'x'.repeat(getSize(index))] as const);
   await writeFiles(folder, { 'count.py': createCountScript(gate), ...Object.fromEntries(inputs) });
   const [code, input, output] = [join(folder, 'count.py'), join(folder, 'in'), join(folder, 'out')];
-  const options = ['--items-per-part', '2', '--read', gate.folder, '--no-second-attempts'];
+  const options = ['--set', 'items-per-part=2', '--read', gate.folder, '--set', 'second-attempts=off'];
   const das = servers.das(contact, 'run', code, '--files', input, '--output-dir', output, ...options);
   const [, job = ''] = await das.printed(/^job (j-\w+)$/m);
   await das.printed(/^[1-9]\d*\/\d+ items/m);

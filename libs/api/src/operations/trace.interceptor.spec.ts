@@ -44,7 +44,7 @@ describe('TraceInterceptor', () => {
 
   /** Sends a request, and returns the trace in which its handler ran. */
   async function send(job: string, headers: Record<string, string>): Promise<string | undefined> {
-    await request(app.getHttpServer()).post(`/v1/jobs/${job}/delete`).set(headers).expect(200);
+    await request(app.getHttpServer()).delete(`/v1/jobs/${job}`).set(headers).expect(200);
     return seen.get(job);
   }
 

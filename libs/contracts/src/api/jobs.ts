@@ -79,7 +79,7 @@ export const setJobOptions = defineApiOperation('jobs.set', {
 
 export const cancelJob = defineApiOperation('jobs.cancel', {
   summary: 'Cancel a job. The request can be repeated.',
-  http: 'DELETE /v1/jobs/{id}',
+  http: 'POST /v1/jobs/{id}/cancel',
   scope: 'submit',
   request: ofJob,
   reply: jobViewSchema,
@@ -87,7 +87,7 @@ export const cancelJob = defineApiOperation('jobs.cancel', {
 
 export const deleteJob = defineApiOperation('jobs.delete', {
   summary: 'Delete an ended job with its results and files. Its retries must be deleted first.',
-  http: 'POST /v1/jobs/{id}/delete',
+  http: 'DELETE /v1/jobs/{id}',
   scope: 'submit',
   request: ofJob,
   reply: z.object({ deleted: jobIdSchema.describe('ID of the deleted job') }),

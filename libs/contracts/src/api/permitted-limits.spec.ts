@@ -15,7 +15,7 @@ describe('checkPermittedLimits', () => {
   it('considers only the nodes of the placement', () => {
     expect(() => checkPermittedLimits(wanted, undefined, [small, large])).not.toThrow();
     expect(() => checkPermittedLimits(wanted, { name: ['small'] }, [small, large])).toThrow(
-      'no node can run this job: the job needs --processes 50, but small permits at most --processes 10',
+      'no node can run this job: the job needs --limit processes=50, but small permits at most --limit processes=10',
     );
   });
 

@@ -25,6 +25,6 @@ describe('findLimitExcess', () => {
 
   it('requires all values on the same node, and its hint contains every change', () => {
     const wanted = { memoryBytes: 4 * gib, scratchBytes: 50 * gib, processes: 300 };
-    expect(findLimitExcess({ limits: wanted }, nodes)?.hint).toContain('use --memory 2G --processes 256,');
+    expect(findLimitExcess({ limits: wanted }, nodes)?.hint).toContain('use --memory 2G --limit processes=256,');
   });
 });

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Capacity, Needs } from './needs.js';
+import { formatFlag } from './option-text.js';
 
 const mib = 1024 * 1024;
 /** Replaces a divisor of 0. It is so small that a node with too few GPUs comes closer than a node without any. */
@@ -15,9 +16,9 @@ export type NodeLimitName = keyof PermittedLimits;
 /** For each limit of a node: the option of a job that lowers it, and the setting of the node. */
 export const nodeLimitNames = {
   memoryBytes: { option: '--memory', setting: 'DAS_WORKER_MEMORY_MB' },
-  processes: { option: '--processes', setting: 'DAS_WORKER_PROCESSES' },
-  fileBytes: { option: '--file-size', setting: 'DAS_WORKER_FILE_MB' },
-  scratchBytes: { option: '--scratch', setting: 'DAS_WORKER_SCRATCH_MB' },
+  processes: { option: '--limit processes', setting: 'DAS_WORKER_PROCESSES' },
+  fileBytes: { option: '--limit file-size', setting: 'DAS_WORKER_FILE_MB' },
+  scratchBytes: { option: '--limit scratch', setting: 'DAS_WORKER_SCRATCH_MB' },
 } as const;
 
 type Amount = NodeLimitName | 'cpus' | 'gpus';
@@ -71,5 +72,5 @@ function formatOption(name: Amount, value: number): string {
           ['M', mib],
         ] as const);
   const [unit, size] = units.find(([, bytes]) => value % bytes === 0) ?? ['', 1];
-  return `${nodeLimitNames[name].option} ${value / size}${unit}`;
+  return formatFlag(nodeLimitNames[name].option, `${value / size}${unit}`);
 }

@@ -85,15 +85,12 @@ const splitPaths = (text: string): string[] => text.trim().split(/,\s*(?=\/)/);
 
 const toggleValues = new Map(Object.entries({ on: true, off: false }));
 
-/** Returns the flag that turns a toggle off: `--no-second-attempts`. */
-export const negateFlag = (flag: string): string => `--no-${flag.slice(2)}`;
-
 const units = {
   /** An option without a value. Every text turns it on. */
   switch: { placeholder: '', noun: 'valid', expected: 'no value', parse: () => true, format: String },
-  /** A switch whose default depends on the job. Its flag with `--no-` turns it off. */
+  /** A switch whose default depends on the job. */
   toggle: {
-    placeholder: '',
+    placeholder: 'on|off',
     noun: 'valid',
     expected: 'on or off',
     parse: (text) => toggleValues.get(text.trim()),
@@ -166,6 +163,7 @@ export const optionUnits: Readonly<Record<OptionUnit, Unit>> = units;
 
 /** The metadata of an option. */
 export interface OptionMeta {
+  /** A rare option shares its flag with others, and is then the flag and a name: `--limit cpu-time`. */
   readonly flag: `--${string}`;
   readonly unit: OptionUnit;
   readonly group: OptionGroup;
@@ -195,9 +193,18 @@ export const parseOption = ({ unit, choices }: Pick<OptionField, 'unit' | 'choic
 export const describeOptionText = ({ unit, choices }: Pick<OptionField, 'unit' | 'choices'>): string =>
   choices?.join(' or ') ?? optionUnits[unit].expected;
 
+/** Returns the flag with a value: `--timeout 5s`, or `--limit cpu-time=5s`. */
+export const formatFlag = (flag: string, text: string): string => toFlagWords(flag, text).join(' ');
+
+function toFlagWords(given: string, text: string | undefined): string[] {
+  const [flag = '', name] = given.split(' ');
+  if (text === undefined) return given.split(' ');
+  return [flag, name === undefined ? text : `${name}=${text}`];
+}
+
 /** Returns the flag with its placeholder: `--timeout <time>`. */
 export const formatOptionUsage = ({ flag, unit, placeholder = optionUnits[unit].placeholder }: OptionField): string =>
-  placeholder === '' ? flag : `${flag} <${placeholder}>`;
+  placeholder === '' ? flag : formatFlag(flag, `<${placeholder}>`);
 
 /** Returns the value at a path such as `limits.memoryBytes`. */
 export const getOption = (submission: object, path: string): unknown =>
@@ -229,12 +236,11 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
     const text = texts[path];
     if (text === undefined) return [];
     if (unit === 'variables') return Object.keys(parseVariables(text) ?? {}).flatMap((name) => [flag, name]);
-    if (unit === 'switch') return placeholder === undefined ? [flag] : [flag, placeholder.toUpperCase()];
-    if (unit === 'toggle') return [optionUnits.toggle.parse(text) === false ? negateFlag(flag) : flag];
+    if (unit === 'switch') return toFlagWords(flag, placeholder?.toUpperCase());
     if (unit === 'paths') return splitPaths(text).flatMap((one) => [flag, one]);
-    return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
+    return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : toFlagWords(flag, text);
   });
 }
 
-/** Returns the name of an option in `das set`, which is its flag without the dashes. */
-export const getOptionName = ({ flag }: Pick<OptionField, 'flag'>): string => flag.slice(2);
+/** Returns the name of an option, which is the last word of its flag without dashes: `timeout`, or `cpu-time`. */
+export const getOptionName = ({ flag }: { readonly flag: string }): string => flag.replace(/^--(\w+ )?/, '');

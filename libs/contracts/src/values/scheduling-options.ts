@@ -27,7 +27,7 @@ export const schedulingOptions = {
     flag: '--label',
     unit: 'labels',
     group: 'scheduling',
-    help: 'labels that a node must have (DAS_LABELS), each with its permitted values, or with none for any value; every node has the labels name and id',
+    help: 'labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for any',
     fallback: 'all nodes',
   }),
   priority: defineOption(z.int().min(1).max(1000), {
@@ -49,7 +49,7 @@ export const schedulingOptions = {
     flag: '--items-per-slot',
     unit: 'count',
     group: 'scheduling',
-    help: 'number of items that each slot runs at the same time, for items that mostly wait',
+    help: 'items that each worker runs at the same time, if they mostly wait; it multiplies --concurrency',
     fallback: '1',
     needs: 'singleItems',
   }),
@@ -62,7 +62,7 @@ export const schedulingOptions = {
     needs: 'singleItems',
   }),
   secondAttempts: defineOption(z.boolean(), {
-    flag: '--second-attempts',
+    flag: '--set second-attempts',
     unit: 'toggle',
     group: 'scheduling',
     help: 'start an unusually slow item once more if a slot is free; the first result counts',
@@ -70,7 +70,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
-    flag: '--items-per-part',
+    flag: '--set items-per-part',
     unit: 'count',
     group: 'scheduling',
     help: 'number of items in a part',
@@ -78,7 +78,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   buckets: defineOption(z.int().min(1).max(1024), {
-    flag: '--buckets',
+    flag: '--set buckets',
     unit: 'count',
     group: 'scheduling',
     help: 'number of groups of keys that reduce runs in parallel',

@@ -43,7 +43,7 @@ export function takeFittingParts(parts: readonly OpenPart[], bytesMax: number): 
 
 export const createStagedRowsFault = (): Fault =>
   new Fault('PAYLOAD_TOO_LARGE', `an attempt can stage at most ${pages.stagedRowsMax} output rows`, {
-    hint: 'return less per item, or lower --items-per-part',
+    hint: 'return less per item, or lower --set items-per-part',
   });
 
 /** Returns the note that is published when the items of a job restart from zero. */

@@ -27,7 +27,7 @@ AHEAD_BYTES = 1024 * 1024
 NO_LINE = {
     'code': 'COMMAND_INVALID',
     'message': 'the item contains a line break, but the command reads one item per line',
-    'hint': 'use --per-item, or --item-format json',
+    'hint': 'use --per-item, or --set item-format=json',
 }
 
 

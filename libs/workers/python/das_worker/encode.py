@@ -88,7 +88,7 @@ def report_replaced() -> None:
         import sys
 
         words = (
-            'warning: %d NaN or infinite number%s in the results became null; use --strict-json to reject such results'
+            'warning: %d NaN or infinite number%s in the results became null; use --set strict-json to reject such results'
         )
         print(words % (count, '' if count == 1 else 's'), file=sys.stderr)
 

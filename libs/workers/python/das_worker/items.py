@@ -104,7 +104,7 @@ def to_text(value: str) -> bytes | Refused:
     try:
         return value.encode()
     except UnicodeEncodeError:
-        reason = 'the item contains a lone surrogate, which is not valid text; send items to the command as JSON (--item-format json)'
+        reason = 'the item contains a lone surrogate, which is not valid text; send items to the command as JSON (--set item-format=json)'
         return Refused({'message': reason}, to_bytes(encode(value)))
 
 

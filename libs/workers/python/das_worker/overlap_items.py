@@ -67,7 +67,7 @@ def map_at_once(channel: Channel, code: Script | Command, state: State, head: Js
         return {'fatal': fault.failure()}
     except NoThread as fault:
         # A retry would succeed, because it runs each item alone. The job would then be slow without a visible reason.
-        hint = 'lower --items-per-slot, or raise --processes'
+        hint = 'lower --items-per-slot, or raise --limit processes'
         return {'fatal': {'code': 'ITEM_LIMIT', 'message': str(fault), 'hint': hint}}
     left = shared.find() if shared else None
     return end if left is None else {'fatal': explain_shared_file(left)}

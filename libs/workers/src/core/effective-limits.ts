@@ -61,7 +61,7 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
       hint: 'use less memory per item, or raise the limit',
     },
     cpu: {
-      message: `needed more than ${formatSeconds(at.cpuMs)} of CPU time (${describeJobLimit(at.cpuMs, '--cpu-time')})`,
+      message: `needed more than ${formatSeconds(at.cpuMs)} of CPU time (${describeJobLimit(at.cpuMs, '--limit cpu-time')})`,
       hint: 'compute less per item, or raise the limit',
     },
     wall: {
@@ -85,15 +85,15 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
       hint: 'write fewer files at a time, or free some space on the node',
     },
     outputFiles: {
-      message: `wrote files of more than ${formatBytes(at.outputFileBytes)} (raise --output-size)`,
+      message: `wrote files of more than ${formatBytes(at.outputFileBytes)} (raise --limit output-size)`,
       hint: 'write temporary files to TMPDIR instead of the working directory, or raise the limit',
     },
     itemOutput: {
-      message: `returned a result of more than ${formatBytes(at.itemOutputBytes)} (${describeJobLimit(wanted.itemOutputBytes, '--item-output')})`,
+      message: `returned a result of more than ${formatBytes(at.itemOutputBytes)} (${describeJobLimit(wanted.itemOutputBytes, '--limit item-output')})`,
       hint: 'return less per item',
     },
     stepOutput: {
-      message: `returned more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--step-output')})`,
+      message: `returned more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--limit step-output')})`,
       hint: 'return less, or raise the limit',
     },
   };

@@ -61,7 +61,7 @@ const countLine = (budget: LogBudget, line: string): LogBudget => ({
 export const formatDroppedNotice = (budget: LogBudget, bounds: LogBounds = boundsDefault): string | undefined =>
   budget.dropped === 0
     ? undefined
-    : `… ${budget.dropped} lines dropped: one attempt may print ${getLinesMax(bounds)} lines (${bounds.logLinesPerSecond} per second; --log-rate) and ${bounds.logBytes} characters (--log-size)`;
+    : `… ${budget.dropped} lines dropped: one attempt may print ${getLinesMax(bounds)} lines (${bounds.logLinesPerSecond} per second; --limit log-rate) and ${bounds.logBytes} characters (--limit log-size)`;
 
 /**
  * Splits text into lines. The parameter `rest` is the text after the last line break of the previous call. A line that is too long is

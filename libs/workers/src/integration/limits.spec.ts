@@ -8,8 +8,8 @@ import { launchModes } from '../testing/worker-bench.js';
 const mib = 1024 * 1024;
 const file: ResourceLimits = { fileBytes: mib };
 const result: ResourceLimits = { itemOutputBytes: 4096 };
-const fileWords = 'item 3: wrote a file of more than 1 MiB (limit of the job; raise --file-size)';
-const resultWords = 'item 3: returned a result of more than 4 KiB (limit of the job; raise --item-output)';
+const fileWords = 'item 3: wrote a file of more than 1 MiB (limit of the job; raise --limit file-size)';
+const resultWords = 'item 3: returned a result of more than 4 KiB (limit of the job; raise --limit item-output)';
 
 describe.each(launchModes)('the limits of a worker (%s)', (how) => {
   let jobs: Limited;

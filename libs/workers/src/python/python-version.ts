@@ -9,6 +9,6 @@ export function checkPythonVersion(actual: string | undefined, required: string 
   throw new NodeIncompatibleError(
     'PYTHON_UNAVAILABLE',
     `the script would run with Python ${actual ?? 'of an unknown version'}, not ${required}`,
-    `choose an environment with Python ${required} (--venv), or start a node with that version (DAS_PYTHON)`,
+    `choose an environment with Python ${required} (--set venv), or start a node with that version (DAS_PYTHON)`,
   );
 }

@@ -24,8 +24,8 @@ WAIT_SILENT_MAX = 3.0
 OWN_WAITS = ('concurrency', 'rate', 'retry', 'input', 'steps')
 # This note answers the client's own request to stop a job.
 CONFIRMATION = 'stop confirmed:'
-# A command line, or a flag with the word that may be its value.
-FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?([a-z][a-z-]*)( [^\s,;)]+)?')
+# A command line, or a flag with the word that may be its value. A name follows the flags --limit and --set.
+FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?(?:limit |set )?([a-z][a-z-]*)([ =][^\s,;)]+)?')
 
 _shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 
@@ -47,6 +47,8 @@ def _name_keyword(flag: re.Match[str]) -> str:
     if name not in FIELDS and name not in Options.__annotations__:
         return flag[0]
     unit = FIELDS[name][1] if name in FIELDS else {'sandbox': 'switch', 'include': 'paths'}.get(name)
+    if word.startswith('='):
+        return f'{name}={word == "=on" if unit == "toggle" else word[1:]}'
     if unit in ('switch', 'toggle'):
         return f'{name}={not flag[1]}{word}'
     return f'{name}={[word[1:]]}' if word and unit in ('paths', 'variables') else f'{name}={word}'

@@ -119,7 +119,7 @@ class Job:
     def cancel(self) -> None:
         """Stops the job. Has no effect if it has ended."""
         if self.state not in ENDED:
-            self._update(self._connection.call('DELETE', f'/v1/jobs/{self.id}'))
+            self._update(self._connection.call('POST', f'/v1/jobs/{self.id}/cancel'))
 
     def __repr__(self) -> str:
         return f'<Job {self.id} {self._view["name"]!r}: {self._view["state"]}>'

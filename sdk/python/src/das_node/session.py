@@ -126,12 +126,11 @@ class Session:
         return before != self._count
 
     def _end_job(self) -> None:
-        path = f'/v1/jobs/{self.job}'
-        method, path = ('DELETE', path) if self.has_orphans else ('POST', f'{path}/seal?items={self._count}')
+        action = 'cancel' if self.has_orphans else f'seal?items={self._count}'
         key = self._proof.headers if self._proof else {}
         with suppress(DasError):
             self._connection.repeat(
-                lambda url: self._connection.request_once(url, method, path, (), key),
+                lambda url: self._connection.request_once(url, 'POST', f'/v1/jobs/{self.job}/{action}', (), key),
                 patience=CLOSE_PATIENCE,
                 may_start=False,
             )

@@ -11,10 +11,11 @@ from das_node.notes import name_keywords, show_notes
 class NoteTextsTest(unittest.TestCase):
     def test_a_flag_becomes_its_keyword(self):
         for note, expected in {
-            '(9 per second; --log-rate) and (--log-size)': '(9 per second; log_rate=) and (log_size=)',
+            '(9 per second; --limit log-rate) and (--limit log-size)': '(9 per second; log_rate=) and (log_size=)',
+            'use --limit processes=10, or': 'use processes=10, or',
             'To send it, add --include data/a.csv': "To send it, add include=['data/a.csv']",
             'raise --timeout, or add --sandbox': 'raise call_timeout=, or add sandbox=True',
-            '--no-second-attempts saves this work': 'second_attempts=False saves this work',
+            '--set second-attempts=off saves this work': 'second_attempts=False saves this work',
         }.items():
             self.assertEqual(name_keywords(note), expected)
 

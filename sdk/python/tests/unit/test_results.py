@@ -45,8 +45,6 @@ class Map(ClientTest):
                     batches.put(None)
                 self.reply('{"id": "j-1"}')
 
-            do_DELETE = do_POST
-
         cluster = Cluster(self.serve(Node), token='secret', sandbox=True, modules=())
         self.addCleanup(cluster.close)
         return cluster

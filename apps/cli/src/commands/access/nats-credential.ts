@@ -14,7 +14,7 @@ export async function prepareNatsCredential(
   client: ClusterClient,
   file: string,
 ): Promise<{ natsKey: string; write(token: TokenRecord): Promise<void> }> {
-  const authority = await loadClusterAuthority(context, client, '--nats');
+  const authority = await loadClusterAuthority(context, client, '--nats-credential');
   const path = resolve(context.io.cwd, file);
   if (existsSync(path)) throw new UsageError(`${path} exists`, { hint: 'move it, or name another file' });
   const { natsKey, natsSeed } = createNatsKeys();

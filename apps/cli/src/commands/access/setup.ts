@@ -6,7 +6,7 @@ import { UsageError, createValueError } from '../../core/parse.js';
 
 interface SetupOptions extends GlobalOptions {
   readonly out?: string;
-  readonly nodes?: string;
+  readonly control?: string;
   readonly bus?: string;
   readonly database?: string;
   readonly nats?: boolean;
@@ -15,16 +15,16 @@ interface SetupOptions extends GlobalOptions {
 
 /** `das setup`: writes the files for a cluster that `das up` does not start. @throws UsageError; StartError. */
 export async function setUp(context: Context<SetupOptions>): Promise<void> {
-  const { out, nodes, bus = 'bus', database = 'db', nats, kubernetes } = context.options;
+  const { out, control, bus = 'bus', database = 'db', nats, kubernetes } = context.options;
   if (kubernetes !== undefined) return printSecrets(context, kubernetes);
   if (nats === true) return printNatsConfiguration(context);
-  if (out === undefined || nodes === undefined)
-    throw new UsageError('expected --out with --nodes or --kubernetes, or --nats', {
-      hint: 'for example: das setup --out cluster --nodes node-1,node-2,node-3',
+  if (out === undefined || control === undefined)
+    throw new UsageError('expected --out with --control or --kubernetes, or --nats', {
+      hint: 'for example: das setup --out cluster --control node-1,node-2,node-3',
     });
   const folder = resolve(context.io.cwd, out);
   const hosts = {
-    nodes: parseHosts(nodes, '--nodes'),
+    nodes: parseHosts(control, '--control'),
     bus: parseHosts(bus, '--bus'),
     database: parseHosts(database, '--database'),
   };

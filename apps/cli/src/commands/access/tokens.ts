@@ -11,12 +11,12 @@ interface CreateOptions extends GlobalOptions {
   readonly expires?: string;
   readonly note?: string;
   readonly certificate?: boolean;
-  readonly nats?: string;
+  readonly natsCredential?: string;
 }
 
 /** `das token create USER`: prints the line with which the user logs in. */
 export async function createToken(context: Context<CreateOptions>, user: string): Promise<void> {
-  const { scope, expires, note, certificate, nats } = context.options;
+  const { scope, expires, note, certificate, natsCredential: nats } = context.options;
   const validMs = expires === undefined ? undefined : parseDuration(expires, '--expires');
   const client = await context.createClient();
   // Check first, so that a failure leaves no token behind.

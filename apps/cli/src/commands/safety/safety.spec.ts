@@ -23,7 +23,7 @@ describe('a command that destroys data', () => {
   let destroyed: number;
   beforeEach(() => {
     destroyed = 0;
-    stub.routes['POST /v1/jobs/j-1/delete'] = (_, response) => (destroyed++, response.end('{"deleted":"j-1"}'));
+    stub.routes['DELETE /v1/jobs/j-1'] = (_, response) => (destroyed++, response.end('{"deleted":"j-1"}'));
     stub.routes['PUT /v1/config/job-retention'] = (request, response) =>
       void text(request).then((body) => {
         const problem = { type: 't', title: 't', status: 409, code: 'DELETION_UNCONFIRMED', detail: '2 ended jobs' };

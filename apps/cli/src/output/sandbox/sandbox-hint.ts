@@ -1,7 +1,7 @@
 import { type Failure, type JobView, detectLanguage } from '@das/contracts';
 
 const hint =
-  'a sandbox job has only what you send (--include, --read, --env, --network, --venv); --no-sandbox runs it in your own environment';
+  'a sandbox job has only what you send (--include, --read, --env, --network, --set venv); --no-sandbox runs it in your own environment';
 
 /** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
 const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED']);

@@ -85,7 +85,7 @@ function describeSecondAttempts({ spans }: StoredTimeline): ReportNote[] {
   if (slow === 0) return [];
   const won = countItems(pairs.filter(({ hasWon }) => hasWon));
   const items = slow === 1 ? '1 slow item' : `${slow} slow items`;
-  const advice = won === 0 ? ' --no-second-attempts saves this work.' : '';
+  const advice = won === 0 ? ' --set second-attempts=off saves this work.' : '';
   return [{ text: `${items} got a second attempt. Second attempts that ended first: ${won}.${advice}` }];
 }
 
