@@ -439,7 +439,7 @@ describe('--resume in a sandbox', () => {
 
   it('keeps the results and files of equal items at their new positions, and runs the others', async () => {
     const old = await run('a large b bad a c', '--output-dir', 'old');
-    expect(old.err).toMatch(/succeeded in .*: 5 items, 1 failed/);
+    expect(old.err).toMatch(/succeeded in .*: 5 items succeeded, 1 failed/);
     const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{#}', '--resume');
     expect(err).toMatch(new RegExp(`^note: resumed 5 of 9 items from job ${old.id}\n`));
     // Each result is used once, so the third `a` runs.

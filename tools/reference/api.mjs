@@ -30,7 +30,10 @@ Every node except a worker serves this API, and \`das status\` shows the address
 - **Token.** Send the token of the cluster in the header \`Authorization: Bearer TOKEN\`. It is in the file \`token\` in the home of the cluster.
 - **Jobs.** In a path, \`{id}\` is the ID of a job, or \`last\` for the newest one.
 - **Fields.** A field in bold is required in a request, and always present in a reply.
+- **Private** operations exist for the web page, and can change in any version. In the OpenAPI document, they have \`x-internal\`.
 - **Errors.** Each operation can reply with a [Problem](#problem) (\`application/problem+json\`). [Errors](errors.md) lists the codes with their HTTP status, and shows which requests you can repeat.`;
+
+const privateMark = '**Private.** ';
 
 function formatBody([type, { schema }]) {
   return [`**Body** (\`${type}\`): ${formatType(schema)}`, formatFields(schema)];
@@ -41,7 +44,7 @@ function formatReply([type, { schema }]) {
   return fields && [`<details><summary>Fields of the reply (${type})</summary>`, fields, '</details>'];
 }
 
-function formatOperation({ route, summary, security, parameters, requestBody, responses }) {
+function formatOperation({ route, summary, security, parameters, requestBody, responses, ...marks }) {
   const statuses = Object.entries(responses).filter(([status]) => status !== 'default');
   // All statuses of an operation have the same content.
   const replies = Object.entries(statuses[0][1].content ?? {});
@@ -51,7 +54,7 @@ function formatOperation({ route, summary, security, parameters, requestBody, re
   const meanings = statuses.map(([status, { description }]) => `- ${status}: ${formatSentence(description)}`);
   return [
     `### ${route}`,
-    `${formatSentence(summary)}${security ? ' It needs no token.' : ''}`,
+    `${marks['x-internal'] ? privateMark : ''}${formatSentence(summary)}${security ? ' It needs no token.' : ''}`,
     parameters.map((parameter) => formatField(parameter)).join('\n'),
     Object.entries(requestBody?.content ?? {}).map(formatBody),
     `**Reply:** ${types.join(' or ') || 'no body'}`,
@@ -79,14 +82,14 @@ export function formatRest() {
   );
 }
 
-function formatRequest({ bus, summary, http }) {
+function formatRequest({ bus, summary, http, private: isPrivate }) {
   const { properties, required } = z.toJSONSchema(bus.request, { io: 'input', target: 'openapi-3.0' });
   const isSubmission = 'params' in properties;
   const own = Object.entries(properties).filter(([name]) => !isSubmission || !(name in submissionSchema.shape));
   const route = http ? ` REST: [\`${http}\`](rest.md#${toAnchor(http.split('?')[0])}).` : '';
   return [
     `### ${bus.name}`,
-    `${formatSentence(summary)}${route}`,
+    `${isPrivate ? privateMark : ''}${formatSentence(summary)}${route}`,
     [
       isSubmission && '- The fields of a [submission](rest.md#submission).',
       formatFields({ properties: Object.fromEntries(own), required }),

@@ -100,7 +100,7 @@ export const scriptFlags: Flags = {
 const additions: Readonly<Record<string, string>> = {
   '--env':
     '. NAME alone takes the value from your shell, and keeps it out of process lists; @FILE reads lines NAME=VALUE',
-  '--label': ', written as K=V, K=V1,V2 or K',
+  '--label': ', as in zone=a,b',
   '--output-dir':
     ', and download them to this folder; {#} is replaced by the number of the item, from 1. The result is then printed only if --output is also given',
 };

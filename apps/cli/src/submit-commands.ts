@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { Bind } from './context.js';
 import { execFields } from './core/options.js';
+import { addShortHelp, shortRunHelp } from './help/short-help.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
 
 const exitCodesHelp = `
@@ -21,7 +22,12 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     '--command [text]':
       'shell command to run instead of a script, or a program with its arguments: --command -- PROGRAM ARGUMENT…',
   };
-  addJobOptions(program.command('run [script] [arguments...]'), [inputFlags, { common }, scriptFlags, detachFlags])
+  addJobOptions(addShortHelp(program.command('run [script] [arguments...]'), shortRunHelp), [
+    inputFlags,
+    { common },
+    scriptFlags,
+    detachFlags,
+  ])
     .summary('run a script, a program or a command')
     .description(
       'Run a script, a folder or an archive (.zip, .tar, .tgz). The script defines map(item), which is called for every item, or main(params), which is called once. ' +

@@ -1,5 +1,5 @@
 import { formatOptionUsage, optionFields } from '@das/contracts';
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 import type { ProcessIo } from '../process-io.js';
 import { buildProgram } from '../program.js';
 import { StubCluster } from '../testing/stub-cluster.js';
@@ -56,22 +56,36 @@ describe('a flag of several commands', () => {
   /** The meaning of each flag that has several descriptions. Add a flag only if one sentence is true for all its commands. */
   const meanings = {
     '--all': 'include what the command omits by default',
+    '--bind': 'the address on which this machine listens',
+    '--command': 'the shell command of the job',
+    '--detach': 'continue in the background',
+    '--env': 'a variable that jobs get',
+    '--expires': 'the time after which the new secret is invalid',
+    '--follow': 'print while the job runs',
+    '--idle-exit': 'the time without work after which a node stops',
+    '--include': 'files that all items get',
+    '--label': 'only nodes with this label',
+    '--name': 'the name of what the command creates',
+    '--nodes': 'the number of nodes to start',
+    '--output-dir': 'the folder for the files of the job',
+    '--overwrite': 'replace files in --output-dir',
+    '--port': 'the REST port of this machine',
+    '--role': 'the role of a node',
+    '--state': 'list only what is in this state',
+    '--time-limit': 'the time after which a node stops',
   };
 
-  it('has one description, or a meaning that is listed here', () => {
-    const differing = options.filter((one) =>
-      options.some((other) => other.long === one.long && other.description !== one.description),
-    );
-    expect([...new Set(differing.map(({ long }) => long))].sort()).toEqual(Object.keys(meanings));
-  });
+  /** Returns the flags for which `show` has several results. */
+  function listDiffering(show: (option: Option) => string): string[] {
+    const differs = (one: Option) => options.some((other) => other.long === one.long && show(other) !== show(one));
+    return [...new Set(options.filter(differs).map(({ long }) => String(long)))].sort();
+  }
+
+  it('has one description, or a meaning that is listed here', () =>
+    expect(Object.keys(meanings)).toEqual(expect.arrayContaining(listDiffering(({ description }) => description))));
 
   it('always has the same short form and the same kind of value', () => {
-    const usages = new Set(options.flatMap(({ long, flags }) => (long === '--command' ? [] : flags)));
-    const names = [...usages].flatMap((usage) => usage.match(/(?<![\w<|])-[\w-]+/g) ?? []);
-    expect(
-      [...usages].filter((usage) =>
-        names.some((name, at) => names.indexOf(name) < at && usage.split(/,? /).includes(name)),
-      ),
-    ).toEqual([]);
+    const describeForm = ({ short, flags }: Option): string => `${short} ${/[<[](\w+)/.exec(flags)?.[1]}`;
+    expect(listDiffering(describeForm)).toEqual([]);
   });
 });

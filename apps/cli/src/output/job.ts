@@ -26,7 +26,7 @@ export function formatOutcome(job: JobView): string[] {
       ...formatHookFailure(job),
       ...formatSandboxWarning(job),
     ];
-  const lost = failed > 0 ? `, ${formatNumber(failed)} failed` : '';
+  const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
   const items = hasItems(job) ? `: ${formatCount(committed, 'item')}${lost}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatHookFailure(job), ...formatSandboxWarning(job)];
 }

@@ -97,12 +97,15 @@ function toOperation(route: Route, parts: RequestParts, variants: readonly Route
   const body = upload ?? (parts.place === 'body' ? { 'application/json': parts.others } : undefined);
   const replies = [route, ...variants].flatMap(listReplies);
   const content = replies.length === 0 ? undefined : toContent(replies);
-  const notes = variants.map(({ http, summary }) => `With \`${http.split('?')[1]}\`: ${summary}`);
+  const notes = variants.map(
+    (one) => `With \`${one.http.split('?')[1]}\`${one.private ? ' (private)' : ''}: ${one.summary}`,
+  );
   return {
     operationId: id,
     summary: [route.summary, ...notes].join(' '),
     security: scope === 'open' ? [] : undefined,
     'x-scope': scope,
+    'x-internal': route.private,
     parameters: mergeParameters([route, ...variants].flatMap(listParameters)),
     requestBody: body && { required: true, content: toContent(Object.entries(body)) },
     responses: {

@@ -43,6 +43,7 @@ export const getNodeLog = defineApiOperation('nodes.log', {
   summary: `Get the newest lines of the log of a node, oldest first: at most ${recentLogLinesMax} of each service since its start.`,
   http: 'GET /v1/nodes/{node}/log',
   scope: 'admin',
+  private: true,
   request: ofNode,
   reply: z.object({ lines: z.array(serviceLogLineSchema) }),
 });
@@ -84,6 +85,7 @@ export const getHistory = defineApiOperation('cluster.history', {
   summary: 'Get which jobs used the slots in the last 15 minutes, 3 hours or day.',
   http: 'GET /v1/history',
   scope: 'read',
+  private: true,
   request: z.strictObject({ minutes: z.literal([15, 180, 1_440]).default(15) }),
   reply: slotHistorySchema,
 });

@@ -7,6 +7,8 @@ import type { HttpRoute } from './http.js';
 export interface ApiOperation {
   readonly summary: string;
   readonly scope: Scope;
+  /** If true, the operation exists for the web page. It can change in any version, so other programs must not use it. */
+  readonly private?: true;
   /** Omitted if only NATS offers the operation. */
   readonly http?: HttpRoute;
   /** All fields of the path, the query and the JSON body. Over NATS, all of them are the payload. */

@@ -57,6 +57,7 @@ export const summarizeJobs = defineApiOperation('jobs.summary', {
   summary: 'Get the number of stored jobs by state, and by the hour of their submission.',
   http: 'GET /v1/jobs/summary',
   scope: 'read',
+  private: true,
   request: z.strictObject({ hours: limit(168, rowLimits.hoursMax) }),
   reply: jobsSummarySchema,
 });
@@ -97,6 +98,7 @@ export const listParts = defineApiOperation('jobs.parts', {
   summary: 'List the parts of a job with their attempts.',
   http: 'GET /v1/jobs/{id}/parts',
   scope: 'read',
+  private: true,
   request: ofJob.extend({ limit: limit(200), after: partIdSchema.optional().describe('`next` of the previous page') }),
   reply: partsPageSchema,
 });
@@ -108,6 +110,7 @@ export const getTimeline = defineApiOperation('jobs.timeline', {
     'Get when the attempts of a job used which slots. Above 20,000 attempts, the reply contains bins. Above 1,024 slots, it sums up each node.',
   http: 'GET /v1/jobs/{id}/timeline',
   scope: 'read',
+  private: true,
   request: ofJob.extend({
     from: time.describe('only attempts that ended after this time (ms since 1970)'),
     to: time.describe('only attempts that began before this time (ms since 1970)'),

@@ -7,6 +7,7 @@ export const getPage = defineRoute({
   summary: 'Get the web page of the cluster.',
   http: 'GET /',
   scope: 'open',
+  private: true,
   request: anyQuery,
   download: { 'text/html': text },
 });
@@ -15,6 +16,7 @@ export const getAsset = defineRoute({
   summary: 'Get a script, style or font of the web page.',
   http: 'GET /assets/{name}',
   scope: 'open',
+  private: true,
   request: anyQuery.extend({ name: text.regex(/^[\w.-]+$/) }),
   download: { '*/*': binary },
 });
@@ -25,6 +27,7 @@ export const signIn = defineRoute({
     'private cluster, it is valid only on this node, until the node stops.',
   http: 'POST /v1/session',
   scope: 'open',
+  private: true,
   request: sessionRequestSchema,
   bodyBytesMax: 2_048,
   reply: signedInSchema,
@@ -34,6 +37,7 @@ export const signOut = defineRoute({
   summary: 'End the session on all nodes.',
   http: 'DELETE /v1/session',
   scope: 'read',
+  private: true,
   request: noFields,
   statuses: { 204: 'signed out' },
 });
@@ -42,6 +46,7 @@ export const createTicket = defineRoute({
   summary: 'Create a ticket, with which a browser signs in. A session cannot create tickets.',
   http: 'POST /v1/session/tickets',
   scope: 'read',
+  private: true,
   request: noFields,
   reply: z.object({ ticket: z.string().describe('signs a browser in once, within ten minutes') }),
 });
@@ -60,6 +65,7 @@ export const watch = defineRoute({
     'later events contain changes.',
   http: 'GET /v1/live',
   scope: 'read',
+  private: true,
   request: z.strictObject({
     watch: text.min(1).max(1_000).describe('subjects, separated by commas: cluster, jobs, and one job:ID'),
   }),

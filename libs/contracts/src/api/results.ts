@@ -161,6 +161,7 @@ export const listLogLines = defineApiOperation('jobs.logs', {
   summary: 'List the lines that the script printed, each with its node, part and time.',
   http: 'GET /v1/jobs/{id}/logs?view=lines',
   scope: 'read',
+  private: true,
   request: ofJob.extend({
     after: wholeNumber.optional().describe('`next` of the previous reply; omitted: the newest lines'),
     limit: limit(1_000),

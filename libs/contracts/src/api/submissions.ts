@@ -104,6 +104,7 @@ export const listJobOptions = defineApiOperation('jobs.options', {
   summary: 'List the options of a job, each with its path in a submission, its flag, unit, group and help text.',
   http: 'GET /v1/job-options',
   scope: 'read',
+  private: true,
   request: noFields,
   reply: z.object({ options: z.array(z.unknown() as z.ZodType<OptionField>) }),
 });
@@ -124,6 +125,7 @@ export const inspectScript = defineApiOperation('scripts.inspect', {
   summary: 'Get the functions that a script defines, or its first syntax error. The script does not run.',
   http: 'POST /v1/scripts/inspect',
   scope: 'submit',
+  private: true,
   request: inspectionRequestSchema,
   bodyBytesMax: 4 * limits.specBytesMax,
   reply: scriptInspectionSchema,

@@ -136,7 +136,7 @@ const units = {
     format: String,
   },
   labels: {
-    placeholder: 'k=v',
+    placeholder: 'label[=values]',
     noun: 'valid',
     expected: 'K=V, K=V1,V2 or K, each label once',
     parse: parseLabels,
