@@ -31,7 +31,7 @@ it('a link is dead if its page or anchor is missing, or if it leaves the base pa
   );
 });
 
-it('the sidebar follows the list of the index, and appends pages that the list omits', (test) => {
+it('the sidebar follows the list of the index, appends pages that the list omits, and has no decision records', (test) => {
   const folder = createFolder(test, {
     'index.md': '# Home\n\nSee [a](a.md).\n\n- [y](more/y.md), [x](more/x.md)\n- [b](b.md#top)\n',
     'a.md': '# A',
@@ -39,6 +39,7 @@ it('the sidebar follows the list of the index, and appends pages that the list o
     'more/x.md': '# X',
     'more/y.md': '# Y',
     'images/x.png': '',
+    'adr/0001-z.md': '# 1. Z',
   });
   const titles = createSidebar(folder).map(({ text, items }) => items?.map((item) => item.text) ?? text);
   assert.deepEqual(titles, ['Introduction', ['Y', 'X'], 'B', 'A']);

@@ -44,7 +44,12 @@ export default defineConfig({
     sidebar: createSidebar(docs),
     search: {
       provider: 'local',
-      options: { detailedView: true, miniSearch: { options: { tokenize }, searchOptions: { combineWith: 'AND' } } },
+      options: {
+        detailedView: true,
+        miniSearch: { options: { tokenize }, searchOptions: { combineWith: 'AND' } },
+        // The search omits the decision records, because they can name commands and flags that no longer exist.
+        _render: (text, page, markdown) => (page.relativePath.startsWith('adr/') ? '' : markdown.render(text, page)),
+      },
     },
   },
   buildEnd({ outDir, site }) {

@@ -1,10 +1,10 @@
-// The sidebar contains every page. Its order is that of the lists and tables in the nearest index.md; other pages follow by name.
+// The sidebar contains every page except the decision records, which describe earlier states. Its order is that of the lists and tables
+// in the nearest index.md; other pages follow by name.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 /** The titles of folders whose name is not a good title. */
 const folderTitles = {
-  adr: 'Decisions',
   'coming-from': 'Coming from',
   jobs: 'Run jobs',
   workloads: 'Real workloads',
@@ -26,7 +26,7 @@ function listItems(docs, folder, inherited) {
     return rank < 0 ? order.length : rank;
   };
   return readdirSync(folder, { withFileTypes: true })
-    .filter(({ name }) => !/^(?:\.|node_modules$|index\.md$)/.test(name))
+    .filter(({ name }) => !/^(?:\.|node_modules$|adr$|index\.md$)/.test(name))
     .map((entry) => ({ entry, path: join(folder, entry.name) }))
     .sort((a, b) => findRank(a.path) - findRank(b.path) || a.path.localeCompare(b.path, 'en'))
     .flatMap(({ entry, path }) => {
