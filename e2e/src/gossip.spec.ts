@@ -13,7 +13,7 @@ const names = ['node-1', 'node-2', 'node-3'];
 // than a test waits, so only gossip can detect a dead node. A suspicion lasts for 3 s, because a busy machine can stall a node.
 const running = clusterForTests({
   detectors: 'real',
-  env: { DAS_HEARTBEAT_TIMEOUT_MS: '300000', DAS_GOSSIP_SUSPICION_MULT: '15' },
+  env: { DAS_HEARTBEAT_TIMEOUT_MS: '300000', DAS_GOSSIP_TIMINGS: '{"suspicionMult":15}' },
 });
 
 /** Runs the command line `das` against the given node. */

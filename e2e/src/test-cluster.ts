@@ -40,10 +40,7 @@ export const patientDetectorsInPlace = {
   DAS_INITIAL_CONFIG: 'election-preempt=off',
   DAS_HEARTBEAT_TIMEOUT_MS: '60000',
   // A suspicion lasts for 20 probes of 3 s.
-  DAS_GOSSIP_PROBE_INTERVAL_MS: '3000',
-  DAS_GOSSIP_PROBE_PERIOD_MS: '3000',
-  DAS_GOSSIP_PROBE_TIMEOUT_MS: '1000',
-  DAS_GOSSIP_SUSPICION_MULT: '20',
+  DAS_GOSSIP_TIMINGS: '{"probeIntervalMs":3000,"probePeriodMs":3000,"probeTimeoutMs":1000,"suspicionMult":20}',
 };
 
 /** {@link patientDetectorsInPlace} with {@link sandboxPolicy}. */

@@ -2,60 +2,70 @@
 import { z } from 'zod';
 import { apiConfig } from '../../libs/api/dist/index.js';
 import { policies } from '../../libs/contracts/dist/index.js';
-import { commonConfig } from '../../libs/platform/dist/index.js';
+import { commonConfig, secretSettings, textSetting } from '../../libs/platform/dist/index.js';
 import { formatValues } from './fields.mjs';
 import { formatFacts, formatSentence, joinBlocks } from './markdown.mjs';
 
 const load = async (path, name) => (await import(`../../apps/${path}.js`))[name];
 
-/** The schemas of the settings. Each has the heading of its section. */
+/** The settings that only the command line reads. */
+const clientConfig = z.object({
+  DAS_URL: textSetting(
+    'Nodes that `das` connects to: base URLs, separated by commas. `--url` has priority. Default: the local cluster in DAS_HOME, otherwise the login.',
+  ).meta({ topic: 'client', isSaved: false }),
+  DAS_CA_FILE: textSetting(
+    "File with the certificate of the cluster's CA, such as a copy of `ca.crt` from its home. Clients then trust only this CA. The pin of a token takes precedence.",
+  ).meta({ topic: 'client' }),
+  DAS_PG_BIN: textSetting(
+    'Folder with `initdb` and `postgres` for `das up`, which converts a home of another major version. Default: the version of the home, or else the newest version, in `/usr/lib/postgresql`, then `PATH`, then the folders of conda and Homebrew.',
+  ).meta({ topic: 'storage', isPath: true }),
+  DAS_SERVER_BIN: textSetting('Folder with the programs of a server machine.').meta({ isPath: true }),
+});
+
 const schemas = [
-  ['Every service', commonConfig],
-  ['node', await load('node/dist/config', 'nodeConfig')],
-  ['results-store', await load('results-store/dist/config', 'storeConfig')],
-  ['job-splitter: API', apiConfig],
-  ['job-splitter: gRPC', await load('job-splitter/dist/grpc/grpc.config', 'grpcConfig')],
-  ['job-splitter: leader', await load('job-splitter/dist/leader/leader.config', 'leaderConfig')],
-  ['executor', await load('executor/dist/config', 'executorConfig')],
-  ['membership', await load('membership/dist/config', 'membershipConfig')],
-  ['election', await load('election/dist/config', 'electionConfig')],
-  ['telemetry', await load('telemetry/dist/config', 'telemetryConfig')],
+  commonConfig,
+  await load('node/dist/config', 'nodeConfig'),
+  await load('results-store/dist/config', 'storeConfig'),
+  apiConfig,
+  await load('job-splitter/dist/grpc/grpc.config', 'grpcConfig'),
+  await load('job-splitter/dist/leader/leader.config', 'leaderConfig'),
+  await load('executor/dist/config', 'executorConfig'),
+  await load('membership/dist/config', 'membershipConfig'),
+  await load('election/dist/config', 'electionConfig'),
+  await load('telemetry/dist/config', 'telemetryConfig'),
+  clientConfig,
 ];
 
-/** Returns the settings by name. A setting of several services belongs to the first one, and includes descriptions that differ. */
-function collectSettings() {
-  const settings = new Map();
-  for (const [heading, schema] of schemas) {
-    const { properties, required = [] } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
-    for (const [name, field] of Object.entries(properties)) {
-      const known = settings.get(name);
-      const meaning = field.description ?? '';
-      if (known === undefined)
-        settings.set(name, { name, heading, field, meaning, isRequired: required.includes(name) });
-      else if (!known.meaning.startsWith(meaning.replace(/\.$/, ''))) known.meaning += ` ${heading}: ${meaning}`;
-    }
-  }
-  return [...settings.values()];
-}
+/** The heading of each topic. Those that most people need come first. */
+const headings = {
+  client: 'Finding the cluster',
+  machine: 'What a machine gives to jobs',
+  sandbox: 'The sandbox',
+  storage: 'Database and files',
+  watch: 'Logs, metrics and traces',
+  network: 'Network',
+  broker: 'Your own broker',
+};
 
-function formatSetting({ name, field, meaning, isRequired }) {
+/** All settings with their marks. If several services read a setting, the first declaration counts. */
+const settings = schemas
+  .flatMap((schema) => Object.entries(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }).properties))
+  .filter(([name], index, all) => all.findIndex(([other]) => other === name) === index);
+
+function formatSetting([name, field]) {
   // Some default values depend on the machine. Their descriptions contain `Default: …`, so the value of this machine is omitted.
-  const hasDefault = (field.default ?? '') !== '' && !/\bDefault: /.test(field.description ?? '');
+  const hasDefault =
+    typeof field.default !== 'object' && (field.default ?? '') !== '' && !/\bDefault: /.test(field.description);
   return [
     `### \`${name}\``,
-    formatSentence(meaning),
-    formatFacts({
-      Required: isRequired ? 'yes' : undefined,
-      Default: hasDefault ? `\`${field.default}\`` : undefined,
-      Values: formatValues(field),
-    }),
+    formatSentence(field.description),
+    formatFacts({ Default: hasDefault ? `\`${field.default}\`` : undefined, Values: formatValues(field) }),
   ];
 }
 
-const settings = collectSettings();
-const sections = schemas.map(([heading]) => [
+const sections = Object.entries(headings).map(([topic, heading]) => [
   `## ${heading}`,
-  settings.filter((setting) => setting.heading === heading).map(formatSetting),
+  settings.filter(([, field]) => field.topic === topic).map(formatSetting),
 ]);
 
 const policySections = Object.entries(policies).map(([name, { type, defaultText, help, needsRestart }]) => [
@@ -70,37 +80,15 @@ const policySections = Object.entries(policies).map(([name, { type, defaultText,
 
 const page = `# Settings
 
-The services read these environment variables when they start. If some are invalid, all errors are reported together.
-Settings that must be equal on all machines are [policies](#policies).
+Most clusters need no variable: the [options of \`das up\`](cli.md#das-up) cover the usual cases. Settings that must be equal on all machines
+are [policies](#policies).
 
-\`das up\` and \`das join\` pass their environment to the nodes that they start. The home saves the variables \`DAS_…\` and \`OTEL_…\` for
-the next start ([details](../guides/cluster/start.md)). A variable \`DAS_…\` that this page does not list causes a warning.
+\`das up\` and \`das join\` pass their environment to the nodes. The home saves the variables \`DAS_…\` and \`OTEL_…\` for the next start
+([details](../guides/cluster/start.md)). An unknown variable \`DAS_…\` causes a warning. \`das\` and its deployments set further variables
+for their own processes; those can change in any version.
 
-## Command line
-
-### \`DAS_CA_FILE\`
-
-File with the certificate of the cluster's CA, such as a copy of \`ca.crt\` from its home. Clients then trust only this CA. The pin of a token takes precedence.
-
-### \`DAS_URL\`
-
-Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has priority. Default: the local cluster in \`DAS_HOME\`, otherwise the login.
-
-### \`DAS_PG_BIN\`
-
-Folder with \`initdb\` and \`postgres\` for \`das up\`, which converts a home of another major version. Default: the version of the home, or else the newest version, in \`/usr/lib/postgresql\`, then \`PATH\`, then the folders of conda and Homebrew.
-
-### \`DAS_SERVER_BIN\`
-
-Folder with \`patroni\`, \`etcd\`, \`etcdctl\` and \`nats-server\` for a cluster with three server machines. Default: the folders of \`tools/unpack-servers.sh\` (\`~/.local/share/das-servers/bin\` and \`/opt/das-servers/bin\`), then \`PATH\`.
-
-### Home and token
-
-The command line also reads these variables:
-
-- \`DAS_HOME\`: the folder of the local cluster. \`--home\` has priority. Default: \`.das\` in the current folder or in the nearest parent
-  folder that has one, otherwise \`~/.local/state/das/HOST\`.
-- \`DAS_TOKEN\` or \`DAS_TOKEN_FILE\`: the token of the cluster. Default: the file \`token\` in \`DAS_HOME\`.
+A secret can be in a file instead, whose path is in the variable with the suffix \`_FILE\`, such as \`DAS_TOKEN_FILE\`. This applies to
+${secretSettings.map((name) => `\`${name}\``).join(', ')} and \`DAS_TOKEN\`.
 
 ${joinBlocks(sections)}
 
@@ -115,8 +103,8 @@ ${joinBlocks(policySections)}
 ## OpenTelemetry
 
 Traces, metrics and logs use the SDK of OpenTelemetry and its
-[standard variables](https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/). A node exports only if an endpoint
-or an exporter is set. \`OTEL_EXPORTER_OTLP_PROTOCOL\` is \`http/protobuf\` (default), \`http/json\` or \`grpc\`. \`OTEL_TRACES_EXPORTER=zipkin\`
+[standard variables](https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/). A node exports only if an endpoint,
+such as \`OTEL_EXPORTER_OTLP_ENDPOINT\`, or an exporter is set. \`OTEL_EXPORTER_OTLP_PROTOCOL\` is \`http/protobuf\` (default), \`http/json\` or \`grpc\`. \`OTEL_TRACES_EXPORTER=zipkin\`
 sends traces to \`OTEL_EXPORTER_ZIPKIN_ENDPOINT\`. If nothing arrives, \`OTEL_LOG_LEVEL=error\` writes the reason to the log of the node.
 There are three exceptions: each service keeps its own \`service.name\`, traces use W3C headers only, and Prometheus needs \`DAS_METRICS_PORT\`.
 `;
@@ -126,10 +114,19 @@ export const formatSettings = () => page;
 
 /** Returns the source file with the names of all settings. */
 export function formatSettingNames() {
-  const names = [...page.matchAll(/^### `(DAS_\w+)`/gm)].map(([, name]) => name);
+  const list = (isWanted) =>
+    JSON.stringify(
+      settings.flatMap(([name, field]) => (name.startsWith('DAS_') && isWanted(field) ? name : [])).sort(),
+    );
   return `// \`node tools/generate-docs.mjs\` generates this file, because the command line must not import the schemas of the services.
 
 /** The names of all settings. */
-export const settingNames: readonly string[] = ${JSON.stringify(names.sort())};
+export const settingNames: readonly string[] = ${list(() => true)};
+
+/** The settings that a home saves as absolute paths. */
+export const pathSettings: readonly string[] = ${list(({ isPath }) => isPath)};
+
+/** The settings that describe one call of \`das\`, and not its nodes. */
+export const unsavedSettings: readonly string[] = ${list(({ isSaved }) => isSaved === false)};
 `;
 }

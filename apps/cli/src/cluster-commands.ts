@@ -1,45 +1,8 @@
 import { limits, nodeFilterSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
-import { drainTimeOption } from './commands/alloc/alloc-commands.js';
 import { yesOption } from './commands/safety/confirm-loss.js';
+import { addStartOptions } from './commands/up/up-options.js';
 import type { Bind } from './context.js';
-import { collect } from './job-options.js';
-
-const describeAllow = (flags: string): string =>
-  `permit ${flags} of jobs below this folder; can be repeated (default: nothing, but a cluster on loopback permits what you can access)`;
-
-const slotsHelp = `
-A node runs one item in each slot, and by default has one slot for each core. The variable DAS_SLOTS sets the slots of each node:
-  DAS_SLOTS=4 das up`;
-
-/** Adds the options that `das up` and `das join` share. */
-const addNodeOptions = (command: Command): Command =>
-  command
-    .option('--detach', 'run in the background, until `das down`')
-    .option(
-      '--gpus <list>',
-      'GPUs for jobs, such as 0,1 or none (default: CUDA_VISIBLE_DEVICES, or all that nvidia-smi lists)',
-    )
-    .option(
-      '--relay-port <port>',
-      'let other machines reach the cluster through this port, with `das join --via`; it is open on --bind, or on all addresses',
-    )
-    .option(
-      '--tls-name <name>',
-      'further host name or address for the certificates of the nodes; can be repeated',
-      collect,
-    )
-    .option('--split', 'run each service in its own process')
-    .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
-    .option('--allow-read <dir>', describeAllow('--read'), collect)
-    .option('--allow-write <dir>', describeAllow('--read and --write'), collect)
-    .option(
-      '--reset',
-      'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)',
-    )
-    .option(...yesOption)
-    .addOption(new Option('--supervised').hideHelp())
-    .addHelpText('after', slotsHelp);
 
 /** Adds the options that `das nodes` and `das members` share. The node validates their values. */
 function addListOptions(command: Command): Command {
@@ -89,57 +52,15 @@ function addMaintenanceCommands(program: Command, bound: Bind): void {
 }
 
 function addStartCommands(program: Command, bound: Bind): void {
-  const up = program
-    .command('up')
-    .description('run a cluster on this machine until Ctrl-C')
-    .option('--nodes <n>', 'number of nodes, 1 to 64; they divide the cores and GPUs of this machine (default: 1)')
-    .option(
-      '--bind <addr>',
-      'address for REST and NATS; other machines can connect unless it is a loopback address (default: 127.0.0.1)',
-    )
-    .option(
-      '--port <port>',
-      'REST port of the first node; the other nodes use the next ports (default: DAS_REST_PORT, the previous ports, or free ports)',
-    )
-    .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)')
-    .addOption(
-      new Option(
-        '--replicas <n>',
-        'make this the first of three server machines, of which any one may fail; needs --bind, and stays in force for this home',
-      ).choices(['3']),
-    );
-  addNodeOptions(up)
-    .addOption(new Option('--stop-when-idle').hideHelp())
-    .action(bound(async () => (await import('./commands/up/up.js')).runCluster));
+  const up = program.command('up').description('run a cluster on this machine until Ctrl-C');
+  addStartOptions(up, 'up').action(bound(async () => (await import('./commands/up/up.js')).runCluster));
   const join = program
     .command('join [url] [invitation]')
     .summary('add this machine to a cluster as a node; `das node invite` prints the complete command')
     .description(
       'Add this machine to a cluster as a node. `das up --bind` and `das node invite` print the complete command. The invitation - means standard input. Without arguments, start the node of this machine again. With only the URL, follow its cluster to a new address.',
-    )
-    .option(
-      '--invitation-file <file>',
-      'file that contains the invitation; it keeps the invitation out of process lists',
-    )
-    .option(
-      '--via <neighbours>',
-      'reach the cluster only through these machines: host:port of their --relay-port, separated by commas',
-    )
-    .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
-    .addOption(
-      new Option('--server', 'become one of the three server machines of `das up --replicas 3`').conflicts([
-        'idleExit',
-        'timeLimit',
-        'drainTime',
-      ]),
-    )
-    .option('--idle-exit <duration>', 'stop after this time without work, such as 5m (default: never)')
-    .option('--time-limit <duration>', 'stop before this time has passed (default: the end of the Slurm job, or never)')
-    .option(...drainTimeOption)
-    .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
-    .option('--bind <addr>', 'address for gossip and, on a control node, for REST (default for REST: 127.0.0.1)')
-    .option('--port <port>', 'REST port of a control node (default: DAS_REST_PORT, the previous port, or a free port)');
-  addNodeOptions(join).action(bound(async () => (await import('./commands/join/join.js')).joinCluster));
+    );
+  addStartOptions(join, 'join').action(bound(async () => (await import('./commands/join/join.js')).joinCluster));
   program
     .command('down')
     .description('stop the local cluster, or the node that has joined one')

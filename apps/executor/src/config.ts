@@ -21,8 +21,12 @@ const folders = (meaning: string) =>
 export const executorConfig = z.object({
   DAS_SLOTS: integerSetting(
     { min: 0, max: limits.slotsMax, default: countCores() },
-    'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them. With 0, the node runs no scripts.',
-  ),
+    'Number of items that a node runs at the same time. `--slots` sets it. Default: the number of CPU cores; the nodes of one `das up` divide them. With 0, the node runs no scripts.',
+  ).meta({ topic: 'machine' }),
+  DAS_MEMORY_MB: optionalIntegerSetting(
+    { min: 64, max: 1024 * mib },
+    'Memory for all workers of this node together (MiB). Default: the memory of the machine or container, less 10 % (1 to 8 GiB) for the node.',
+  ).meta({ topic: 'machine' }),
   DAS_IDLE_EXIT_MS: optionalIntegerSetting(
     { min: 1_000, max: Number.MAX_SAFE_INTEGER },
     'Time without work after which the node and its supervisor stop (ms). `das join --idle-exit` sets it. Default: never.',
@@ -40,26 +44,23 @@ export const executorConfig = z.object({
   DAS_GPUS: textSetting(
     'GPUs for jobs: numbers or UUIDs as `nvidia-smi` shows them, separated by commas, or none. The nodes of one `das up` divide them. Default: CUDA_VISIBLE_DEVICES, or all GPUs.',
   ),
-  DAS_LABELS: labelsSetting,
+  DAS_LABELS: labelsSetting.meta({ topic: 'machine' }),
   DAS_PYTHON: textSetting(
     'Python interpreter for scripts (3.9 or newer). Default: the first of python3 on PATH, /usr/bin/python3 and /usr/local/bin/python3 that the script user can run.',
-  ),
-  DAS_SCRIPT_UID_BASE: integerSetting(
-    { min: 1_000, max: 2 ** 31 - 2_000, default: 64_000 },
-    'First of 1,000 user IDs for workers. If the node runs as root, each worker gets its own user ID from this range. No other account may use these IDs.',
-  ),
+  ).meta({ topic: 'machine' }),
   DAS_SANDBOX: z
     .enum(['auto', ...sandboxSchema.options])
     .default('auto')
     .describe(
       'Sandbox for scripts (docs/reference/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, a node with slots does not start.',
-    ),
+    )
+    .meta({ topic: 'sandbox' }),
   DAS_ALLOW_READ: folders(
     'Directories below which jobs may request --read: absolute paths, separated by commas. The option --allow-read sets it. Default: none.',
-  ),
+  ).meta({ topic: 'sandbox' }),
   DAS_ALLOW_WRITE: folders(
     'Directories below which jobs may request --read and --write: absolute paths, separated by commas. The option --allow-write sets it. Default: none.',
-  ),
+  ).meta({ topic: 'sandbox' }),
   DAS_AUTOSCALED: z
     .enum(['true', 'false'])
     .default('false')
@@ -74,7 +75,11 @@ export const executorConfig = z.object({
     ),
   DAS_SCRIPT_READ_PATHS: folders(
     'Directories of this node that all scripts may read without --read: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. Default: none.',
-  ),
+  ).meta({ topic: 'sandbox' }),
+  DAS_SCRIPT_UID_BASE: integerSetting(
+    { min: 1_000, max: 2 ** 31 - 2_000, default: 64_000 },
+    'First of 1,000 user IDs for workers. If the node runs as root, each worker gets its own user ID from this range. No other account may use these IDs.',
+  ).meta({ topic: 'sandbox' }),
   DAS_SCRIPT_WRITE_PATHS: folders(
     'Directories of this node that all scripts may read and write without --write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
   ),
@@ -91,54 +96,19 @@ export const executorConfig = z.object({
   DAS_HOME: z.string().default('.das').describe('Data directory of the node.'),
   DAS_SCRATCH: textSetting(
     'Directory for the private directories of workers. Each node creates a subdirectory with its name. Default: scratch in DAS_HOME.',
-  ),
+  ).meta({ topic: 'machine' }),
   DAS_CODE_CACHE: textSetting(
     'Directory for unpacked code bundles. Each node creates a subdirectory with its name. The script users must have access to it. Default: code in DAS_HOME.',
-  ),
-  DAS_CODE_CACHE_BYTES_MAX: integerSetting(
-    { min: limits.bundleBytesMax, max: 1024 * 1024 * mib, default: 1024 * mib },
-    'Maximum size of the code bundles on this node (bytes). If it is exceeded, the least recently used bundles are deleted, except for bundles of running jobs.',
-  ),
-  DAS_FILE_CACHE_BYTES_MAX: integerSetting(
-    { min: limits.inputFileBytesPerPartMax, default: 8 * 1024 * mib },
-    'Maximum size of the input files of jobs on this node (bytes). If it is exceeded, the least recently used files are deleted, except for files in use. The same limit applies separately to the files that copies have fetched.',
-  ),
+  ).meta({ topic: 'machine' }),
   DAS_OBJECTS: textSetting(
     'Storage for objects, see results-store. If it is a folder, the executor links files instead of copying them.',
   ),
-  DAS_PIP_FIND_LINKS: textSetting(
-    'Directory with Python wheels for the requirements.txt of code bundles. Without DAS_PIP_INDEX_URL, pip uses only this directory.',
-  ),
-  DAS_PIP_INDEX_URL: z
-    .url()
-    .optional()
-    .describe('URL of the package index for the requirements.txt of code bundles. Only wheels are installed.'),
-  DAS_MEMORY_MB: optionalIntegerSetting(
-    { min: 64, max: 1024 * mib },
-    'Memory for all workers of this node together (MiB). Default: the memory of the machine or container, less 10 % (1 to 8 GiB) for the node.',
-  ),
-  DAS_WORKER_MEMORY_MB: optionalIntegerSetting(
-    { min: 64, max: 1024 * 1024 },
-    'Memory limit for a worker and its child processes (MiB). It is the maximum for all jobs on this node, and their default. Default: DAS_MEMORY_MB.',
-  ),
-  DAS_WORKER_PROCESSES: integerSetting(
-    { min: 4, max: 32_768, default: 4_096 },
-    'Maximum number of processes and threads of a worker. It is the maximum for all jobs on this node, and their default.',
-  ),
-  DAS_WORKER_FILE_MB: optionalIntegerSetting(
-    { min: 1, max: 1024 * 1024 },
-    'Maximum size of one file that a worker writes (MiB). It is the maximum for all jobs on this node, and their default. Default: the size of the disk, less 1 GiB.',
-  ),
-  DAS_WORKER_SCRATCH_MB: optionalIntegerSetting(
-    { min: 1, max: 1024 * 1024 },
-    'Maximum total size of the files of a worker (MiB), except its output files. It is the maximum for all jobs on this node, and their default. Default: the size of the disk, less 1 GiB.',
-  ),
+  DAS_PIP_SOURCE: textSetting(
+    'Source of the Python wheels for the requirements.txt of code bundles: a folder, or the URL of a package index. Default: none, so such bundles are refused.',
+  ).meta({ topic: 'sandbox' }),
   DAS_OUTPUT_BUFFER_BYTES_MAX: integerSetting(
     { min: mib, default: 256 * mib },
     'Maximum size of output in memory while the store is unavailable (bytes), in addition to output on disk (DAS_SPOOL_BYTES_MAX). If it is exceeded, the node starts no new attempts.',
-  ),
-  DAS_SPOOL: textSetting(
-    'Directory for output while the store is unavailable. Each node creates a subdirectory with its name that only its own user can access. Default: spool in DAS_HOME.',
   ),
   DAS_SPOOL_BYTES_MAX: integerSetting(
     { min: mib, max: 1024 * 1024 * mib, default: 1024 * mib },
@@ -148,6 +118,15 @@ export const executorConfig = z.object({
 export type ExecutorConfig = Readonly<z.output<typeof executorConfig>>;
 /** Injectable {@link executorConfig}. */
 export class ExecutorSettings extends createSettings(executorConfig) {}
+
+/** Sizes above which a node deletes the least recently used entries. `files` applies separately to input files and to the files of copies. */
+export const cacheBytesMax = { code: 1024 * mib, files: 8 * 1024 * mib } as const;
+
+/** Returns where pip finds wheels. */
+export const getPipSources = ({ DAS_PIP_SOURCE: source }: ExecutorConfig) =>
+  source !== undefined && URL.canParse(source)
+    ? { findLinks: undefined, indexUrl: source }
+    : { findLinks: source && resolve(source), indexUrl: undefined };
 
 /** Returns the directory for bundles and packages. Parts of it are mounted in sandboxes. */
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>
@@ -170,5 +149,4 @@ export const getCommandFolder = ({ DAS_HOME }: ExecutorConfig, node: string): st
   resolve(DAS_HOME, 'commands', node);
 
 /** Returns the directory in which output is kept while the store is unavailable. */
-export const getSpoolFolder = ({ DAS_SPOOL, DAS_HOME }: ExecutorConfig, node: string): string =>
-  resolve(DAS_SPOOL ?? `${DAS_HOME}/spool`, node);
+export const getSpoolFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string => resolve(DAS_HOME, 'spool', node);

@@ -29,8 +29,6 @@ describe('the limits of a node', () => {
   });
 
   it('are lowered by the settings of the operator', () => {
-    const env = { DAS_WORKER_MEMORY_MB: '2048', DAS_WORKER_FILE_MB: '1024', DAS_WORKER_SCRATCH_MB: '3072' };
-    expect(getLimits(env)).toMatchObject({ memoryBytes: 2 * gib, fileBytes: gib, scratchBytes: 3 * gib });
     expect(getLimits({ DAS_MEMORY_MB: '1024' })).toMatchObject({ memoryBytes: gib, total: { memoryBytes: gib } });
   });
 

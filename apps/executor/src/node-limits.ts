@@ -9,6 +9,8 @@ const mib = 1024 * 1024;
 const gib = 1024 * mib;
 /** Memory that the node keeps for its services, Postgres, NATS and the system. The minimum is lower on a machine below 2 GiB. */
 const memoryReserve = { share: 0.1, bytesMin: gib, bytesMax: 8 * gib };
+/** Maximum number of processes and threads of a worker. */
+const processesMax = 4_096;
 /** Assumed size of a file system that reports none. */
 const unknownDiskBytes = 1024 * gib;
 
@@ -18,10 +20,7 @@ export interface Machine {
   /** The text of /proc/self/limits. A worker cannot exceed the hard limits of the node's process. */
   readonly processLimits: string;
 }
-type LimitSettings = Pick<
-  ExecutorConfig,
-  'DAS_MEMORY_MB' | `DAS_WORKER_${'MEMORY_MB' | 'PROCESSES' | 'FILE_MB' | 'SCRATCH_MB'}`
->;
+type LimitSettings = Pick<ExecutorConfig, 'DAS_MEMORY_MB'>;
 
 /** Returns the limits of this node. `folder` contains the folders of the workers, and is created if it is missing. @throws the system error. */
 export function readNodeLimits(config: LimitSettings, folder: string): NodeLimits {
@@ -39,16 +38,15 @@ export function readNodeLimits(config: LimitSettings, folder: string): NodeLimit
 export function toNodeLimits(config: LimitSettings, machine: Machine): NodeLimits {
   const { share, bytesMin, bytesMax } = memoryReserve;
   const reserve = Math.min(Math.max(share * machine.memoryBytes, bytesMin), bytesMax, machine.memoryBytes / 2);
-  const memoryMb =
-    config.DAS_MEMORY_MB ?? Math.max(toMb(machine.memoryBytes - reserve), config.DAS_WORKER_MEMORY_MB ?? 0);
+  const memoryMb = config.DAS_MEMORY_MB ?? toMb(machine.memoryBytes - reserve);
   const diskMb = toMb(Math.max(machine.diskBytes - limits.freeDiskBytesMin, 0.9 * machine.diskBytes));
   const readHard = (name: string): number =>
     Number(new RegExp(`^Max ${name} +\\w+ +(\\d+)`, 'm').exec(machine.processLimits)?.[1] ?? Infinity);
   return {
-    memoryBytes: mib * Math.min(config.DAS_WORKER_MEMORY_MB ?? memoryMb, memoryMb, toMb(readHard('data size'))),
-    processes: Math.min(config.DAS_WORKER_PROCESSES, readHard('processes')),
-    fileBytes: mib * Math.min(config.DAS_WORKER_FILE_MB ?? diskMb, diskMb, toMb(readHard('file size'))),
-    scratchBytes: mib * Math.min(config.DAS_WORKER_SCRATCH_MB ?? diskMb, diskMb),
+    memoryBytes: mib * Math.min(memoryMb, toMb(readHard('data size'))),
+    processes: Math.min(processesMax, readHard('processes')),
+    fileBytes: mib * Math.min(diskMb, toMb(readHard('file size'))),
+    scratchBytes: mib * diskMb,
     total: { memoryBytes: mib * memoryMb, diskBytes: mib * diskMb },
   };
 }

@@ -6,7 +6,7 @@ import { ConfigError, type InvalidSetting, type Env, secretSettings } from '@das
 import { findProgram, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import type { SandboxMode } from '@das/contracts';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
-import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
+import { type ExecutorConfig, getCodeCacheFolder, getPipSources, getScratchFolder } from './config.js';
 import { FolderAccess } from './folders/folder-access.js';
 
 /** A path, and the setting that names it. */
@@ -26,7 +26,7 @@ export function checkSharedFolders(config: ExecutorConfig, env: Env, node: strin
   const allowed = [...config.DAS_ALLOW_READ.map((path): Setting => ['DAS_ALLOW_READ', path]), ...allowedWrite];
   const secrets = config.DAS_SANDBOX === 'none' ? [] : listSecrets(config, env, node);
   const faults = [
-    ...[...shared, ...allowed, ...toSettings({ DAS_PIP_FIND_LINKS: config.DAS_PIP_FIND_LINKS })].flatMap(checkExists),
+    ...[...shared, ...allowed, ...toSettings({ DAS_PIP_SOURCE: getPipSources(config).findLinks })].flatMap(checkExists),
     ...shared.flatMap((folder) => checkHidesSecrets(folder, secrets)),
     ...[...shared, ...allowed].flatMap((folder) => checkNotReplaceable(folder, [...writable, ...allowedWrite])),
     ...checkOutsidePrograms(secrets, [...systemPaths, ...programs]),
@@ -71,12 +71,10 @@ const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] 
     DAS_TOKEN_FILE: env['DAS_TOKEN_FILE'],
     DAS_AUTHORITY: env['DAS_AUTHORITY'],
     DAS_CREDENTIAL_FILE: env['DAS_CREDENTIAL_FILE'],
-    DAS_NATS_CREDS: env['DAS_NATS_CREDS'],
     DAS_GOSSIP_KEYRING_FILE: env['DAS_GOSSIP_KEYRING_FILE'],
     ...Object.fromEntries(secretSettings.map((name) => [`${name}_FILE`, env[`${name}_FILE`]])),
     DAS_TLS_KEY: env['DAS_TLS_KEY'],
     DAS_OBJECTS: isAbsolute(config.DAS_OBJECTS ?? '') ? config.DAS_OBJECTS : undefined,
-    DAS_SPOOL: getSpoolFolder(config, node),
     DAS_SCRATCH: getScratchFolder(config, node),
     DAS_CODE_CACHE: getCodeCacheFolder(config, node),
   });

@@ -11,8 +11,6 @@ export type NoteCode =
   | 'nameConflict'
   | 'ownName'
   | 'portInUse'
-  | 'seedUnresolved'
-  | 'seedSilent'
   | 'joinFailed'
   | 'keysAdopted'
   | 'keysDiffer'

@@ -2,8 +2,8 @@ import { limits } from '@das/contracts';
 
 /** Limits and intervals that cannot be configured. */
 export const membershipLimits = {
-  /** Default port of a seed, as in memberlist. */
-  seedPort: 7_946,
+  /** Port in the address of a node that gossips over the bus. It is the default port of memberlist. */
+  busPort: 7_946,
   /**
    * Times after its start at which a node announces itself on the message bus again, unless it knows {@link announcersMax} other members
    * (ms). Every node announces itself when it starts, and the announcers repeat this every {@link presenceEveryMs}.
@@ -59,15 +59,8 @@ export const membershipLimits = {
   adoptAgainMaxMs: 60_000,
   /** Time for which a node can still decrypt with its old keys after they were replaced (ms). Other nodes may not have the new keys yet. */
   retireKeysMs: 15_000,
-  /**
-   * Pause after the first time that this node has tried to join all seeds (ms). The pause doubles each time, while no other member is
-   * known.
-   */
-  seedPauseFirstMs: 1_000,
-  /** Maximum pause between two tries to join the seeds (ms). While other members are known, the node tries at this interval. */
-  seedPauseMaxMs: 30_000,
-  /** If the host name of a seed has more addresses than this number, the others are ignored. */
-  seedAddressesMax: 64,
+  /** Time after which another address may use the name of a dead node (ms). */
+  nameReclaimMs: 1_000,
   keysMax: 16,
   /** Maximum number of open streams over the bus. At this number, the node refuses the streams of other nodes. */
   busStreamsMax: 512,

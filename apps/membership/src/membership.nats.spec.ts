@@ -97,7 +97,7 @@ describe('the membership service over NATS, UDP and TCP', () => {
     });
     for (const bind of ['203.0.113.7', 'no-such-host.invalid'])
       await expect(start(parseNodeId('node-3'), { ...fresh, DAS_GOSSIP_BIND: bind })).rejects.toMatchObject({
-        hint: expect.stringContaining('DAS_GOSSIP_BIND') as string,
+        hint: expect.stringContaining('--bind') as string,
       });
   }, 30_000);
 });

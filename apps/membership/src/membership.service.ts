@@ -26,15 +26,13 @@ import { Discovery } from './discovery/discovery.js';
 import { GossipMembers } from './gossip/gossip-members.js';
 import { GossipPort } from './gossip/gossip-port.js';
 import { chooseProfile } from './gossip/gossip-profile.js';
-import type { Profile } from './protocol-config.js';
 import type { KeyRing } from './core/key-ring.js';
-import { getSeedPort } from './gossip/gossip-options.js';
+import type { Profile } from './gossip/gossip-options.js';
 import { KeySource } from './keys/key-source.js';
 import { GossipKeys } from './keys/keys.js';
 import { Registration } from './keys/registration.js';
 import { GossipNotes } from './gossip-notes.js';
 import type { MemberEventKind } from './gossip/member-events.js';
-import { Seeds, LoggingResolver } from './discovery/seeds.js';
 
 const announcements = {
   joined: memberJoined,
@@ -50,7 +48,6 @@ interface Running {
   readonly profile: Profile;
   readonly keys: GossipKeys;
   readonly discovery: Discovery;
-  readonly seeds: Seeds;
   readonly cancelCounting: Cancel;
 }
 
@@ -153,9 +150,8 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const context = { node, clock, bus, log };
     const publishEvent = (kind: MemberEventKind, member: Member): void =>
       bus.publish(announcements[kind], { reportedBy: node, member });
-    const loggingPorts = { ...ports, resolver: new LoggingResolver(ports.resolver, notes) };
     const profile = await chooseProfile(this.settings, context, notes);
-    const gossip = new GossipMembers(context, { ...this.settings, DAS_GOSSIP_PROFILE: profile }, loggingPorts, {
+    const gossip = new GossipMembers(context, { ...this.settings, DAS_GOSSIP_PROFILE: profile }, ports, {
       notes,
       keys: ring.keys,
       role: this.credential.current?.role,
@@ -164,18 +160,15 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const keys = new GossipKeys(gossip.list.keyring, this.keySource.file, ring, context);
     const dependencies = { keys, notes, rng: ports.rng, label: this.settings.DAS_GOSSIP_LABEL };
     const discovery = new Discovery(context, gossip, dependencies);
-    const seedTools = { clock, notes, resolver: loggingPorts.resolver, port: getSeedPort(this.settings) };
-    const seeds = new Seeds(this.settings.DAS_GOSSIP_SEEDS, gossip, seedTools);
     const cancelCounting = clock.callEvery(membershipLimits.countedEveryMs, () => this.#publishMetrics());
     log.info({ address: gossip.address, encrypted: ring.keys.length > 0 }, `gossip address: ${gossip.shownAddress}`);
-    const running = { gossip, profile, keys, discovery, seeds, cancelCounting };
+    const running = { gossip, profile, keys, discovery, cancelCounting };
     try {
       await discovery.start();
     } catch (error) {
       await stopAll(running);
       throw error;
     }
-    seeds.start();
     return running;
   }
 
@@ -191,10 +184,9 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
   }
 }
 
-async function stopAll({ gossip, keys, discovery, seeds, cancelCounting }: Running): Promise<void> {
+async function stopAll({ gossip, keys, discovery, cancelCounting }: Running): Promise<void> {
   cancelCounting();
   discovery.stop();
-  seeds.stop();
   keys.stop();
   await gossip.stop();
 }

@@ -213,13 +213,9 @@ describe('the membership service', () => {
   });
 
   it.each([
-    [{ DAS_GOSSIP_PROBE_INTERVAL_MS: '1' }, 'DAS_GOSSIP_PROBE_INTERVAL_MS'],
-    [{ DAS_GOSSIP_PROBE_TIMEOUT_MS: '300' }, 'must be below the 200 ms of a complete probe'],
-    [{ DAS_GOSSIP_PROBE_INTERVAL_MS: '150' }, 'expected at most probeIntervalMs, 150'],
-    [{ DAS_GOSSIP_VERIFY_OUTGOING: 'false' }, 'this node would send unencrypted gossip'],
+    [{ DAS_GOSSIP_TIMINGS: 'slow' }, 'expected JSON'],
+    [{ DAS_GOSSIP_TIMINGS: '{"suspicion":8}' }, 'DAS_GOSSIP_TIMINGS'],
     [{ DAS_GOSSIP_PROFILE: 'moon' }, 'DAS_GOSSIP_PROFILE'],
-    [{ DAS_GOSSIP_SEEDS: 'a:1,/b' }, 'expected [name/]host[:port]'],
-    [{ DAS_GOSSIP_CIDRS_ALLOWED: '10.0.0.0/99' }, '10.0.0.0/99'],
     [{ DAS_GOSSIP_LABEL: 'Größe' }, 'expected plain ASCII'],
     [{ DAS_LABELS: 'zone' }, 'is not k=v'],
     [{ DAS_GOSSIP_ADVERTISE: 'here' }, 'expected ip or ip:port'],
@@ -229,8 +225,8 @@ describe('the membership service', () => {
     expect((refusal as ConfigError).message).toContain(expected);
   });
 
-  it('reads the numeric options of the protocol from the environment', async () => {
-    const slow = { DAS_GOSSIP_PROFILE: 'lan', DAS_GOSSIP_SUSPICION_MULT: '8' };
+  it('reads the profile and the timings from the environment', async () => {
+    const slow = { DAS_GOSSIP_PROFILE: 'lan', DAS_GOSSIP_TIMINGS: '{"suspicionMult":8}' };
     await cluster.start(a, slow);
     await cluster.start(b, slow);
     await cluster.until(async () => (await cluster.states(a))[b] === 'alive', 3_000);

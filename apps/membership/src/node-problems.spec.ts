@@ -125,23 +125,6 @@ describe('the membership service', () => {
     });
   });
 
-  it('reports and retries a seed that cannot be resolved, and joins a seed that starts later', async () => {
-    const env = { DAS_GOSSIP_KEYRING_FILE: keyring, DAS_GOSSIP_SEEDS: 'no.such.host:1,127.0.0.1:45999' };
-    await cluster.start(c, { ...env, DAS_GOSSIP_LABEL: 'apart' });
-    await cluster.pass(40_000);
-    expect(findLines(c, /no\.such\.host cannot be resolved: .*ENOTFOUND.*; retrying/).length).toBeGreaterThan(1);
-    expect(findLines(c, /seed 127\.0\.0\.1:45999 cannot be joined: .*refused/).length).toBeGreaterThan(0);
-    const { notes: counted } = await cluster.stats(c);
-    expect(counted['seedUnresolved']).toBeGreaterThan(3);
-    expect(counted['seedUnresolved']).toBeLessThan(12);
-    await cluster.start(parseNodeId('late'), {
-      DAS_GOSSIP_KEYRING_FILE: keyring,
-      DAS_GOSSIP_LABEL: 'apart',
-      DAS_GOSSIP_PORT: '45999',
-    });
-    await cluster.until(async () => (await cluster.states(c))['late'] === 'alive', 31_000);
-  });
-
   it('lists a foreign member with its known attributes', async () => {
     const meta = Uint8Array.of(255, 0x81, 0xa4, 0x72, 0x6f, 0x6c, 0x65, 0xa1, 0x78);
     await joinAs(stranger({ name: 'agent.one.example' }), meta);

@@ -67,7 +67,7 @@ describe('a node that gossips over the bus', () => {
     ['wan', [60], {}],
     ['cluster', [60, 60, 0], {}],
     ['lan', [60], { DAS_GOSSIP_PROFILE: 'lan' }],
-    ['cluster', [60], { DAS_GOSSIP_PROBE_PERIOD_MS: '600' }],
+    ['cluster', [60], { DAS_GOSSIP_TIMINGS: '{"probePeriodMs":600}' }],
     ['cluster', [60], { DAS_GOSSIP_NETWORK: 'direct' }],
   ])('uses the profile %s after round trips of %j ms with %j', async (profile, delays, env) => {
     let replies = 0;

@@ -45,12 +45,11 @@ async function writeOwnCredential(
 }
 
 function describeBus(config: CommonConfig): { natsJwt: string } | { busToken: string | undefined } {
-  const { DAS_BUS_AUTH, DAS_MQTT_URL, DAS_NATS_TOKEN, DAS_NATS_CREDS } = config;
+  const { DAS_BUS_AUTH, DAS_MQTT_URL, DAS_NATS_TOKEN } = config;
   const { nats, rest } = loadTokens(config);
   // Every machine that joins gets a copy of `busToken`, so it must never be the token of the admin.
   const share = (password: string | undefined) => ({ busToken: password === rest ? undefined : password });
   if (DAS_MQTT_URL !== undefined) return share(config.DAS_MQTT_PASSWORD);
-  if (DAS_NATS_CREDS !== undefined) return { busToken: undefined };
   const isShared = DAS_BUS_AUTH === undefined ? DAS_NATS_TOKEN !== undefined : DAS_BUS_AUTH === 'shared';
   return isShared ? share(nats) : { natsJwt: '' };
 }

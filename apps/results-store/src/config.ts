@@ -28,14 +28,16 @@ export const storeConfig = z.object({
     .regex(/^postgres(ql)?:\/\/[^\s]+$/, 'expected postgres://user:password@host:port/database')
     .refine(isDatabaseUrl, `expected ${databaseUrlForm}`)
     .describe(
-      'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder. PGPORT, PGSSLMODE and similar variables have no effect, so put all options into the URL.',
-    ),
+      'URL of your own Postgres database. With several host:port, separated by commas, the nodes follow a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder. PGPORT, PGSSLMODE and similar variables have no effect. Default: `das up` starts a server.',
+    )
+    .meta({ topic: 'storage' }),
   DAS_DATABASE_URL_FILE: z
     .string()
     .optional()
     .describe(
       'File that contains DAS_DATABASE_URL. If the URL has several servers, the service follows later changes of the file.',
-    ),
+    )
+    .meta({ isPath: true }),
   DAS_DATABASE_POOL: integerSetting(
     { min: 2, max: 100, default: 8 },
     'Maximum number of Postgres connections of one results-store. The sum for all results-stores must be below max_connections. `das up` starts at most five results-stores.',
@@ -52,18 +54,24 @@ export const storeConfig = z.object({
     )
     .default('postgres')
     .describe(
-      'Storage for objects: code bundles, input files and output files. An absolute path: an existing folder on this machine or on a shared file system. s3://bucket/prefix: S3 or a compatible server, with the usual AWS_… variables. postgres: the database. remote: this node has no access to the storage, and other nodes handle all requests for objects. `das up` uses the folder `objects` in DAS_HOME if it starts Postgres itself.',
-    ),
+      'Storage for code bundles, input files and output files. An absolute path: an existing folder on this machine or on a shared file system. s3://bucket/prefix: S3 or a compatible server, with the usual AWS_… variables. postgres: the database. remote: only other nodes reach the storage. Default: the folder `objects` in DAS_HOME if `das up` starts Postgres, otherwise postgres.',
+    )
+    .meta({ topic: 'storage' }),
   DAS_OBJECTS_PORT: integerSetting(
     { min: 0, max: 65_535, default: 0 },
-    'Port on DAS_BIND at which nodes without the storage read and write objects, with TLS. 0 selects a free port. A node that cannot reach it uses the message bus.',
-  ),
+    'Port at which joined machines read and write files, with TLS. 0 selects a free port. A node that cannot reach it uses the message bus.',
+  ).meta({ topic: 'network' }),
   DAS_INITIAL_CONFIG: policyList
     .default({})
     .describe(
       'Policies of a new cluster: NAME=VALUE, separated by spaces or lines. Only the first start with an empty database stores them. Afterwards, use `das config set`.',
-    ),
-  DAS_INITIAL_CONFIG_FILE: z.string().optional().describe('File that contains DAS_INITIAL_CONFIG.'),
+    )
+    .meta({ topic: 'storage', isSaved: false }),
+  DAS_INITIAL_CONFIG_FILE: z
+    .string()
+    .optional()
+    .describe('File that contains DAS_INITIAL_CONFIG.')
+    .meta({ isPath: true, isSaved: false }),
 });
 export type StoreConfig = Readonly<z.output<typeof storeConfig>>;
 /** Injectable {@link storeConfig}. */

@@ -6,8 +6,8 @@ export const telemetryConfig = z.object({
   DAS_METRICS_PORT: optionalIntegerSetting(
     { min: 0, max: 65_535 },
     'Port for GET /metrics (Prometheus text format) on DAS_METRICS_BIND. It requires no token. 0 selects a free port. Default: no port.',
-  ),
-  DAS_METRICS_BIND: z.string().default('127.0.0.1').describe('Address of DAS_METRICS_PORT.'),
+  ).meta({ topic: 'watch' }),
+  DAS_METRICS_BIND: z.string().default('127.0.0.1').describe('Address of DAS_METRICS_PORT.').meta({ topic: 'watch' }),
   OTEL_EXPORTER_OTLP_ENDPOINT: z
     .string()
     .regex(/^https?:\/\/\S+$/, 'expected http://host:port')

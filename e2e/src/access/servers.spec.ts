@@ -77,7 +77,7 @@ describe('a cluster with jobs, files and a joined node', () => {
 
   beforeAll(async () => {
     await writeFiles(folder, { 'in/a.bin': content });
-    site = await Site.of(['m1', 'm2', 'm3', 'other', 'spare'], { DAS_GOSSIP_SUSPICION_MULT: '25' });
+    site = await Site.of(['m1', 'm2', 'm3', 'other', 'spare'], { DAS_GOSSIP_TIMINGS: '{"suspicionMult":25}' });
     await serve('m1', 'up', '--bind', site.network.address('m1'));
     const [control = []] = findJoins(await das('m1', 'node', 'invite', '--role', 'control'));
     await serve('other', ...control, '--name', 'other');

@@ -288,9 +288,7 @@ export const executorHeartbeat = defineAnnouncement(
     workers: z.int().describe('worker processes alive'),
     pendingOutput: pendingOutputSchema.optional(),
     workerFault: z.string().max(500).optional().describe('why the node cannot start workers; omitted if it can'),
-    sandbox: sandboxSchema
-      .optional()
-      .describe('sandbox mode; omitted by nodes of an earlier version, which have no sandbox'),
+    sandbox: sandboxSchema.optional().describe('sandbox mode'),
     sandboxWarning: sandboxWarningSchema,
     requestDelay: z
       .string()
@@ -301,7 +299,7 @@ export const executorHeartbeat = defineAnnouncement(
     cgroupLimits: cgroupLimitsSchema
       .optional()
       .describe('resources that control groups limit on this node; omitted if not known yet'),
-    machine: machineLoadSchema.optional().describe('omitted by nodes of an earlier version'),
+    machine: machineLoadSchema.optional(),
   }),
   aboutSender,
 );

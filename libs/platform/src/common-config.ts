@@ -2,7 +2,7 @@ import { getErrorMessage, parseNodeId } from '@das/kernel';
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
-import { ConfigError, type Env, loadConfig } from './config.js';
+import { ConfigError, type Env, type InvalidSetting, loadConfig } from './config.js';
 
 const natsUrls = z
   .string()
@@ -26,57 +26,63 @@ export const commonConfig = z.object({
     .string({ error: 'required: the name of this node' })
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'expected 1 to 64 of A-Z a-z 0-9 _ -')
     .transform(parseNodeId)
-    .describe('Name of the node, unique in the cluster.'),
+    .describe('Name of the node, unique in the cluster.')
+    .meta({ isSaved: false }),
   DAS_HOME: z
     .string()
     .default('.das')
-    .describe('Data directory of the node: scratch space, logs, and the servers that it starts.'),
+    .describe(
+      'Folder of the local cluster: its data, logs and token. `--home` has priority. Default: `.das` in the current folder or in the nearest parent folder that has one, otherwise `~/.local/state/das/HOST`.',
+    )
+    .meta({ topic: 'client', isSaved: false }),
   DAS_NATS_URL: natsUrls
     .default('nats://127.0.0.1:4222')
     .describe(
-      'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. tls:// requires TLS.',
-    ),
+      'URL of your own NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. tls:// requires TLS. Default: `das up` starts a server.',
+    )
+    .meta({ topic: 'broker' }),
   DAS_NATS_FALLBACK_URL: natsUrls
     .optional()
     .describe(
       'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. `das up` and `das join` set it to the servers that NATS has announced. With TLS, their certificates must also name a host of DAS_NATS_URL.',
     ),
-  DAS_NATS_CA: textSetting(
-    'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
-  ),
-  DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
-  DAS_NATS_CREDS: textSetting(
-    'File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.',
-  ),
-  DAS_NATS_TOKEN_FILE: textSetting('File that contains DAS_NATS_TOKEN.'),
-  DAS_MQTT_URL: mqttUrl
+  DAS_NATS_TOKEN: z
+    .string()
+    .max(1000)
     .optional()
     .describe(
-      'URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/mqtt.md). mqtts:// requires TLS.',
-    ),
-  DAS_MQTT_USER: z.string().max(1000).default('das').describe('User for the MQTT broker.'),
+      'Token for that NATS server. Machines that join receive it. Default: the cluster token, and then no machine can join.',
+    )
+    .meta({ topic: 'broker' }),
+  DAS_NATS_TOKEN_FILE: textSetting('File that contains DAS_NATS_TOKEN.').meta({ isPath: true }),
+  DAS_MQTT_URL: mqttUrl
+    .optional()
+    .describe('URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/mqtt.md). mqtts:// requires TLS.')
+    .meta({ topic: 'broker' }),
+  DAS_MQTT_USER: z.string().max(1000).default('das').describe('User for the MQTT broker.').meta({ topic: 'broker' }),
   DAS_MQTT_PASSWORD: textSetting(
     'Password for the MQTT broker. Machines that join receive it. Default: the cluster token, and then no machine can join.',
-  ),
-  DAS_MQTT_PASSWORD_FILE: textSetting('File that contains DAS_MQTT_PASSWORD.'),
-  DAS_MQTT_CA: textSetting(
-    'File with CA certificates (PEM) to verify the broker of an mqtts:// URL. Default: the certificates of Node.js.',
-  ),
+  ).meta({ topic: 'broker' }),
+  DAS_MQTT_PASSWORD_FILE: textSetting('File that contains DAS_MQTT_PASSWORD.').meta({ isPath: true }),
+  DAS_BROKER_CA: textSetting(
+    'File with CA certificates (PEM) to verify your NATS servers or your MQTT broker. If set, TLS is required. Default: the certificates of Node.js.',
+  ).meta({ topic: 'broker', isPath: true }),
   DAS_TUNNEL_PORT: optionalIntegerSetting(
     { min: 1, max: 65_535 },
     'Loopback port that leads to the broker. Services connect to it, and TLS still verifies the host in the URL of the broker. `das join --via` sets it. Default: a direct connection.',
   ),
   DAS_TOKEN_FILE: textSetting(
     'File with the cluster token for the message bus and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',
-  ),
+  ).meta({ isSaved: false }),
   DAS_TOKEN: z
     .string()
     .max(1000)
     .optional()
-    .describe('Bearer token that the REST API requires. Default: the contents of DAS_TOKEN_FILE.'),
+    .describe('Token that the cluster requires. Default: the file `token` in DAS_HOME, otherwise the login.')
+    .meta({ topic: 'client', isSaved: false }),
   DAS_AUTHORITY: textSetting(
-    'File with the keys that issue all credentials (docs/reference/credentials.md). A node that has it issues its own credential. `das up` sets it to `<home>/authority.json` if other machines can connect.',
-  ),
+    'File with the keys that issue all credentials (docs/reference/credentials.md), if your own NATS server verifies them. Default: `authority.json` in DAS_HOME, if other machines can connect.',
+  ).meta({ topic: 'broker' }),
   DAS_CREDENTIAL_FILE: textSetting(
     'File with the credential of this node. `das join` sets it. Default with DAS_AUTHORITY: `<home>/credentials/<node>.json`.',
   ),
@@ -88,14 +94,15 @@ export const commonConfig = z.object({
     .enum(['authority', 'shared'])
     .optional()
     .describe(
-      'For a node with DAS_AUTHORITY. authority: NATS knows the authority and verifies each sender. shared: all nodes use one token or credential. Default: shared with DAS_MQTT_URL, DAS_NATS_TOKEN or DAS_NATS_CREDS, and if `das up` gets `DAS_NATS_URL` without `DAS_AUTHORITY` without DAS_AUTHORITY.',
+      'For a node with DAS_AUTHORITY. authority: NATS knows the authority and verifies each sender. shared: all nodes use one token. Default: shared with DAS_MQTT_URL or DAS_NATS_TOKEN, and if `das up` gets DAS_NATS_URL without DAS_AUTHORITY.',
     ),
   DAS_TLS: z
     .enum(['auto', 'on', 'off'])
     .default('auto')
     .describe(
       'auto: `das up` uses TLS and credentials if other machines can connect. on: also on loopback. off: REST has no TLS, because a proxy provides it.',
-    ),
+    )
+    .meta({ topic: 'network' }),
   DAS_TLS_NAMES: textSetting('Further host names and addresses for the certificate of this node, separated by commas.'),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
     { min: 100, max: 600_000, default: 10_000 },
@@ -104,7 +111,8 @@ export const commonConfig = z.object({
   DAS_LOG_LEVEL: z
     .enum(['debug', 'info', 'warn', 'error'])
     .default('info')
-    .describe('Lowest level of log lines to write.'),
+    .describe('Lowest level of log lines to write.')
+    .meta({ topic: 'watch' }),
   DAS_TRACE_DETAILS: z
     .enum(['true', 'false'])
     .default('false')
@@ -118,7 +126,8 @@ export const commonConfig = z.object({
     .default('127.0.0.1')
     .describe(
       'Address that HTTP servers listen on. `das up` and `das join` set it from --bind, and warn if it has another value.',
-    ),
+    )
+    .meta({ isSaved: false }),
 });
 export type CommonConfig = Readonly<z.output<typeof commonConfig>>;
 
@@ -130,14 +139,12 @@ export interface Tokens {
 /** Loads the settings of all services. @throws ConfigError. */
 export function loadCommonConfig(env: Env): CommonConfig {
   const config = loadConfig(commonConfig, env);
-  const { DAS_MQTT_URL: url, DAS_MQTT_CA: ca } = config;
-  const unused = url === undefined ? [] : ['DAS_NATS_URL', 'DAS_NATS_CA'].filter((variable) => env[variable]);
-  const faults = unused.map((variable) => ({
-    variable,
-    message: 'cannot be used with DAS_MQTT_URL; unset one of them',
-  }));
-  if (ca !== undefined && !url?.startsWith('mqtts:'))
-    faults.push({ variable: 'DAS_MQTT_CA', message: 'requires a broker with TLS; use mqtts:// in its address' });
+  const { DAS_MQTT_URL: url, DAS_BROKER_CA: ca } = config;
+  const faults: InvalidSetting[] = [];
+  if (url !== undefined && env['DAS_NATS_URL'])
+    faults.push({ variable: 'DAS_NATS_URL', message: 'cannot be used with DAS_MQTT_URL; unset one of them' });
+  if (ca !== undefined && url?.startsWith('mqtt:'))
+    faults.push({ variable: 'DAS_BROKER_CA', message: 'requires a broker with TLS; use mqtts:// in its address' });
   if (faults.length > 0) throw new ConfigError(faults);
   return config;
 }

@@ -1,5 +1,17 @@
 import { z } from 'zod';
 
+declare module 'zod' {
+  /** The marks that a setting can have in `.meta()`. `tools/reference/settings.mjs` reads them. */
+  interface GlobalMeta {
+    /** Section of the reference. A setting without one is hidden: only `das`, its deployments and tests set it. */
+    topic?: 'client' | 'machine' | 'sandbox' | 'storage' | 'network' | 'broker' | 'watch';
+    /** The home saves the absolute path, because the next start can be in another folder. */
+    isPath?: true;
+    /** The setting describes one call of `das`, so the home does not save it. */
+    isSaved?: false;
+  }
+}
+
 /** A setting with a text that can be omitted. */
 export const textSetting = (meaning: string) => z.string().optional().describe(meaning);
 

@@ -155,7 +155,6 @@ export function createNodeEnvironment(
     DAS_TOKEN_FILE: options.joined ? undefined : node.tokenFile,
     ...(options.joined && { DAS_CREDENTIAL_FILE: join(node.home, 'credentials', `${node.name}.json`) }),
     DAS_NODE: node.name,
-    DAS_NATS_CREDS: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_CREDS'],
     ...createAuthorityEnvironment(options, node.home),
     DAS_SLOTS: options.env['DAS_SLOTS'] || String(divideCores(countCores(), options.nodes.length, node.index)),
     DAS_GPUS: divideGpus(node.gpus, options.nodes.length, node.index),

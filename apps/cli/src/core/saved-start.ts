@@ -1,16 +1,15 @@
+import { type StartValues, startFields } from '@das/contracts';
 import { isSimilar } from '@das/kernel';
-import { settingNames } from './setting-names.js';
+import { settingNames, unsavedSettings } from './setting-names.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** The options and the settings of a start, by name. */
-interface Start<Options> {
-  readonly options: Options;
+interface Start {
+  readonly options: StartValues;
   readonly settings: Env;
 }
 
-/** Settings that describe one call of `das` and not the nodes. The token has its own file in the home, and `--bind` replaces DAS_BIND. */
-const unsaved = /^DAS_(BIND|HOME|INITIAL_CONFIG|INITIAL_CONFIG_FILE|URL|NODE|TOKEN|TOKEN_FILE)$/;
 /** Variables that the launcher of `das` sets. */
 const internal = /^DAS_(NODE_PROGRAM|IGNORED_SIGNALS)$/;
 const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$/;
@@ -19,7 +18,9 @@ const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$/;
 export const selectSettings = (env: Env): Record<string, string> =>
   Object.fromEntries(
     Object.entries(env).flatMap(([name, value]) =>
-      value && (settingNames.includes(name) || name.startsWith('OTEL_')) && !unsaved.test(name) ? [[name, value]] : [],
+      value && (settingNames.includes(name) || name.startsWith('OTEL_')) && !unsavedSettings.includes(name)
+        ? [[name, value]]
+        : [],
     ),
   );
 
@@ -55,15 +56,30 @@ export function describeForgottenData(saved: Env, given: Env): string | undefine
   return `--reset would forget ${names.join(' and ')}, so the cluster would start without the jobs or files that are stored there`;
 }
 
-const toFlag = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
+const findField = (variable: string) =>
+  startFields.find(({ scope }) => typeof scope !== 'string' && scope.variable === variable);
+
+/** Returns the name by which the user knows a setting: its flag, if it has one. */
+export const nameSetting = (variable: string): string => findField(variable)?.flag ?? variable;
+
+/** Returns the arguments that give a setting this value. Undefined if no flag does. */
+export function toArguments(variable: string, text: string): string[] | undefined {
+  const field = findField(variable);
+  if (field === undefined || typeof field.scope === 'string') return undefined;
+  if (field.value === undefined) return text === field.scope.ifSet ? [field.flag] : undefined;
+  return (field.isList ? text.split(',') : [text]).flatMap((one) => [field.flag, one]);
+}
 
 /** Returns the saved options and settings that the user has not given again, as the user would type them. Hides secrets. */
-export function listRecalled(saved: Start<object>, given: Start<object>): string[] {
-  const options = Object.entries(saved.options).filter(([name]) => !(name in given.options));
+export function listRecalled(saved: Start, given: Start): string[] {
+  const options = startFields.filter(({ name }) => name in saved.options && !(name in given.options));
   const settings = Object.entries(saved.settings).filter(([name]) => given.settings[name] === undefined);
   return [
-    ...options.map(([name, value]) => (value === true ? toFlag(name) : `${toFlag(name)} ${String(value)}`)),
-    // A URL can contain a password.
-    ...settings.map(([name, value = '']) => `${name}=${secret.test(name) || value.includes('://') ? '…' : value}`),
+    ...options.map(({ name, flag }) => `${flag} ${String(saved.options[name])}`),
+    ...settings.flatMap(
+      // A URL can contain a password.
+      ([name, text = '']) =>
+        toArguments(name, text) ?? `${name}=${secret.test(name) || text.includes('://') ? '…' : text}`,
+    ),
   ];
 }

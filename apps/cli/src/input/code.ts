@@ -227,8 +227,6 @@ async function isStored(client: Pick<ClusterClient, 'call'>, digest: string): Pr
     await client.call(api.findCode, { digest });
     return true;
   } catch (thrown) {
-    // Either the bundle is not stored, or the node has an earlier version without this endpoint. In both cases, the bundle is sent with the
-    // submission. A node that does not support bundles then rejects the submission.
     if (thrown instanceof ProblemError && thrown.problem.status === 404) return false;
     throw thrown;
   }

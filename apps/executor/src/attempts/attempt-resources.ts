@@ -19,7 +19,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
-import { ExecutorSettings, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
+import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
 import { BlockCache } from '../copies/block-cache.js';
 import { FileRelayClient } from '../copies/file-relay-client.js';
 import { Copies } from '../environments/copies.js';
@@ -160,7 +160,7 @@ export class AttemptResources {
       sandbox: sandbox.layer,
       python: python.path,
       relay: new FileRelayClient(this.bus, clock, createId),
-      openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), settings.DAS_FILE_CACHE_BYTES_MAX),
+      openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
     const open: Environments['open'] = (spec, ...attempt) =>
       (spec.workspace === undefined ? sandboxes : copies).open(spec, ...attempt);

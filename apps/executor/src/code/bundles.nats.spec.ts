@@ -28,7 +28,7 @@ describe('the executor and code bundles', () => {
   let jobs = 0;
 
   const start = (more: Readonly<Record<string, string>> = {}): Promise<RunningService> => {
-    const folders = { DAS_HOME: home, DAS_CODE_CACHE: join(home, 'cache'), DAS_PIP_FIND_LINKS: wheels };
+    const folders = { DAS_HOME: home, DAS_CODE_CACHE: join(home, 'cache'), DAS_PIP_SOURCE: wheels };
     return startExecutor(nats(), { ...folders, ...more });
   };
   beforeAll(async () => {
@@ -208,7 +208,7 @@ describe('the executor and code bundles', () => {
     running = await start();
     await expect(inspect(wants('tiny-das'))).rejects.toMatchObject({
       code: 'REQUIREMENTS_UNAVAILABLE',
-      hint: expect.stringContaining('DAS_PIP_FIND_LINKS'),
+      hint: expect.stringContaining('DAS_PIP_SOURCE'),
     });
   }, 60_000);
 

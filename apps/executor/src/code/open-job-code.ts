@@ -1,11 +1,11 @@
 import type { StoreClient } from '@das/store-client';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { BundleCache, type FetchPack } from '@das/bundles';
 import type { ObjectClient } from '@das/objects';
 import type { FoundPython, ToolSandbox } from '@das/sandbox';
 import type { ServiceContext } from '@das/platform';
 import { CodeCache } from './code-cache.js';
-import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
+import { type ExecutorConfig, cacheBytesMax, getCodeCacheFolder, getPipSources } from '../config.js';
 import type { InputFiles } from '../files/input-files.js';
 import { JobCode } from './job-code.js';
 import { PackageLayers } from './package-layers.js';
@@ -23,7 +23,7 @@ export async function openJobCode(
   const base = {
     clock,
     createId,
-    bytesMax: config.DAS_CODE_CACHE_BYTES_MAX,
+    bytesMax: cacheBytesMax.code,
     onFault: (message: string) => log.warn({}, message),
   };
   const fetch: FetchPack = async (digest) => {
@@ -35,8 +35,7 @@ export async function openJobCode(
   const placeObject = files.placeObject.bind(files);
   const largeBundles = new BundleCache({ ...base, folder: join(folder, 'large'), fetch, placeObject });
   await largeBundles.open();
-  const { DAS_PIP_FIND_LINKS: findLinks, DAS_PIP_INDEX_URL: indexUrl } = config;
-  const sources = { findLinks: findLinks === undefined ? undefined : resolve(findLinks), indexUrl };
+  const sources = getPipSources(config);
   const layers = new PackageLayers({ ...base, folder: join(folder, 'packages'), python, sources, sandbox });
   await layers.open();
   return new JobCode({ texts: new CodeCache(store, signal), bundles, largeBundles, layers, objects, files });

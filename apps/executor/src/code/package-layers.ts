@@ -56,7 +56,7 @@ export class PackageLayers {
         `the bundle has a ${requirementsFile}, but this node has no source for its packages`,
         {
           field: 'code',
-          hint: `set DAS_PIP_FIND_LINKS (a folder of wheels) or DAS_PIP_INDEX_URL on every node, or exclude the file in .dasignore`,
+          hint: `set DAS_PIP_SOURCE (a folder of wheels, or the URL of an index) on every node, or exclude the file in .dasignore`,
         },
       );
     return requirements;
@@ -114,5 +114,5 @@ function parseLines(text: string): string[] {
 
 const createInstallFault = (words: string): Fault =>
   new Fault('REQUIREMENTS_UNAVAILABLE', `the packages of ${requirementsFile} cannot be installed: ${words}`, {
-    hint: 'only wheels can be installed; check whether DAS_PIP_FIND_LINKS or DAS_PIP_INDEX_URL of the node has wheels for its Python version, and whether all users may read them',
+    hint: 'only wheels can be installed; check whether DAS_PIP_SOURCE of the node has wheels for its Python version, and whether all users may read them',
   });

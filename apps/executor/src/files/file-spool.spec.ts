@@ -86,7 +86,7 @@ describe('output files while the object storage is unavailable', () => {
     const spool = await openSpool(10);
     const collected = spool.collect(part, source, stop.signal).catch((error: unknown) => error);
     while (warnings.length === 0) await flushPromises();
-    expect([warnings, list(), spool.bytes]).toEqual([[expect.stringContaining('raise DAS_SPOOL_BYTES_MAX')], [], 0]);
+    expect([warnings, list(), spool.bytes]).toEqual([[expect.stringContaining('do not fit into the spool')], [], 0]);
     stop.abort();
     await clock.advanceAsync(1_000);
     expect(await collected).toBeInstanceOf(StoppedError);

@@ -166,9 +166,7 @@ export class FileSpool {
   #reserve(key: AttemptKey, bytes: number): void {
     const { bytesMax } = this.context;
     if (this.bytes + bytes > bytesMax)
-      throw new FilesNotSpooledError(
-        `its files do not fit into the spool of ${formatBytes(bytesMax)} (raise DAS_SPOOL_BYTES_MAX)`,
-      );
+      throw new FilesNotSpooledError(`its files do not fit into the spool of ${formatBytes(bytesMax)}`);
     this.#sizes.set(key, (this.#sizes.get(key) ?? 0) + bytes);
   }
 

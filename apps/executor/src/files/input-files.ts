@@ -7,7 +7,7 @@ import { ObjectCache, type ObjectClient, type ObjectLease } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
 import { removeFolder } from '@das/sandbox';
 import { NodeIncompatibleError, type Page, type Pages, type PooledWorker } from '@das/workers';
-import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
+import { type ExecutorConfig, cacheBytesMax, getCodeCacheFolder } from '../config.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
 import type { OpenedObject } from './script-objects.js';
 import { WorkerFiles, areLinksSafe, linkOrCopy } from './worker-files.js';
@@ -42,10 +42,10 @@ export class InputFiles {
     // Without a sandbox, a script can change these folders. A file that cannot be deleted must not prevent the start.
     await removeFolder(root).catch((err: unknown) => log.warn({ err }, `old files in ${root} cannot be deleted`));
     await mkdir(root, { recursive: true, mode: 0o711 });
-    const { DAS_OBJECTS: storage, DAS_FILE_CACHE_BYTES_MAX: bytesMax } = config;
+    const { DAS_OBJECTS: storage } = config;
     const cache = new ObjectCache({
       folder: join(getCodeCacheFolder(config, node), 'objects'),
-      bytesMax,
+      bytesMax: cacheBytesMax.files,
       clock,
       createId,
       objects,

@@ -236,12 +236,12 @@ describe('an executor whose store is unavailable', () => {
     expect(await listSpoolFiles()).toEqual([]);
   });
 
-  it('creates a private folder in DAS_SPOOL, and does not change the other files', async () => {
+  it('creates a private folder in the spool, and does not change the other files', async () => {
     const shared = join(home, 'spool');
     await mkdir(shared);
     await chmod(shared, 0o777);
     await writeFile(join(shared, 'other.new'), 'a file from another program');
-    await start({ DAS_SPOOL: shared });
+    await start();
     await spool(createSpec(), 0);
     expect((await readdir(shared)).sort()).toEqual([node, 'other.new']);
     expect([(await stat(shared)).mode & 0o777, (await stat(spoolFolder())).mode & 0o777]).toEqual([0o777, 0o700]);
@@ -299,7 +299,7 @@ describe('an executor whose store is unavailable', () => {
     expect(pendingOutput).toMatchObject({
       spooled: 0,
       full: false,
-      warning: expect.stringMatching(/memory.*DAS_SPOOL/),
+      warning: expect.stringMatching(/memory.*free space there/),
     });
     expect(warnings.seen).toContain(pendingOutput?.warning);
     await rm(join(home, 'spool'));
@@ -324,7 +324,7 @@ describe('an executor whose store is unavailable', () => {
     );
     expect(pendingOutput).toMatchObject({
       spooled: 1,
-      warning: expect.stringMatching(/^no new attempts start, .*DAS_SPOOL_BYTES_MAX/),
+      warning: expect.stringMatching(/^no new attempts start, .*the spool is full/),
     });
     await send(spec, 2);
     const before = heartbeats.seen.length;

@@ -22,7 +22,7 @@ export class ScriptVariables {
     const values = names.map((name) => {
       const value = env[name];
       if (value !== undefined) return [name, value] as const;
-      throw new StartError(`the node must pass ${name} to jobs (--env, DAS_SCRIPT_ENV), but this variable is not set`, {
+      throw new StartError(`the node must pass ${name} to jobs (--env), but this variable is not set`, {
         hint: `export ${name}, or start the node without it (--reset forgets the options of the last start)`,
       });
     });

@@ -7,10 +7,10 @@ export const grpcConfig = z.object({
   DAS_GRPC_PORT: optionalIntegerSetting(
     { min: 1, max: 65_535 },
     'Port of the [gRPC server](../guides/integrate/grpc.md), which runs only with this setting. With `das up --nodes`, the other nodes get the ports after it.',
-  ),
+  ).meta({ topic: 'network' }),
   DAS_TLS_CA: textSetting(
     "PEM file with your own authorities for gRPC clients. The server then uses DAS_TLS_CERT. Default: the cluster's CA.",
-  ),
+  ).meta({ topic: 'network', isPath: true }),
 });
 
 const withFiles = grpcConfig.extend(apiConfig.pick({ DAS_TLS_CERT: true, DAS_TLS_KEY: true }).shape);

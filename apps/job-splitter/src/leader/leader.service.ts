@@ -67,11 +67,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
     private readonly metrics: Metrics,
   ) {
     this.#leadership = createLeadership(node, createId());
-    this.#config = {
-      ...defaultAssignerConfig,
-      targetMs: settings.DAS_PART_TARGET_MS,
-      lostMs: settings.DAS_HEARTBEAT_TIMEOUT_MS,
-    };
+    this.#config = { ...defaultAssignerConfig, lostMs: settings.DAS_HEARTBEAT_TIMEOUT_MS };
   }
 
   async onApplicationBootstrap(): Promise<void> {

@@ -1,25 +1,6 @@
 import { RoundTrips } from './round-trips.js';
 import { BackOff } from './back-off.js';
 import { isNewer } from './key-ring.js';
-import { parseSeed } from './seed.js';
-
-it('parses seeds', () => {
-  const read = (text: string) => Object.values(parseSeed(text, 7)).join(' ');
-  expect(
-    ['h', 'h:1', 'n/h', 'n/h:1', '10.0.0.1:2', '[::1]:3', '[::1]', '::1', 'n/fe80::1', 'n/[::1]:4'].map(read),
-  ).toEqual([
-    ' h 7',
-    ' h 1',
-    'n/ h 7',
-    'n/ h 1',
-    ' 10.0.0.1 2',
-    ' ::1 3',
-    ' ::1 7',
-    ' ::1 7',
-    'n/ fe80::1 7',
-    'n/ ::1 4',
-  ]);
-});
 
 it('adopts only keys of a higher edition, and none without encryption', () => {
   const ring = { edition: 3, keys: ['k'] };

@@ -4,8 +4,6 @@ import { Memberlist, parseIp } from '@das/memberlist';
 import { TypedServiceBus } from '@das/messaging';
 import { FakeClock, createTestLog } from '@das/testing';
 import { membershipLimits } from '../limits.js';
-import { GossipNotes } from '../gossip-notes.js';
-import { Seeds } from './seeds.js';
 import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 
 describe('discovery', () => {
@@ -72,73 +70,5 @@ describe('discovery', () => {
     expect(cluster.network.traffic.datagrams).toBe(datagrams);
     jest.restoreAllMocks();
     await cluster.start(b, { DAS_GOSSIP_PORT: '45001' });
-  });
-});
-
-describe('seeds', () => {
-  const at = (address: string) => {
-    const [ip = '', port] = address.split(':');
-    return { name: address, addr: parseIp(ip)!, port: Number(port) };
-  };
-  let clock: FakeClock;
-  let present: string[];
-  let joins: string[];
-  let seeds: Seeds;
-
-  const start = async (...texts: string[]): Promise<void> => {
-    const names: Record<string, readonly string[]> = { 'pods.example': ['10.0.0.1', '10.0.0.2'] };
-    const list = {
-      get members() {
-        return ['10.0.0.9:7946', ...present].map(at);
-      },
-      join: async ([address = '']: readonly string[]) => joins.push(address),
-    };
-    const gossip = {
-      list,
-      get others() {
-        return present.map(at);
-      },
-    };
-    const resolver = { resolve: async (host: string) => (names[host] ?? []).map((ip) => parseIp(ip)!) };
-    const dependencies = { clock, notes: new GossipNotes(createTestLog(), clock), resolver, port: 7_946 };
-    seeds = new Seeds(texts, gossip as unknown as ConstructorParameters<typeof Seeds>[1], dependencies);
-    seeds.start();
-    await clock.advanceAsync(0);
-  };
-  beforeEach(() => ([clock, present, joins] = [new FakeClock(), [], []]));
-  afterEach(() => {
-    seeds.stop();
-    expect(clock.pending).toBe(0);
-  });
-
-  it('are joined every 30 s while no present member has their address, even if other members are present', async () => {
-    present = ['10.0.0.1:7946'];
-    await start('10.0.0.7', '10.0.0.1:7946', '10.0.0.9');
-    expect(joins).toEqual(['10.0.0.7:7946']);
-    await clock.advanceAsync(membershipLimits.seedPauseMaxMs - 1_000);
-    expect(joins).toHaveLength(1);
-    await clock.advanceAsync(1_000);
-    expect(joins).toHaveLength(2);
-    present.push('10.0.0.7:7946');
-    await clock.advanceAsync(120_000);
-    expect(joins).toHaveLength(2);
-  });
-
-  it('are resolved, and each address without a present member is joined', async () => {
-    present = ['10.0.0.2:7000'];
-    await start('x/pods.example:7000', 'nobody.example');
-    expect(joins).toEqual(['x/10.0.0.1:7000']);
-  });
-
-  it('are joined again soon after all other members are lost, with growing pauses', async () => {
-    present = ['10.0.0.7:7946'];
-    await start('10.0.0.7');
-    await clock.advanceAsync(10_500);
-    expect(joins).toEqual([]);
-    present = [];
-    await clock.advanceAsync(1_000);
-    expect(joins).toHaveLength(1);
-    await clock.advanceAsync(60_000);
-    expect(joins.length).toBeLessThan(9);
   });
 });

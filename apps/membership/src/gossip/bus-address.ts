@@ -8,7 +8,7 @@ const prefix = Buffer.from('fd646173', 'hex');
 /** Returns the address of a node that gossips over the bus. It depends only on the name, so it stays the same after a restart. */
 export function createBusAddress(name: string): Address {
   const digest = createHash('sha256').update(name).digest();
-  return { addr: Uint8Array.of(...prefix, ...digest.subarray(0, 12)), port: membershipLimits.seedPort };
+  return { addr: Uint8Array.of(...prefix, ...digest.subarray(0, 12)), port: membershipLimits.busPort };
 }
 
 /** Returns whether only the bus reaches the address. */

@@ -53,4 +53,4 @@ function reportConflict({ self, startedAt, clock, notes }: DelegateOptions, exis
 
 /** @internal */
 export const nameConflictMessage = (name: string, address: string): string =>
-  `two processes run as node ${name}: the other one is at ${address}; set a different DAS_NODE for one of them`;
+  `two processes run as node ${name}: the other one is at ${address}; start one of them with another --name`;

@@ -59,7 +59,7 @@ async function resolveBindAddress(bind: string): Promise<string> {
     // The host name has no address. The error below reports this.
   }
   throw new StartError(`gossip cannot listen on ${bind}: it is not an address of this machine`, {
-    hint: 'set DAS_GOSSIP_BIND to an IP address of this machine',
+    hint: 'give --bind an IP address of this machine',
   });
 }
 
@@ -81,7 +81,7 @@ async function listen(
       const hint = 'set DAS_GOSSIP_PORT to another port, or to 0 for a free one';
       throw new PortInUseError(`the gossip port ${bindPort} on ${bindAddr} is in use`, { hint, cause: error });
     }
-    const hint = 'set DAS_GOSSIP_BIND to an IP address of this machine';
+    const hint = 'give --bind an IP address of this machine';
     throw new StartError(`gossip cannot listen on ${formatAddress(bindAddr, bindPort)} (${getErrorMessage(error)})`, {
       hint,
       cause: error,

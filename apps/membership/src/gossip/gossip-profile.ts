@@ -3,7 +3,7 @@ import type { ServiceContext } from '@das/platform';
 import type { MembershipConfig } from '../config.js';
 import type { GossipNotes } from '../gossip-notes.js';
 import { membershipLimits } from '../limits.js';
-import type { Profile } from '../protocol-config.js';
+import type { Profile } from './gossip-options.js';
 
 type Context = Pick<ServiceContext, 'node' | 'bus' | 'clock'>;
 
@@ -13,9 +13,8 @@ type Context = Pick<ServiceContext, 'node' | 'bus' | 'clock'>;
  */
 export async function chooseProfile(config: MembershipConfig, context: Context, notes: GossipNotes): Promise<Profile> {
   if (config.DAS_GOSSIP_PROFILE !== undefined) return config.DAS_GOSSIP_PROFILE;
-  const time =
-    config.DAS_GOSSIP_PROBE_INTERVAL_MS ?? config.DAS_GOSSIP_PROBE_TIMEOUT_MS ?? config.DAS_GOSSIP_PROBE_PERIOD_MS;
-  if (config.DAS_GOSSIP_NETWORK !== 'bus' || time !== undefined || !(await isBusSlow(context))) return 'cluster';
+  if (config.DAS_GOSSIP_NETWORK !== 'bus' || config.DAS_GOSSIP_TIMINGS?.probePeriodMs || !(await isBusSlow(context)))
+    return 'cluster';
   notes.note(
     'slowBus',
     `a round trip over the bus takes more than ${membershipLimits.nearRoundTripMs} ms, so this node uses the profile wan; ` +

@@ -49,14 +49,6 @@ export class KeySource {
    */
   async find(bind: string): Promise<KeyRing> {
     const isLocal = loopback.test(formatIp(parseIp(bind) ?? new Uint8Array(4)));
-    if (this.settings.DAS_GOSSIP_ENCRYPTION === 'off') {
-      if (!isLocal)
-        this.notes.note(
-          'plaintext',
-          `gossip on ${bind} is not encrypted: any client that reaches its port can read it and join`,
-        );
-      return none;
-    }
     const stored = await this.file.read();
     if (stored !== undefined) return stored;
     if (this.file.named) throw createKeyringMissingError(this.file.path);
@@ -102,7 +94,5 @@ const createKeyringMissingError = (path: string): StartError =>
 const createUnencryptedError = (bind: string): StartError =>
   new StartError(
     `gossip on ${bind} would not be encrypted: there is no keyring file and no cluster token to derive a key from`,
-    {
-      hint: 'set DAS_TOKEN_FILE or DAS_GOSSIP_KEYRING_FILE. Set DAS_GOSSIP_ENCRYPTION=off only if all clients that reach the port are trusted',
-    },
+    { hint: 'set DAS_TOKEN_FILE to the token of the cluster' },
   );

@@ -54,27 +54,24 @@ describe('the gossip keys', () => {
     ]);
   });
 
-  it('are optional on a loopback address, with a warning, and required on any other address', async () => {
+  it('are optional on a loopback address, with a warning', async () => {
     await cluster.start(a, { DAS_NATS_TOKEN: '' });
     expect(cluster.lines).toContainEqual(expect.stringContaining('gossip is not encrypted'));
     expect((await cluster.stats(a)).notes['plaintext']).toBe(1);
-    const refusal = cluster.start(b, { DAS_NATS_TOKEN: '', DAS_GOSSIP_BIND: '10.0.0.1', DAS_GOSSIP_LABEL: 'b' });
-    await expect(refusal).rejects.toBeInstanceOf(StartError);
   });
 
   it.each([
-    ['127.0.0.1', undefined],
-    ['::1', undefined],
-    ['here', undefined],
-    ['10.0.0.1', 1],
-    ['0.0.0.0', 1],
-    ['127.looks.local', 1],
-    ['localhost', 1],
-  ])('cause a warning if encryption is off on %s and other machines can reach it', async (bind, noted) => {
+    ['127.0.0.1', true],
+    ['::1', true],
+    ['here', true],
+    ['10.0.0.1', false],
+    ['0.0.0.0', false],
+    ['127.looks.local', false],
+    ['localhost', false],
+  ])('may be missing on %s only if no other machine can reach it', async (bind, starts) => {
     cluster.hosts.set('here', '127.0.0.7').set('127.looks.local', '10.0.0.1').set('localhost', '10.0.0.1');
-    await cluster.start(c, { DAS_GOSSIP_ENCRYPTION: 'off', DAS_GOSSIP_BIND: bind });
-    const { encrypted, notes } = await cluster.stats(c);
-    expect([encrypted, notes['plaintext']]).toEqual([false, noted]);
+    const start = cluster.start(c, { DAS_NATS_TOKEN: '', DAS_GOSSIP_BIND: bind });
+    expect((await start.catch((error: unknown) => error)) instanceof StartError).toBe(!starts);
   });
 
   it.each([

@@ -151,10 +151,7 @@ function toSamples(status: NodeStatus): Sample[] {
   );
 }
 
-/**
- * Returns the sizes of the output that waits on a node for the database. Returns undefined if the executor has an earlier version that does
- * not report them.
- */
+/** Returns the sizes of the output that waits on a node for the database. */
 const toBufferedOutput = (
   output: NodeStatus['pendingOutput'],
 ): { held: number; spooled: number; torn: number } | undefined =>

@@ -42,7 +42,7 @@ export function machineForTests(): PowerMachine {
     });
     writeFileSync(join(folder, 'input.txt'), 'x'.repeat(2_000_000));
     machine.job = ['run', join(folder, 'app'), '--files', join(folder, 'input.txt')];
-    machine.site = await Site.of([root, 'worker'], { DAS_PIP_FIND_LINKS: wheels }, [root]);
+    machine.site = await Site.of([root, 'worker'], { DAS_PIP_SOURCE: wheels }, [root]);
   });
   afterEach(() => machine.site.remove(), 120_000);
   return machine;

@@ -11,7 +11,7 @@ needsCluster();
 
 const timeoutMs = 900_000;
 /** A busy machine can stall a node for seconds, so suspicions last longer than by default. */
-const env = { DAS_GOSSIP_SUSPICION_MULT: '25', DAS_GOSSIP_PROFILE: 'cluster' };
+const env = { DAS_GOSSIP_TIMINGS: '{"suspicionMult":25}', DAS_GOSSIP_PROFILE: 'cluster' };
 
 let site: Site;
 afterEach(() => site?.remove(), timeoutMs);

@@ -156,7 +156,7 @@ export class JoiningController {
   /** @throws Fault REQUEST_INVALID if a new node could sign in to the broker only with the token of the admin. */
   #checkBrokerPassword(): void {
     const { natsJwt, busToken } = this.#requireCredential();
-    if ((natsJwt ?? busToken ?? this.common.DAS_NATS_CREDS) !== undefined) return;
+    if ((natsJwt ?? busToken) !== undefined) return;
     const setting = this.common.DAS_MQTT_URL === undefined ? 'DAS_NATS_TOKEN' : 'DAS_MQTT_PASSWORD';
     throw new Fault('REQUEST_INVALID', 'no machine can join, because the password of the broker is the admin token', {
       hint: `give the broker another password, set ${setting} to it, and restart the cluster`,

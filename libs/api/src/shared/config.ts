@@ -12,8 +12,11 @@ export const apiConfig = z.object({
     .describe('Base URL at which clients and other nodes reach this node. Default: the address that it listens on.'),
   DAS_TLS_CERT: textSetting(
     "PEM file with your own certificate for REST, which browsers trust. Clients that know the cluster's CA still get the certificate of this CA.",
-  ),
-  DAS_TLS_KEY: textSetting('PEM file with the private key of that certificate, without a passphrase.'),
+  ).meta({ topic: 'network', isPath: true }),
+  DAS_TLS_KEY: textSetting('PEM file with the private key of that certificate, without a passphrase.').meta({
+    topic: 'network',
+    isPath: true,
+  }),
   DAS_CORS_ORIGINS: z
     .string()
     .transform((list) => list.split(',').map((origin) => origin.trim()))
@@ -24,7 +27,8 @@ export const apiConfig = z.object({
     .optional()
     .describe(
       'Origins of other web pages that may call the REST API with the token, separated by commas. Default: none.',
-    ),
+    )
+    .meta({ topic: 'network' }),
   DAS_JAEGER_URL: z
     .url({
       protocol: /^https?$/,
@@ -34,7 +38,8 @@ export const apiConfig = z.object({
     .refine((url) => !url.includes('@'), 'expected no user and password, because all clients see this URL')
     .transform((url) => url.replace(/\/$/, ''))
     .optional()
-    .describe('Address of the web page of Jaeger. `das job` and the web page then link to the trace of a job.'),
+    .describe('Address of the web page of Jaeger. `das job` and the web page then link to the trace of a job.')
+    .meta({ topic: 'watch' }),
 });
 /** Injectable {@link apiConfig}. */
 export class ApiSettings extends createSettings(apiConfig) {}

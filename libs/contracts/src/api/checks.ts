@@ -64,7 +64,7 @@ export const examineDatabase = defineOperation(
     isLocal: z.boolean().describe('the connection uses a Unix socket or loopback'),
     hasTls: z.boolean(),
     connectionsMax: z.number(),
-    poolSize: z.number().describe('DAS_DATABASE_POOL of the replying store'),
+    poolSize: z.number().describe('maximum number of connections of the replying store'),
     retentionMs: z.number(),
     bytes: z.number().describe('size of the database'),
     oldestJobAt: z.number().nullable().describe('ms since 1970'),

@@ -154,7 +154,7 @@ export const commitPart = defineOperation(
     /** Total number of items of the job. Set only in the commit of `split`, which also seals the job. */
     sealed: z.object({ items: count('number of items') }).optional(),
     busyMs: z.number().min(0),
-    timing: attemptTimingSchema.optional().describe('omitted by nodes of an earlier version'),
+    timing: attemptTimingSchema.optional(),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
     isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),
     mayEndJob: z

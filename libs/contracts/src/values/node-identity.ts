@@ -6,7 +6,7 @@ import { labelsSchema } from './placement.js';
 /** `DAS_LABELS` has no room for more labels. */
 const labelsMax = 100;
 
-/** Properties of a node that stay the same after a restart. Nodes with an earlier version of this software omit them. */
+/** Properties of a node that stay the same after a restart. */
 export const nodeIdentity = {
   id: z.uuid().optional().describe('ID of the node, created at its first start'),
   labels: labelsSchema.refine((labels) => Object.keys(labels).length <= labelsMax, 'too many labels').optional(),

@@ -13,12 +13,12 @@ export const nodeLimitsSchema = z
 export type PermittedLimits = z.infer<typeof nodeLimitsSchema>;
 export type NodeLimitName = keyof PermittedLimits;
 
-/** For each limit of a node: the option of a job that lowers it, and the setting of the node. */
+/** For each limit of a node: the option of a job that lowers it. */
 export const nodeLimitNames = {
-  memoryBytes: { option: '--memory', setting: 'DAS_WORKER_MEMORY_MB' },
-  processes: { option: '--limit processes', setting: 'DAS_WORKER_PROCESSES' },
-  fileBytes: { option: '--limit file-size', setting: 'DAS_WORKER_FILE_MB' },
-  scratchBytes: { option: '--limit scratch', setting: 'DAS_WORKER_SCRATCH_MB' },
+  memoryBytes: '--memory',
+  processes: '--limit processes',
+  fileBytes: '--limit file-size',
+  scratchBytes: '--limit scratch',
 } as const;
 
 type Amount = NodeLimitName | 'cpus' | 'gpus';
@@ -72,5 +72,5 @@ function formatOption(name: Amount, value: number): string {
           ['M', mib],
         ] as const);
   const [unit, size] = units.find(([, bytes]) => value % bytes === 0) ?? ['', 1];
-  return formatFlag(nodeLimitNames[name].option, `${value / size}${unit}`);
+  return formatFlag(nodeLimitNames[name], `${value / size}${unit}`);
 }

@@ -20,17 +20,17 @@ describe('the warning about buffered output', () => {
     [
       { full: true },
       'written, holding',
-      'no new attempts start, because 3.0 MiB of output are buffered in memory (DAS_OUTPUT_BUFFER_BYTES_MAX: 2.5 MiB)',
+      'no new attempts start, because 3.0 MiB of output are buffered in memory (limit: 2.5 MiB)',
     ],
     [
       { trouble: 'full' },
       'full',
-      'output is buffered in memory, because the spool is full (9.0 MiB of 10.0 MiB): restore the database connection, or raise DAS_SPOOL_BYTES_MAX',
+      'output is buffered in memory, because the spool is full (9.0 MiB of 10.0 MiB): restore the database connection',
     ],
     [
       { trouble: { reason: 'no space left on device' } },
       'refused',
-      'output is buffered in memory, because it cannot be written to /var/das/spool (no space left on device): free space there, or set DAS_SPOOL to another folder',
+      'output is buffered in memory, because it cannot be written to /var/das/spool (no space left on device): free space there',
     ],
   ])('reports the problem and a solution: %p', (more, kind, words) => {
     expect(describePendingOutput(figures(more))).toEqual({ kind, words });

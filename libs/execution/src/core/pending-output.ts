@@ -31,10 +31,10 @@ export function describePendingOutput(
 }
 
 const describeMemory = ({ memoryBytes, memoryBytesMax }: PendingOutputStats): string =>
-  `no new attempts start, because ${formatMib(memoryBytes)} of output are buffered in memory (DAS_OUTPUT_BUFFER_BYTES_MAX: ${formatMib(memoryBytesMax)})`;
+  `no new attempts start, because ${formatMib(memoryBytes)} of output are buffered in memory (limit: ${formatMib(memoryBytesMax)})`;
 
 function describeDisk({ trouble, spooledBytes, spoolBytesMax, folder }: PendingOutputStats): string {
   if (trouble === 'full')
-    return `output is buffered in memory, because the spool is full (${formatMib(spooledBytes)} of ${formatMib(spoolBytesMax)}): restore the database connection, or raise DAS_SPOOL_BYTES_MAX`;
-  return `output is buffered in memory, because it cannot be written to ${folder} (${trouble?.reason ?? '?'}): free space there, or set DAS_SPOOL to another folder`;
+    return `output is buffered in memory, because the spool is full (${formatMib(spooledBytes)} of ${formatMib(spoolBytesMax)}): restore the database connection`;
+  return `output is buffered in memory, because it cannot be written to ${folder} (${trouble?.reason ?? '?'}): free space there`;
 }

@@ -3,7 +3,6 @@ import {
   type ConnectionOptions,
   type NatsConnection,
   type TlsOptions,
-  credsAuthenticator,
   jwtAuthenticator,
 } from '@nats-io/transport-node';
 import { busTlsName, formatInbox } from '@das/contracts';
@@ -20,8 +19,6 @@ export interface NatsOptions {
   readonly token?: string;
   /** Returns the current credential from the authority. If set, only the server with the certificate for the bus from this CA is accepted. */
   readonly getCredential?: () => { readonly natsJwt: string; readonly natsSeed: string; readonly ca: string };
-  /** The content of a `.creds` file, for a server with accounts of its own. */
-  readonly creds?: Uint8Array;
   /** Name of the connection in the monitoring of the NATS server: `<node>/<service>`. */
   readonly name: string;
   /** The node that uses the connection. `isVerified`: the server enforces the names of senders, so replies go only to their inboxes. */
@@ -69,8 +66,8 @@ function createIdentityCheck(urls: readonly string[]) {
 }
 
 /** The name of the server is fixed. So an address that an attacker announces before TLS begins leads to no other server. */
-function toCredentialSettings({ getCredential, creds }: NatsOptions): ConnectionOptions {
-  if (getCredential === undefined) return creds === undefined ? {} : { authenticator: credsAuthenticator(creds) };
+function toCredentialSettings({ getCredential }: NatsOptions): ConnectionOptions {
+  if (getCredential === undefined) return {};
   const tls = { ca: getCredential().ca, servername: busTlsName };
   const getSeed = () => Buffer.from(getCredential().natsSeed);
   return { tls, authenticator: jwtAuthenticator(() => getCredential().natsJwt, getSeed) };

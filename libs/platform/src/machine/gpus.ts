@@ -43,8 +43,7 @@ export async function findGpus(env: Env, warn: (message: string) => void): Promi
     if (missing) throw new Error(`CUDA_VISIBLE_DEVICES names GPU ${missing.id}, but ${missing.device} does not exist`);
     return gpus;
   } catch (error) {
-    if (chosen !== undefined)
-      throw new ConfigError([{ variable: 'DAS_GPUS (--gpus)', message: getErrorMessage(error) }]);
+    if (chosen !== undefined) throw new ConfigError([{ variable: '--gpu-ids', message: getErrorMessage(error) }]);
     warn(`no GPUs are used: ${getErrorMessage(error)}`);
     return [];
   }

@@ -13,8 +13,7 @@ it.each([
   [{ DAS_MQTT_URL: 'mqtt://broker:99999' }, /DAS_MQTT_URL: expected mqtt:/],
   [{ DAS_MQTT_URL: 'mqtt://me:secret@broker' }, /^(?!.*secret).*DAS_MQTT_USER/s],
   [{ DAS_MQTT_URL: 'mqtt://broker', DAS_NATS_URL: 'nats://a:1' }, /DAS_NATS_URL: .*DAS_MQTT_URL/],
-  [{ DAS_MQTT_URL: 'mqtt://broker', DAS_NATS_CA: 'ca.pem' }, /DAS_NATS_CA: .*DAS_MQTT_URL/],
-  [{ DAS_MQTT_URL: 'mqtt://broker', DAS_MQTT_CA: 'ca.pem' }, /DAS_MQTT_CA: .*mqtts:/],
+  [{ DAS_MQTT_URL: 'mqtt://broker', DAS_BROKER_CA: 'ca.pem' }, /DAS_BROKER_CA: .*mqtts:/],
 ])('refuses the settings %j', (env, message) => {
   expect(() => loadCommonConfig({ DAS_NODE: 'n1', ...env })).toThrow(message);
 });
@@ -43,17 +42,17 @@ describe('the connection to an MQTT broker', () => {
     );
   }
 
-  it('verifies the certificate with DAS_MQTT_CA and the host of the URL', async () => {
+  it('verifies the certificate with DAS_BROKER_CA and the host of the URL', async () => {
     const url = `mqtts://127.0.0.1:${tlsPort}`;
-    expect(await connect(url, { DAS_MQTT_CA: cert })).toBe('connected');
-    expect(await connect(url)).toMatch(/not trusted \(self-signed.* => set DAS_MQTT_CA/);
-    expect(await connect(`mqtts://localhost:${tlsPort}`, { DAS_MQTT_CA: cert })).toMatch(/not trusted.*localhost/);
-    expect(await connect(url, { DAS_MQTT_CA: key })).toMatch(/DAS_MQTT_CA: .*contains no certificate/);
-    expect(await connect(url, { DAS_MQTT_CA: join(dir, 'none') })).toMatch(/DAS_MQTT_CA: cannot be read/);
+    expect(await connect(url, { DAS_BROKER_CA: cert })).toBe('connected');
+    expect(await connect(url)).toMatch(/not trusted \(self-signed.* => set DAS_BROKER_CA/);
+    expect(await connect(`mqtts://localhost:${tlsPort}`, { DAS_BROKER_CA: cert })).toMatch(/not trusted.*localhost/);
+    expect(await connect(url, { DAS_BROKER_CA: key })).toMatch(/DAS_BROKER_CA: .*contains no certificate/);
+    expect(await connect(url, { DAS_BROKER_CA: join(dir, 'none') })).toMatch(/DAS_BROKER_CA: cannot be read/);
   });
 
   it('verifies the host of the URL through a tunnel', async () => {
-    const tunnel = { DAS_MQTT_CA: cert, DAS_TUNNEL_PORT: String(tlsPort) };
+    const tunnel = { DAS_BROKER_CA: cert, DAS_TUNNEL_PORT: String(tlsPort) };
     expect(await connect('mqtts://far.example:1', tunnel)).toBe('connected');
     expect(await connect('mqtts://10.1.2.3:1', tunnel)).toMatch(/not trusted.*10\.1\.2\.3/);
   });

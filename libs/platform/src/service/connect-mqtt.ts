@@ -45,7 +45,7 @@ export async function connectToMqtt(
 }
 
 function readMqttOptions(config: MqttConfig): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
-  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_MQTT_CA: caFile, DAS_TUNNEL_PORT: tunnelPort } = config;
+  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_BROKER_CA: caFile, DAS_TUNNEL_PORT: tunnelPort } = config;
   const password = config.DAS_MQTT_PASSWORD ?? loadTokens(config).rest;
   return { url, user, tunnelPort, password, ca: caFile && readCertificates(caFile) };
 }
@@ -56,7 +56,7 @@ function readCertificates(file: string): string {
     if (text.includes('CERTIFICATE-----')) return text;
     throw new Error(`${file} contains no certificate in the format PEM`);
   } catch (error) {
-    throw new ConfigError([{ variable: 'DAS_MQTT_CA', message: `cannot be read: ${getErrorMessage(error)}` }]);
+    throw new ConfigError([{ variable: 'DAS_BROKER_CA', message: `cannot be read: ${getErrorMessage(error)}` }]);
   }
 }
 
@@ -77,7 +77,7 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
       ],
       certificate: [
         `the certificate of ${broker} is not trusted (${message}); the token was not sent`,
-        "set DAS_MQTT_CA to the file with the broker's CA certificates, and use a host name that its certificate contains",
+        "set DAS_BROKER_CA to the file with the broker's CA certificates, and use a host name that its certificate contains",
       ],
       unsuitable: [
         `${broker} is not suitable (${message})`,

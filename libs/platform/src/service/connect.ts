@@ -37,22 +37,20 @@ export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Om
   };
   if (first?.natsJwt !== undefined)
     return { ...common, getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }) };
-  const caFile = config.DAS_NATS_CA;
-  if (caFile !== undefined) readSettingFile('DAS_NATS_CA', caFile);
+  const caFile = config.DAS_BROKER_CA;
+  if (caFile !== undefined) checkCaFile(caFile);
   return {
     ...common,
-    ...(config.DAS_NATS_CREDS === undefined
-      ? { token: loadTokens(config).nats ?? first?.busToken }
-      : { creds: readSettingFile('DAS_NATS_CREDS', config.DAS_NATS_CREDS) }),
+    token: loadTokens(config).nats ?? first?.busToken,
     ...(caFile === undefined ? {} : { tls: { caFile } }),
   };
 }
 
-function readSettingFile(variable: string, path: string): Buffer {
+function checkCaFile(path: string): void {
   try {
-    return readFileSync(path);
+    readFileSync(path);
   } catch (error) {
-    throw new ConfigError([{ variable, message: `cannot be read: ${getErrorMessage(error)}` }]);
+    throw new ConfigError([{ variable: 'DAS_BROKER_CA', message: `cannot be read: ${getErrorMessage(error)}` }]);
   }
 }
 
@@ -94,7 +92,7 @@ export async function connectToNats(
 function explainRefusal(url: string, reason: string, { name, role }: NodeCredential): StartError | undefined {
   const hint =
     role === 'authority'
-      ? 'configure this server for the authority in DAS_AUTHORITY, or set DAS_BUS_AUTH=shared for a server with a token'
+      ? 'configure this server for the authority in DAS_AUTHORITY, or set DAS_NATS_TOKEN for a server with a token'
       : joinAgainHint;
   if (notTrusted.test(reason))
     return new StartError(
@@ -146,7 +144,7 @@ const createRejectedTokenError = (url: string, reason: string): StartError =>
 
 const createUntrustedServerError = (url: string, reason: string): StartError =>
   new StartError(`no TLS connection to NATS at ${url} (${reason}); the token was not sent`, {
-    hint: 'set DAS_NATS_CA to the file with the CA certificates of the server, or use nats:// for a server without TLS',
+    hint: 'set DAS_BROKER_CA to the file with the CA certificates of the server, or use nats:// for a server without TLS',
   });
 
 /**

@@ -47,43 +47,43 @@ describe('the connection to NATS', () => {
 
   it('fails at once if the URL has tls:// and the server has no TLS', async () => {
     await expect(connect(plain, 'tls')).rejects.toThrow(/no TLS connection to NATS.*the token was not sent/);
-    await expect(connect(plain, 'nats', { DAS_NATS_CA: file('cert.pem') })).rejects.toThrow(/no TLS connection/);
+    await expect(connect(plain, 'nats', { DAS_BROKER_CA: file('cert.pem') })).rejects.toThrow(/no TLS connection/);
     expect(await connect(plain, 'nats')).toBe(false);
   });
 
-  it('is encrypted and verifies the server with the CA of DAS_NATS_CA', async () => {
-    expect(await connect(secure, 'tls', { DAS_NATS_CA: file('cert.pem') })).toBe(true);
+  it('is encrypted and verifies the server with the CA of DAS_BROKER_CA', async () => {
+    expect(await connect(secure, 'tls', { DAS_BROKER_CA: file('cert.pem') })).toBe(true);
     await expect(connect(secure, 'tls')).rejects.toMatchObject({
       message: expect.stringMatching(/self-signed certificate/),
-      hint: expect.stringContaining('DAS_NATS_CA'),
+      hint: expect.stringContaining('DAS_BROKER_CA'),
     });
   });
 
   it('verifies the IP address of the URL, and not the name localhost', async () => {
     const other = await startNatsServer({ dir: file('other'), binary: file('nats-with-tls'), host: '127.0.0.2' });
-    const env = { DAS_NATS_CA: file('cert.pem'), DAS_NATS_URL: `tls://127.0.0.2:${other.port}` };
+    const env = { DAS_BROKER_CA: file('cert.pem'), DAS_NATS_URL: `tls://127.0.0.2:${other.port}` };
     await expect(connect(other, 'tls', env).finally(() => other.stop())).rejects.toThrow(/altnames.*127\.0\.0\.2/);
     const byName = { ...env, DAS_NATS_URL: `tls://localhost:${secure.port}` };
     expect(await connect(secure, 'tls', byName)).toBe(true);
   });
 
   it('sends the token to an announced server only if its certificate names a given host', async () => {
-    const env = { DAS_NATS_CA: file('cert.pem'), DAS_NATS_FALLBACK_URL: `tls://localhost:${secure.port}` };
+    const env = { DAS_BROKER_CA: file('cert.pem'), DAS_NATS_FALLBACK_URL: `tls://localhost:${secure.port}` };
     const connectFor = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
     expect(await connectFor('127.0.0.1')).toBe(true);
     await expect(connectFor('127.0.0.2')).rejects.toThrow(/altnames.*the token was not sent/);
   });
 
   it('verifies the host of the URL, and not the loopback address, through a tunnel', async () => {
-    const env = { DAS_NATS_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
+    const env = { DAS_BROKER_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
     const connectTo = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
     for (const host of ['broker.invalid', '192.0.2.7']) expect(await connectTo(host)).toBe(true);
     for (const host of ['other.invalid', '192.0.2.8']) await expect(connectTo(host)).rejects.toThrow(/altnames/);
   });
 
   it('reports a CA file that cannot be read', async () => {
-    await expect(connect(secure, 'tls', { DAS_NATS_CA: file('none.pem') })).rejects.toThrow(
-      /DAS_NATS_CA: cannot be read.*none\.pem/,
+    await expect(connect(secure, 'tls', { DAS_BROKER_CA: file('none.pem') })).rejects.toThrow(
+      /DAS_BROKER_CA: cannot be read.*none\.pem/,
     );
   });
 });

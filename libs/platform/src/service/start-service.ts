@@ -183,7 +183,7 @@ async function checkNameIsFree({ bus, node, service }: ServiceContext): Promise<
   const reply = await bus.request(defineHealth(service), {}, options).catch(() => undefined);
   if (reply !== undefined)
     throw new StartError(`the cluster already has a node with the name ${node}`, {
-      hint: 'stop that node, or choose another name with `das join --name` or DAS_NODE',
+      hint: 'stop that node, or choose another name with `das join --name`',
     });
 }
 

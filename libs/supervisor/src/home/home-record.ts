@@ -1,6 +1,6 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { invitedRoleSchema } from '@das/contracts';
+import { invitedRoleSchema, savedOptionsSchema } from '@das/contracts';
 import { type CredentialError, replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
 import { HomeAccessError } from './home-access.js';
@@ -9,16 +9,7 @@ const portSchema = z.number().int().min(1).max(65_535);
 
 /** The options and settings with which a command last started nodes. */
 const savedStartSchema = z.object({
-  options: z
-    .object({
-      nodes: z.string(),
-      name: z.string(),
-      bind: z.string(),
-      split: z.boolean(),
-      via: z.string(),
-      relayPort: z.string(),
-    })
-    .partial(),
+  options: savedOptionsSchema,
   settings: z.record(z.string(), z.string()).describe('environment variables; they can contain passwords'),
 });
 export type SavedStart = z.infer<typeof savedStartSchema>;

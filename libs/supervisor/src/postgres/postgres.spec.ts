@@ -100,11 +100,11 @@ describe('startPostgres', () => {
     expect(server.pid).toBe(0);
   }, 60_000);
 
-  it('gives nodes a role without superuser rights, which owns the tables of an earlier version', async () => {
+  it('gives nodes a role without superuser rights, which keeps its tables with a new password', async () => {
     const server = await start();
     const superuser = 'select rolsuper or rolcreaterole or rolcreatedb from pg_roles where rolname = current_user';
     expect(await ask(server.url, superuser)).toBe(false);
-    await ask(server.adminUrl, 'create table earlier (n int generated always as identity)');
+    await ask(server.url, 'create table earlier (n int generated always as identity)');
     await server.stop();
     await rm(join(dir, 'pg', 'node-password'));
     const again = await start();

@@ -5,15 +5,6 @@ export const superuser = 'das';
 export const nodeRole = 'das_node';
 
 /**
- * Statement that makes the user of the nodes the owner of existing tables. In earlier versions, the nodes logged in as superuser, so the
- * superuser owns the tables.
- */
-const handOverTables = `do $$ declare t regclass; begin
-  for t in select oid from pg_class where relnamespace = 'public'::regnamespace and relkind in ('r', 'p') loop
-    execute format('alter table %s owner to ${nodeRole}', t);
-  end loop; end $$`;
-
-/**
  * Returns the statements that create the user of the nodes, for the single-user mode of Postgres. Each statement is on one line, and can be
  * executed more than once.
  */
@@ -27,14 +18,6 @@ export function createNodeRoleStatements(password: string, superuserPassword: st
     `grant all on schema public to ${nodeRole}`,
     // The results-store reads the state of the standbys.
     `grant pg_read_all_stats to ${nodeRole}`,
-    handOverTables,
   ];
-  return statements.map((statement) => `${joinLines(statement)}\n`).join('');
+  return statements.map((statement) => `${statement}\n`).join('');
 }
-
-/** Joins the lines of a statement, because single-user mode reads one statement per line. */
-const joinLines = (statement: string): string =>
-  statement
-    .split('\n')
-    .map((line) => line.trim())
-    .join(' ');

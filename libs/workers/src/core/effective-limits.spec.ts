@@ -8,9 +8,7 @@ describe('the limits of a job on a node', () => {
     const low = combineLimits({ memoryBytes: 512 * mib }, testNodeLimits);
     expect([low.memoryBytes, low.processes]).toEqual([512 * mib, 256]);
     expect(low.words.memory.message).toBe('needed more than 512 MiB of memory (limit of the job; raise --memory)');
-    expect(low.words.processes.message).toBe(
-      'needed more than 256 processes and threads (limit of the node; raise DAS_WORKER_PROCESSES there)',
-    );
+    expect(low.words.processes.message).toBe('needed more than 256 processes and threads (limit of the node)');
   });
 
   it('suggest no setting if the worker could use the whole machine', () => {

@@ -99,12 +99,11 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
   };
 }
 
-/** Returns a text that names the source of a limit (job, node or machine), and the option or setting that raises it. */
+/** Returns a text that names the source of a limit (job, node or machine), and the option that raises it. */
 function describeLimit(name: NodeLimitName, at: Effective, wanted: ResourceLimits): string {
-  const { option, setting } = nodeLimitNames[name];
-  if (wanted[name] !== undefined) return `limit of the job; raise ${option}`;
+  if (wanted[name] !== undefined) return `limit of the job; raise ${nodeLimitNames[name]}`;
   const isAll = at[name] === (name === 'memoryBytes' ? at.total.memoryBytes : at.total.diskBytes);
-  return isAll ? 'all that the node has for its jobs' : `limit of the node; raise ${setting} there`;
+  return isAll ? 'all that the node has for its jobs' : 'limit of the node';
 }
 
 const formatSeconds = (ms: number | undefined): string => `${Math.round((ms ?? 0) / 100) / 10} s`;

@@ -1,11 +1,6 @@
 import { Argument, type Command } from 'commander';
 import type { Bind } from '../../context.js';
-
-/** An option of `das join` and of `das alloc add`. */
-export const drainTimeOption = [
-  '--drain-time <duration>',
-  'start no work in this last part of the time limit; choose the duration of your longest item (default: a tenth of the limit)',
-] as const;
+import { createStartOptions } from '../up/up-options.js';
 
 /** Defines the commands that request nodes from Slurm. */
 export function addAllocCommands(program: Command, bound: Bind): void {
@@ -21,7 +16,7 @@ export function addAllocCommands(program: Command, bound: Bind): void {
     .option('--backlog <n>', 'number of allocations that wait in the queue at the same time', '1')
     .option('--nodes <n>', 'number of machines in each allocation', '1')
     .option('--idle-exit <duration>', 'a node stops after this time without work', '5m')
-    .option(...drainTimeOption)
+    .addOption(createStartOptions('join').find(({ long }) => long === '--drain-time')!)
     .option('--setup <text>', "bash text that runs before the nodes, such as 'module load python'")
     .action(bound(async () => (await load()).addAllocator));
   alloc

@@ -7,15 +7,15 @@ import { readQueue, readSlurmJob, toSlurmSettings } from '@das/slurm';
 import type { Context } from '../../context.js';
 import { planLifetime } from '../../core/lifetime.js';
 import { UsageError } from '../../core/parse.js';
-import type { JoinOptions } from '../up/up-options.js';
+import type { StartOptions } from '../up/up-options.js';
 
 /**
  * Runs `work` with a home and a name of its own if Slurm has started the command, because its tasks share the usual home. DAS_HOME is
  * ignored, because `sbatch` copies it from the login machine. The suffix of the name distinguishes the steps and restarts of a job.
  */
 export async function withAllocationHome(
-  context: Context<JoinOptions>,
-  work: (context: Context<JoinOptions>) => Promise<void>,
+  context: Context<StartOptions>,
+  work: (context: Context<StartOptions>) => Promise<void>,
 ): Promise<void> {
   const { options, io } = context;
   const job = readSlurmJob(io.env);
@@ -46,7 +46,7 @@ export interface Stay {
 }
 
 /** Returns how long the node stays. In an allocation, the default time limit is the one of Slurm. @throws UsageError. */
-export async function planStay(context: Context<JoinOptions>): Promise<Stay> {
+export async function planStay(context: Context<StartOptions>): Promise<Stay> {
   const { options, io, clock } = context;
   const [job, now] = [readSlurmJob(io.env), clock.now()];
   const leftMs = job === undefined || options.timeLimit !== undefined ? undefined : await readTimeLeft(context, job);

@@ -16,7 +16,7 @@ import {
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import type { JoinOptions } from '../up/up-options.js';
+import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 import { isRemovedKey, requestCredential } from './request-credential.js';
 
@@ -44,7 +44,7 @@ export const readCredential = (home: string, name: string): Promise<NodeCredenti
   readJson(getFile(home, name), nodeCredentialSchema);
 
 /** Returns the cluster that the home has joined. @throws UsageError if it has joined no cluster; CredentialError if the credential is missing. */
-export async function recallCluster({ options }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
+export async function recallCluster({ options }: Context<StartOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });
   if (options.name !== undefined && options.name !== joined.name)
@@ -60,7 +60,7 @@ export async function recallCluster({ options }: Context<JoinOptions>, home: str
  * refuses the invitation of a file, a home that is already a member keeps its credential.
  */
 export async function enrolOrRecall(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   home: string,
   invitation: Invitation,
   permit: NodePermit,
@@ -78,7 +78,7 @@ export async function enrolOrRecall(
 
 /** Exchanges the invitation for a credential, and saves it in the home. A home that has used this invitation keeps its credential. */
 async function enrol(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   home: string,
   invitation: Invitation,
   permit: NodePermit,
@@ -113,7 +113,7 @@ async function enrol(
 
 /** Runs `work` with a name and a key that stay the same until it has succeeded. */
 export async function withCandidate(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   home: string,
   work: (candidate: Candidate) => Promise<void>,
 ): Promise<void> {
@@ -124,7 +124,7 @@ export async function withCandidate(
 }
 
 async function createCandidate(
-  { options, io }: Context<JoinOptions>,
+  { options, io }: Context<StartOptions>,
   home: string,
   name: string,
   natsSeed?: string,

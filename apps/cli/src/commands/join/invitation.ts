@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { getErrorMessage } from '@das/kernel';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import type { JoinOptions } from '../up/up-options.js';
+import type { StartOptions } from '../up/up-options.js';
 import { warnOfSecretArgument } from '../../output/secret-words.js';
 
 /** The arguments of `das join`. */
@@ -21,7 +21,7 @@ export const inviteHint = 'run `das node invite` on the first machine; it prints
 
 /** Returns the invitation from the argument, from standard input if the argument is `-`, or from `--invitation-file`. @throws UsageError. */
 export async function readInvitation(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   address: string,
   word?: string,
 ): Promise<Invitation> {
@@ -37,7 +37,7 @@ export async function readInvitation(
   });
 }
 
-async function readText({ io, options }: Context<JoinOptions>, word: string | undefined): Promise<string> {
+async function readText({ io, options }: Context<StartOptions>, word: string | undefined): Promise<string> {
   const file = options.invitationFile;
   if (word !== undefined && file !== undefined)
     throw new UsageError('there are two invitations', { hint: 'omit the argument or --invitation-file' });

@@ -1,4 +1,4 @@
-import { api } from '@das/contracts';
+import { api, startFields } from '@das/contracts';
 import { computePin } from '@das/platform/basics';
 import { createHome, findLocalAddress, loadServerAdministration, readHomeCa, readServerRecord } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
@@ -8,7 +8,7 @@ import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { checkServerOptions } from '../up/replicas.js';
 import { checkStart } from '../up/up-checks.js';
-import type { JoinOptions } from '../up/up-options.js';
+import type { StartOptions } from '../up/up-options.js';
 import { listWantedPorts, runCluster } from '../up/up.js';
 import { withCandidate } from './enrol.js';
 import type { Invitation } from './invitation.js';
@@ -16,17 +16,16 @@ import { describeApplicant, openCluster } from './request-credential.js';
 
 /** `das join --server`: gets the secrets of the cluster. From then on, the machine is like the first one, and runs `das up`. */
 export async function joinAsServer(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   homes: Homes,
   invitation?: Invitation,
 ): Promise<void> {
   const { name, ...options } = context.options;
-  const given = Object.keys(options).find((option) =>
-    ['via', 'outboundOnly', 'idleExit', 'timeLimit'].includes(option),
-  );
+  const refused = ['via', 'outboundOnly', 'idleExit', 'timeLimit'];
+  const given = startFields.find((field) => refused.includes(field.name) && field.name in options);
   if (given)
     throw new UsageError('a server machine must stay, and reach the other servers directly', {
-      hint: `omit --${given.replace(/[A-Z]/, '-$&').toLowerCase()}`,
+      hint: `omit ${given.flag}`,
     });
   const known = await readServerRecord(homes.up);
   if (known && name !== undefined && name !== known.name)
@@ -43,7 +42,7 @@ async function checkSameCluster(home: string, invitation: Invitation | undefined
     throw new UsageError(`${home} is a server of another cluster`, { hint: 'choose another --home' });
 }
 
-async function enrolServer(context: Context<JoinOptions>, homes: Homes, invitation: Invitation): Promise<void> {
+async function enrolServer(context: Context<StartOptions>, homes: Homes, invitation: Invitation): Promise<void> {
   const { options, io, clock } = context;
   const { checkHomeHasNoData, checkServerMachine, saveServerSecrets } = await loadServerAdministration();
   const { hostname, port } = new URL(invitation.url);

@@ -14,8 +14,8 @@ import { parseRelayOptions } from '../up/relay-options.js';
 import { recallStart } from '../up/saved-start.js';
 import { checkSavedBind, checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
-import type { JoinOptions } from '../up/up-options.js';
-import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
+import type { StartOptions } from '../up/up-options.js';
+import { listWantedPorts, serve, toNodeOptions } from '../up/up.js';
 import { type Stay, planStay, withAllocationHome } from './allocation.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
 import { parseJoinUrl, readInvitation } from './invitation.js';
@@ -23,10 +23,10 @@ import { joinAsServer } from './join-server.js';
 import { followCluster } from './move.js';
 
 /** `das join [URL [INVITATION]]`: runs a node of an existing cluster on this machine. */
-export const joinCluster = (given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> =>
+export const joinCluster = (given: Context<StartOptions>, url: string, all: readonly string[]): Promise<void> =>
   url ? withAllocationHome(given, (context) => joinInHome(context, url, all)) : joinInHome(given, url, all);
 
-async function joinInHome(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
+async function joinInHome(given: Context<StartOptions>, url: string, all: readonly string[]): Promise<void> {
   const homes = resolveHomes(given.options, given.io);
   const home = homes.join;
   const hasOnlyUrl = Boolean(url) && all[1] === undefined && given.options.invitationFile === undefined;
@@ -45,7 +45,7 @@ async function joinInHome(given: Context<JoinOptions>, url: string, all: readonl
   await checkStart(home, options.bind, listWantedPorts(context));
   if (invitation) await checkNotOwnCluster(homes, invitation.pin);
   if (invitation) await confirmOtherCluster(context, home, invitation);
-  const run = <T>(work: (own: Context<JoinOptions>) => Promise<T>): Promise<T> =>
+  const run = <T>(work: (own: Context<StartOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
   const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));
   if (options.supervised !== true) await prepareMachine(io, 'join');
@@ -69,12 +69,12 @@ function planPermit(env: Env): NodePermit {
   return { labels, slots: Math.min(Math.max(slots, availableParallelism()), limits.slotsMax) };
 }
 
-async function warnOfMissingView({ io, clock }: Context<JoinOptions>): Promise<void> {
+async function warnOfMissingView({ io, clock }: Context<StartOptions>): Promise<void> {
   const warning = hasSlots(io.env) ? await findCopyWarning(io.env, clock) : undefined;
   if (warning !== undefined) io.err(`warning: ${warning}`);
 }
 
-function warnOfUnusedSettings({ io, options }: Context<JoinOptions>, { role }: JoinedCluster): void {
+function warnOfUnusedSettings({ io, options }: Context<StartOptions>, { role }: JoinedCluster): void {
   if (readSecretSetting(io.env, 'DAS_DATABASE_URL'))
     io.err('warning: DAS_DATABASE_URL has no effect, because a node that joins has no store');
   if (role === 'worker' && options.port !== undefined)
@@ -82,30 +82,25 @@ function warnOfUnusedSettings({ io, options }: Context<JoinOptions>, { role }: J
 }
 
 async function serveJoinedNode(
-  context: Context<JoinOptions>,
+  context: Context<StartOptions>,
   home: string,
   joined: JoinedCluster,
   stay: Stay,
 ): Promise<void> {
-  const { options, io } = context;
-  const relay = parseRelayOptions(options);
+  const { io } = context;
   const start = (signal: AbortSignal) =>
     startCluster({
       home,
       nodes: [joined.name],
       joined,
-      bind: options.bind,
-      port: parseRestPort(context),
-      ...relay,
+      ...toNodeOptions(context),
       natsUrl: joined.brokerUrl,
       databaseUrl: 'none',
-      split: options.split,
       // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for
       // objects.
       env: { DAS_OBJECTS: 'remote', DAS_GOSSIP_LABEL: joined.gossipLabel, ...io.env, DAS_NATS_TOKEN: undefined },
       nodeEnv: () => stay.env,
       signal,
-      note: io.err,
     });
   await serve(context, 'join', start, stay.stopAt);
 }

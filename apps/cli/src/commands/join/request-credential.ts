@@ -6,7 +6,7 @@ import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { parseRelayOptions } from '../up/relay-options.js';
-import type { JoinOptions } from '../up/up-options.js';
+import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 
 /** Returns whether the cluster has refused the key of a node that it has removed. */
@@ -18,7 +18,7 @@ export const isRemovedKey = (thrown: unknown): boolean =>
  * @throws PinMismatchError; ProblemError; StartError if the cluster cannot be reached.
  */
 export function requestCredential(
-  { options, io, clock }: Context<JoinOptions>,
+  { options, io, clock }: Context<StartOptions>,
   invitation: Invitation,
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
   permit: NodePermit,

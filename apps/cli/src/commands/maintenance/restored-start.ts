@@ -2,6 +2,7 @@ import type { checkBackup } from '@das/store/backup';
 import type { SavedStart } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatShellWords } from '../../core/format.js';
+import { nameSetting, toArguments } from '../../core/saved-start.js';
 import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { isOwnAddress } from '../up/up-checks.js';
 
@@ -22,16 +23,18 @@ export async function suggestStart(context: Context, home: string, reach: Reach 
   if (reach === undefined)
     context.note('the backup has no address; if machines have joined, give das up the old --bind and DAS_TLS');
   else if (reach.omitted.length > 0)
-    context.note(`the backup lacks the values of ${reach.omitted.join(', ')}; set them again for the first start`);
+    context.note(
+      `the backup lacks the values of ${reach.omitted.map(nameSetting).join(', ')}; set them again for the first start`,
+    );
   const { bind, relayPort } = reach?.options ?? {};
   const hasMoved = bind !== undefined && !(await isOwnAddress(bind));
-  const variables = Object.entries(reach?.settings ?? {}).flatMap(([name, value]) =>
-    value ? `${name}=${formatShellWords([value])} ` : [],
-  );
+  const { DAS_TLS: tls, DAS_TLS_NAMES: names } = reach?.settings ?? {};
+  const variable = tls ? `DAS_TLS=${formatShellWords([tls])} ` : '';
   const flags = Object.entries({ '--bind': hasMoved ? 'ADDR' : bind, '--relay-port': relayPort }).flatMap(
     ([flag, value]) => (value === undefined ? [] : [flag, value]),
   );
-  const start = `start the cluster with \`${variables.join('')}${formatHomeCommand(context, home, 'up', ...flags)}\``;
+  if (names) flags.push(...(toArguments('DAS_TLS_NAMES', names) ?? []));
+  const start = `start the cluster with \`${variable}${formatHomeCommand(context, home, 'up', ...flags)}\``;
   if (!hasMoved) return start;
   return `this machine lacks the old address ${bind}, so ${start}, and run \`das join NEW_URL\` or \`das login NEW_URL\` on the other machines`;
 }

@@ -1,10 +1,10 @@
 import { findLocalAddress } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import type { UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 /** Checks the form of DAS_MQTT_URL, and that no option or setting chooses NATS too. @throws UsageError. */
-export function checkMqttChoice({ io, options }: Context<UpOptions>): void {
+export function checkMqttChoice({ io, options }: Context<StartOptions>): void {
   const url = io.env['DAS_MQTT_URL'];
   if (!url) return;
   if (!/^mqtts?:\/\/[^\s,/@?#]+$/.test(url) || !URL.canParse(url))
@@ -25,7 +25,7 @@ export function checkMqttChoice({ io, options }: Context<UpOptions>): void {
  * Returns the address for gossip if `das up` uses an MQTT broker. All machines that reach the broker can join, so they must also reach the
  * gossip port. Returns undefined if the options or the settings already decide the address.
  */
-export async function findGossipBind({ io, options }: Context<UpOptions>): Promise<string | undefined> {
+export async function findGossipBind({ io, options }: Context<StartOptions>): Promise<string | undefined> {
   const url = io.env['DAS_MQTT_URL'] ?? '';
   if (options.bind !== undefined || !URL.canParse(url)) return undefined;
   return findLocalAddress(new URL(url).hostname.replace(/^\[|\]$/g, ''), 1883);

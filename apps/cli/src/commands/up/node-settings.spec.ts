@@ -15,14 +15,20 @@ describe('options of nodes', () => {
       DAS_ALLOW_WRITE: '/usr/lib',
     }));
 
-  it.each(['DAS_TLS_KEY', 'DAS_NATS_CA', 'DAS_PG_BIN'])('include %s with an absolute path', (name) =>
+  it.each(['DAS_TLS_KEY', 'DAS_BROKER_CA', 'DAS_PG_BIN'])('include %s with an absolute path', (name) =>
     expect(toSettings({}, { [name]: 'tls/node.key' })).toMatchObject({ [name]: '/usr/tls/node.key' }),
   );
 
   it('name GPUs and variables, but no values', () => {
-    expect(toSettings({ gpus: '', env: ['HOME'] })).toMatchObject({ DAS_GPUS: 'none', DAS_SCRIPT_ENV: 'HOME' });
+    expect(toSettings({ gpuIds: '', env: ['HOME'] })).toMatchObject({ DAS_GPUS: 'none', DAS_SCRIPT_ENV: 'HOME' });
     expect(() => toSettings({ env: ['A=secret'] })).toThrow('takes no value');
     expect(() => toSettings({ env: ['MISSING'] })).toThrow('not set');
+  });
+
+  it('set the slots and the switches, and replace the variable of the shell', () => {
+    const settings = toSettings({ slots: '0', split: true }, { DAS_SLOTS: '4' });
+    expect(settings).toMatchObject({ DAS_SLOTS: '0', DAS_NODE_PROCESSES: 'split' });
+    for (const slots of ['many', '1025']) expect(() => toSettings({ slots })).toThrow(slots);
   });
 
   it.each(['/', 'missing'])('refuse %s', (path) =>

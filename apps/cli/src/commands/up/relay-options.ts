@@ -1,12 +1,12 @@
 import type { RelayChoices } from '@das/supervisor';
 import { createValueError } from '../../core/parse.js';
 import { parsePort } from './up-checks.js';
-import type { JoinOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 const neighboursMax = 16;
 
 /** Parses `--via` and `--relay-port`. @throws UsageError. */
-export const parseRelayOptions = ({ via, relayPort }: Pick<JoinOptions, 'via' | 'relayPort'>): RelayChoices => ({
+export const parseRelayOptions = ({ via, relayPort }: Pick<StartOptions, 'via' | 'relayPort'>): RelayChoices => ({
   via: via === undefined ? undefined : parseNeighbours(via),
   relayPort: parsePort(relayPort, '--relay-port'),
 });

@@ -5,7 +5,7 @@ import type { Context } from '../../context.js';
 import { formatCount, formatShellWords } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { isOwnAddress, parsePort } from './up-checks.js';
-import type { UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 const otherServers = ['DAS_NATS_URL', 'DAS_MQTT_URL', 'DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE'];
 
@@ -35,10 +35,10 @@ async function checkServerAddress(home: string, { name, address, members }: Serv
 
 /** Adds the address of a server machine to its options. @throws UsageError if they contradict what the other machines know. */
 export async function withServerOptions(
-  context: Context<UpOptions>,
+  context: Context<StartOptions>,
   home: string,
   record: ServerRecord,
-): Promise<Context<UpOptions>> {
+): Promise<Context<StartOptions>> {
   const { options, io } = context;
   await checkServerAddress(home, record);
   const fixed = [
@@ -58,7 +58,7 @@ export async function withServerOptions(
 }
 
 /** `das up --replicas 3` in a home that is not a server machine yet. Its jobs and files stay. */
-export async function convertHome(context: Context<UpOptions>, home: string): Promise<ServerRecord> {
+export async function convertHome(context: Context<StartOptions>, home: string): Promise<ServerRecord> {
   const { options, io, clock } = context;
   const address = checkServerOptions(context, options.bind);
   const copyObjects = async (url: string, folder: string): Promise<void> => {

@@ -1,8 +1,9 @@
 import { createTestFolder } from '@das/testing/folder';
 import { createContext } from '../../context.js';
 import type { ProcessIo } from '../../process-io.js';
+import { withNodeSettings } from './node-settings.js';
 import { recallStart, saveStart } from './saved-start.js';
-import type { UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 describe('the options and settings of a start', () => {
   let home: string;
@@ -13,25 +14,25 @@ describe('the options and settings of a start', () => {
     await start({ nodes: '2', split: true, detach: true }, env);
   });
 
-  async function start(options: UpOptions, env: ProcessIo['env'] = {}): Promise<[UpOptions, ProcessIo['env']]> {
+  async function start(options: StartOptions, env: ProcessIo['env'] = {}): Promise<[StartOptions, ProcessIo['env']]> {
     const io = { env, err: (line: string) => void notes.push(line) } as ProcessIo;
-    const context = await recallStart(createContext(io, options), 'up', home);
+    const context = await recallStart(withNodeSettings(createContext(io, options)), 'up', home);
     await saveStart(context, 'up', home);
     return [context.options, context.io.env];
   }
 
   it('apply again at the next start, with a note that shows no password', async () => {
     expect(await start({})).toEqual([
-      { nodes: '2', split: true },
-      { DAS_SLOTS: '4', DAS_DATABASE_URL: 'postgres://u:pw@h/d' },
+      { nodes: '2' },
+      { DAS_NODE_PROCESSES: 'split', DAS_SLOTS: '4', DAS_DATABASE_URL: 'postgres://u:pw@h/d' },
     ]);
-    expect(notes).toEqual([expect.stringContaining(': --nodes 2 --split DAS_SLOTS=4 DAS_DATABASE_URL=… (')]);
+    expect(notes).toEqual([expect.stringContaining(': --nodes 2 --slots 4 DAS_DATABASE_URL=… --split (')]);
   });
 
   it('are replaced by given values, and an empty variable is forgotten', async () => {
     await start({ nodes: '5' }, { DAS_SLOTS: '1', DAS_DATABASE_URL: '' });
     expect(notes).toEqual([expect.stringContaining(': --split (')]);
-    expect(await start({})).toEqual([{ nodes: '5', split: true }, { DAS_SLOTS: '1' }]);
+    expect(await start({})).toEqual([{ nodes: '5' }, { DAS_NODE_PROCESSES: 'split', DAS_SLOTS: '1' }]);
   });
 
   it('cause a warning and are not saved if their name is unknown', async () => {

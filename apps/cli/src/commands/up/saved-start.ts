@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { savedOptionsSchema } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type SavedStart, getAuthorityFile, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
@@ -60,17 +61,9 @@ export async function noteNewAddress({ options, io, note }: Context<StartOptions
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */
-export async function saveStart(
-  context: Context<StartOptions & SavedStart['options']>,
-  command: Command,
-  home: string,
-): Promise<void> {
+export async function saveStart(context: Context<StartOptions>, command: Command, home: string): Promise<void> {
   const { options, io } = context;
-  const { nodes, name, bind, split, via, relayPort } = options;
-  const start = {
-    options: { nodes, name, bind, split: split || undefined, via, relayPort },
-    settings: selectSettings(io.env),
-  };
+  const start = { options: savedOptionsSchema.parse(options), settings: selectSettings(io.env) };
   await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>
     context.note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
   );

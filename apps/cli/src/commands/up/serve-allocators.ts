@@ -4,10 +4,10 @@ import { type Cluster, readHomeCa } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { formatJoinCommand } from '../../output/cluster/join-command.js';
-import type { UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 /** Runs the allocators of the home until the signal. */
-export function serveAllocators(context: Context<UpOptions>, cluster: Cluster, stop: AbortSignal): Promise<void> {
+export function serveAllocators(context: Context<StartOptions>, cluster: Cluster, stop: AbortSignal): Promise<void> {
   const { options, io, clock } = context;
   const { home } = cluster;
   const host: slurm.AllocatorHost = {

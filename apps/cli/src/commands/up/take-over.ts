@@ -6,7 +6,7 @@ import { selectSettings } from '../../core/saved-start.js';
 import { stopSupervisor } from '../down.js';
 import { cancelIdleStop, countJobs, stopsWhenIdle } from './idle-stop.js';
 import { printDetachedCluster } from './up-detached.js';
-import type { UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 /** Options of `das up` that do not change the nodes. */
 const neutralOptions = ['home', 'json', 'detach', 'yes'];
@@ -17,7 +17,7 @@ const neutralOptions = ['home', 'json', 'detach', 'yes'];
  * Returns true if the cluster keeps running.
  * @throws UsageError if the cluster is busy and the options require a restart. Nothing has changed then.
  */
-export async function takeOverCluster(context: Context<UpOptions>, home: string): Promise<boolean> {
+export async function takeOverCluster(context: Context<StartOptions>, home: string): Promise<boolean> {
   const [supervisor, state] = [await findSupervisor(home), await readState(home)];
   if (supervisor === undefined || state === undefined || !(await stopsWhenIdle(home, supervisor.pid))) return false;
   const { open } = await countJobs(await context.createClient());
@@ -35,7 +35,7 @@ export async function takeOverCluster(context: Context<UpOptions>, home: string)
   return true;
 }
 
-async function changesNodes({ options, io }: Context<UpOptions>, home: string): Promise<boolean> {
+async function changesNodes({ options, io }: Context<StartOptions>, home: string): Promise<boolean> {
   const saved = (await readHomeRecord(home)).up?.settings ?? {};
   const hasOptions = Object.keys(options).some((name) => !neutralOptions.includes(name));
   return hasOptions || !isDeepStrictEqual(selectSettings({ ...saved, ...io.env }), saved);

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { startFields } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { CredentialError } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
@@ -11,16 +12,16 @@ import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
-import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 /** Starts this command again as a background process, and prints the cluster when it is ready. */
-export async function startDetached(context: Context<UpOptions>, home: string): Promise<void> {
+export async function startDetached(context: Context<StartOptions>, home: string): Promise<void> {
   const args = ['up', '--home', home, ...createFlags(context.options)];
   await printDetachedCluster(context, home, await startSupervisor(context, home, args));
 }
 
 /** Starts `das join` again as a background process, and prints the node when it has joined. */
-export async function joinDetached(context: Context<JoinOptions>, homes: Homes): Promise<void> {
+export async function joinDetached(context: Context<StartOptions>, homes: Homes): Promise<void> {
   const args = ['join', '--home', homes.up, ...createFlags(context.options)];
   const { nodes } = await startSupervisor(context, homes.join, args);
   const node = { home: homes.join, nodes };
@@ -66,7 +67,7 @@ export async function startSupervisor(context: Context, home: string, args: read
 
 /** Prints a cluster that runs in the background. */
 export async function printDetachedCluster(
-  context: Context<UpOptions>,
+  context: Context<StartOptions>,
   home: string,
   state: ClusterState,
 ): Promise<void> {
@@ -84,26 +85,12 @@ export async function printDetachedCluster(
   );
 }
 
-function createFlags(options: UpOptions & JoinOptions): string[] {
-  const given = Object.entries({
-    '--nodes': options.nodes,
-    '--name': options.name,
-    '--idle-exit': options.idleExit,
-    '--time-limit': options.timeLimit,
-    '--drain-time': options.drainTime,
-    '--via': options.via,
-    '--bind': options.bind,
-    '--port': options.port,
-    '--nats-port': options.natsPort,
-    '--relay-port': options.relayPort,
-  });
-  const flags = given.flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
-  return [
-    // This process has already added the options and settings of the last start.
-    '--reset',
-    ...flags,
-    ...(options.split === true ? ['--split'] : []),
-  ];
+/** Returns the flags of the background process. It inherits the settings, and this process has added those of the last start. */
+function createFlags(options: StartOptions): string[] {
+  const passed = startFields.filter(
+    ({ name, scope }) => (scope === 'run' || scope === 'home') && options[name] !== undefined,
+  );
+  return ['--reset', ...passed.map(({ name, flag }) => `${flag}=${String(options[name])}`)];
 }
 
 const stamp = /^\S+Z {2}/gm;

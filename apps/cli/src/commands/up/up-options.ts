@@ -1,36 +1,25 @@
-import type { LifetimeOptions } from '../../core/lifetime.js';
-import type { ConfirmOptions } from '../safety/confirm-loss.js';
+import { type StartCommand, type StartValues, findStartHelp, startFields } from '@das/contracts';
+import { type Command, Option } from 'commander';
+import { collect } from '../../job-options.js';
+import { type ConfirmOptions, yesOption } from '../safety/confirm-loss.js';
 
-/** Options of both commands that start nodes. */
-export interface StartOptions extends ConfirmOptions {
-  readonly bind?: string | undefined;
-  readonly port?: string;
-  readonly relayPort?: string | undefined;
-  readonly gpus?: string;
-  readonly split?: boolean | undefined;
-  /** Names of the variables that all jobs get. */
-  readonly env?: readonly string[];
-  readonly tlsName?: readonly string[];
-  readonly allowRead?: readonly string[];
-  readonly allowWrite?: readonly string[];
-  /** Ignores the options and settings of the last start. */
-  readonly reset?: boolean;
-  readonly detach?: boolean;
-  /** True in the background process that `--detach` or systemd starts. */
-  readonly supervised?: boolean;
-  /** Only for `das join`. */
-  readonly outboundOnly?: boolean;
+/** Options of `das up` and `das join`. */
+export type StartOptions = StartValues & ConfirmOptions;
+
+/** Returns the options of a command that starts nodes. */
+export function createStartOptions(command: StartCommand): Option[] {
+  return startFields.flatMap((field) => {
+    const { flag, value, isList, choices, conflicts = [] } = field;
+    const help = findStartHelp(field, command);
+    if (help === undefined) return [];
+    const option = new Option(value ? `${flag} <${value}>` : flag, isList ? `${help}; can be repeated` : help);
+    if (isList) option.argParser(collect);
+    if (choices) option.choices(choices);
+    return option.conflicts([...conflicts]).hideHelp(help === '');
+  });
 }
-export interface UpOptions extends StartOptions {
-  readonly nodes?: string | undefined;
-  readonly natsPort?: string;
-  readonly replicas?: string;
-  /** True if another command has started the cluster because none was running. */
-  readonly stopWhenIdle?: boolean;
-}
-export interface JoinOptions extends StartOptions, LifetimeOptions {
-  readonly invitationFile?: string;
-  readonly server?: boolean;
-  readonly via?: string | undefined;
-  readonly name?: string | undefined;
+
+export function addStartOptions(command: Command, name: StartCommand): Command {
+  for (const option of createStartOptions(name)) command.addOption(option);
+  return command.option(...yesOption);
 }

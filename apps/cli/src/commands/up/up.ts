@@ -4,6 +4,7 @@ import { withTimeout } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
 import {
   type Cluster,
+  type ClusterOptions,
   StartAbortedError,
   checkHomeIsFree,
   readServerRecord,
@@ -29,14 +30,14 @@ import { serveAllocators } from './serve-allocators.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkSavedBind, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
-import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';
+import type { StartOptions } from './up-options.js';
 
 const nodesMax = 64;
 /** Time for which a stop waits for Slurm (ms). */
 const cancelAllocationsMs = 15_000;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
-export async function runCluster(typed: Context<UpOptions>): Promise<void> {
+export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   const given = withNodeSettings(typed);
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   // The takeover stops an idle cluster, so invalid values are refused before it.
@@ -64,7 +65,7 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   await serveNodes(context, home, count, servers);
 }
 
-function parseNodeCount({ nodes = '1' }: UpOptions): number {
+function parseNodeCount({ nodes = '1' }: StartOptions): number {
   const count = parseInteger(nodes, '--nodes', 1);
   if (count <= nodesMax) return count;
   throw new UsageError(`${count} nodes are too many for one machine`, {
@@ -74,23 +75,31 @@ function parseNodeCount({ nodes = '1' }: UpOptions): number {
 }
 
 /** Returns the ports that the options select. */
-export const listWantedPorts = ({ options, io }: Context<UpOptions>): WantedPort[] => [
+export const listWantedPorts = ({ options, io }: Context<StartOptions>): WantedPort[] => [
   selectRestPorts(options.port, io.env, parseNodeCount(options)),
   { option: '--nats-port', text: options.natsPort, count: 1 },
   { option: '--relay-port', text: options.relayPort, count: 1 },
 ];
 
-/** Returns the REST port of the first node, if the user has chosen it. */
-export function parseRestPort({ options, io }: Context<StartOptions>): number | undefined {
+type NodeOptions = Pick<ClusterOptions, 'bind' | 'port' | 'via' | 'relayPort' | 'split' | 'note'>;
+
+/** Returns the part of a start that is the same for `das up` and `das join`. */
+export function toNodeOptions({ options, io }: Context<StartOptions>): NodeOptions {
   const { text, option } = selectRestPorts(options.port, io.env, 1);
-  return parsePort(text, option);
+  const split = io.env['DAS_NODE_PROCESSES'] === 'split';
+  return { bind: options.bind, port: parsePort(text, option), ...parseRelayOptions(options), split, note: io.err };
 }
 
 /** The nodes of a machine that has joined as a server are named after it. */
 const createNodeName = (first: string, index: number): string =>
   index === 0 ? first : `${first === 'node-1' ? 'node' : first}-${index + 1}`;
 
-function serveNodes(context: Context<UpOptions>, home: string, count: number, servers?: ServerRecord): Promise<void> {
+function serveNodes(
+  context: Context<StartOptions>,
+  home: string,
+  count: number,
+  servers?: ServerRecord,
+): Promise<void> {
   const { options, io } = context;
   const { env } = io;
   return serve(context, 'up', async (signal) =>
@@ -98,25 +107,21 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number, se
       home,
       nodes: Array.from({ length: count }, (_, index) => createNodeName(servers?.name ?? 'node-1', index)),
       servers,
-      bind: options.bind,
-      port: parseRestPort(context),
+      ...toNodeOptions(context),
       gossipBind: await findGossipBind(context),
       natsPort: parsePort(options.natsPort, '--nats-port'),
-      ...parseRelayOptions(options),
       natsUrl: env['DAS_NATS_URL'] || undefined,
       databaseUrl: readSecretSetting(env, 'DAS_DATABASE_URL'),
       token: env['DAS_TOKEN'] || undefined,
-      split: options.split === true || env['DAS_NODE_PROCESSES'] === 'split',
       env,
       signal,
-      note: io.err,
     }),
   );
 }
 
 /** Starts the nodes, prints their addresses, and stops them after an interrupt or at `stopAt` (ms since 1970). */
 export async function serve(
-  context: Context<UpOptions | JoinOptions>,
+  context: Context<StartOptions>,
   command: 'up' | 'join',
   start: (signal: AbortSignal) => Promise<Cluster>,
   stopAt?: number,

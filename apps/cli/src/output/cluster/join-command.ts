@@ -24,7 +24,7 @@ export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: st
   const host = toOutsideHost(bind ?? '0.0.0.0');
   const url = bind === undefined ? rest : `https://${formatAddress(host, new URL(rest).port || 443)}`;
   const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
-  const variables = ['DAS_MQTT_USER', 'DAS_MQTT_CA', 'DAS_NATS_CA'].flatMap((name) =>
+  const variables = ['DAS_MQTT_USER', 'DAS_BROKER_CA'].flatMap((name) =>
     settings[name] ? `${name}=${formatShellWords([settings[name]])} ` : [],
   );
   const command = `${variables.join('')}das join ${url} -${via}`;

@@ -56,7 +56,7 @@ function checkNetwork({ nodes }: CheckedFacts): Flaw[] {
   return nodes.flatMap(({ node, address, unreachable = [], silent = [], hasNamesake = false }) => [
     hasNamesake && {
       isFault: true,
-      says: `two nodes have the name ${node}; stop one, and start it with another --name or DAS_NODE`,
+      says: `two nodes have the name ${node}; stop one, and start it with another --name`,
     },
     silent.length > 0 && {
       says: `${node} gets no reply over UDP from ${silent.join(', ')}; open their gossip ports for UDP`,
@@ -138,7 +138,7 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
       says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower job-retention with das config set`,
     },
     stores.length * poolSize > connectionsMax && {
-      says: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections, or lower DAS_DATABASE_POOL`,
+      says: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections`,
     },
   ];
 }
