@@ -37,7 +37,9 @@ const allVariables = listWords(`${product} ${tooling}`, variables);
 const productVariables = listWords(product, variables);
 /** The settings of nodes, the variables of clients and of Compose, and those that items get. */
 const documented = listWords(
-  [reference, ...['docs/reference/settings.md', 'docs/reference/scripts.md', 'docker-compose.yml'].map(read)].join(' '),
+  [reference, ...['docs/reference/settings.md', 'docs/reference/commands.md', 'docker-compose.yml'].map(read)].join(
+    ' ',
+  ),
   variables,
 );
 const productSegments = listWords(`${product} ${files.join(' ')}`, segments);

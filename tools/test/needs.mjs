@@ -80,7 +80,7 @@ export const table = {
   make: { programs: ['make'], apt: ['make'] },
   locales: { programs: ['localedef'], paths: ['/usr/share/i18n/locales/sv_SE'], apt: ['locales'] },
   genomics: { programs: ['minimap2', 'samtools'], apt: ['minimap2', 'samtools'] },
-  make: { programs: ['make'], apt: ['make'] },
+  snakemake: { programs: ['snakemake'], apt: ['snakemake'] },
   pip: { paths: toModules('pip'), apt: ['python3-pip'] },
   pillow: { paths: toModules('PIL'), apt: ['python3-pil'] },
   pandas: { paths: toModules('pandas'), apt: ['python3-pandas'] },

@@ -8,7 +8,7 @@ needs('python');
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   const text = readPage('README.md');
   // The first command of the page starts the cluster.
-  const openTerminal = machineForTests(/^\.\/(das run .*)/m.exec(text)![1]);
+  const openTerminal = machineForTests(`ln -s $CLONE/examples && ${/^\.\/(das run .*)/m.exec(text)![1]}`);
 
   it('README.md', async () => {
     const { folder, shell } = openTerminal();

@@ -2,6 +2,6 @@
 import { needs } from '@das/testing/run';
 import { asksForPackages, describeGuides } from './guides.js';
 
-needs('dask', 'genomics', 'make', 'pandas', 'pillow', 'scikit-learn');
+needs('dask', 'genomics', 'pandas', 'pillow', 'scikit-learn');
 
 describeGuides(asksForPackages);
