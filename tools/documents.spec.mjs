@@ -56,3 +56,12 @@ it('every document and section that a comment names exists', () => {
   );
   assert.deepEqual(missing, []);
 });
+
+it('the pages have at most 60,000 words, without the decision records and the generated references', () => {
+  const texts = listFiles('*.md', ':!docs/adr').map(read);
+  const written = texts
+    .filter((text) => !text.startsWith('<!-- Do not edit:'))
+    .map((text) => text.replaceAll(/<!-- generated:[^]*?<!-- end of generated text -->/g, ''));
+  const words = written.join(' ').match(/\S+/g).length;
+  assert.ok(words <= 60_000, `The pages have ${words} words. Remove as much as you add.`);
+});
