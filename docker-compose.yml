@@ -67,7 +67,7 @@ services:
     image: das-node
     build: { context: ., dockerfile: infra/Dockerfile }
     network_mode: none
-    command: das setup --out /setup --control node-1,node-2,node-3 --bus bus --database db
+    command: das cluster setup --out /setup --control node-1,node-2,node-3 --bus bus --database db
     volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus', 'db-setup:/setup/db']
     healthcheck: { disable: true }
 

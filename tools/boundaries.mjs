@@ -295,11 +295,12 @@ export const folders = {
   'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
   'apps/cli': {
     core: [],
+    tree: [],
     client: ['core'],
     input: ['core', 'client'],
     output: ['core', 'client'],
     download: ['core'],
-    completion: [],
+    completion: ['tree'],
     modes: ['core', 'client', 'input', 'output'],
     commands: ['core', 'client', 'download', 'input', 'modes', 'output'],
   },

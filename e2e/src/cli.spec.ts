@@ -119,7 +119,7 @@ describe('das', () => {
   it('shows jobs, nodes and the leader, and prints JSON for programs', async () => {
     expect((await das(['nodes'])).stdout).toContain('node-2');
     expect(JSON.parse((await das(['nodes', '--json'])).stdout)).toBeDefined();
-    expect((await das(['leader'])).stdout).toMatch(/node-\d/);
+    expect((await das(['status'])).stdout).toMatch(/^leader +node-\d/m);
     await file('hello.py', 'def map(n):\n    print("hello", n)\n    return n\n');
     const id = readJobId(await das(['run', 'hello.py', '--range', '0:2']));
     expect((await das(['jobs'])).stdout).toContain('hello.py');

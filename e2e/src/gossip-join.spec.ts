@@ -17,7 +17,7 @@ afterAll(() => machines.remove());
 
 /** Returns the members that the node on a machine reports, in the form `{ name: [state, ip] }`. */
 async function readMembers(space: string): Promise<Record<string, [string, string]>> {
-  const command = machines.on(space, ['members', '--json']);
+  const command = machines.on(space, ['nodes', '--wide', '--json']);
   await command.ended;
   const { members } = JSON.parse(command.out()) as MembersView;
   return Object.fromEntries(members.map(({ node, state, address }) => [node, [state, address.split(':')[0] ?? '']]));

@@ -454,7 +454,7 @@ describe('--resume in a sandbox', () => {
       2,
       -1,
     ]);
-    expect((await das('delete', old.id, '--yes')).code).toBe(0);
+    expect((await das('job', 'delete', old.id, '--yes')).code).toBe(0);
     expect((await das('files', id, '--output-dir', 'later/{#}')).code).toBe(0);
     for (const [n, line] of lines.entries()) {
       const [item, token] = line.startsWith('[') ? (JSON.parse(line) as string[]) : [];

@@ -118,7 +118,7 @@ describe('the files that a script writes', () => {
     ];
     const id = await succeed(...run, '--output-dir', 'small');
     const job = await succeed(...run, '--resume', '--output-dir', 'reused');
-    expect((await das('delete', id, '--yes')).code).toBe(0);
+    expect((await das('job', 'delete', id, '--yes')).code).toBe(0);
     expect(await readFile(join(folder, 'reused/2.txt'), 'utf8')).toBe('file 2\n');
     const node = running.node(2);
     const { sha256, bytes, pack } = (await node.call(api.listFiles, { job })).files[3] as OutputFile;
@@ -150,10 +150,10 @@ describe('the files that a script writes', () => {
   it('are deleted with their job, after its retries', async () => {
     const id = await succeed('run', '--command', 'echo new > {}.txt', '--range', '0:1', '--output-dir', 'deleted');
     const retry = await succeed('retry', id, '--all', '--output-dir', 'deleted', '--overwrite');
-    const { code, stderr } = await das('delete', id, '--yes');
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`das delete ${retry}`)]);
+    const { code, stderr } = await das('job', 'delete', id, '--yes');
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`das job delete ${retry}`)]);
     expect((await requestOverBus(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
-    expect((await das('delete', id, '--yes')).code).toBe(0);
+    expect((await das('job', 'delete', id, '--yes')).code).toBe(0);
     expect((await running.node(2).raw(`/v1/jobs/${id}/files`)).status).toBe(404);
   });
 

@@ -68,7 +68,7 @@ describe('--resume in place', () => {
     await resume('a b c d', 'out/a has changed');
     await change('rm out/c');
     const job = await resume('a b c d', 'out/c is missing');
-    await shell('project', `das delete ${job} --yes`);
+    await shell('project', `das job delete ${job} --yes`);
     await resume('a b c d', 'all items run');
   });
 

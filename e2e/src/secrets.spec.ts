@@ -129,7 +129,7 @@ describe('the value of a variable', () => {
   it('is hidden in the stack of a running item', async () => {
     const id = (await run('das run slow.py --range 7:8 --env API_KEY --node node-1 --detach')).stdout.trim();
     const stack = await until('the item sleeps', async () => {
-      const { stdout } = await run(`das stack ${id} 0`);
+      const { stdout } = await run(`das job stack ${id} 0`);
       return stdout.includes('sleep') && stdout;
     });
     const stdout = stack + (await run(`das job ${id}`)).stdout;

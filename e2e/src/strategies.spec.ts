@@ -69,8 +69,7 @@ describe('raft without a majority', () => {
     );
     expect(blocked).toContain('no leader: 2 of 3 voters (node-1, node-2, node-3) are needed, 1 agreed');
     for (const name of [leader, second]) expect(blocked).toContain(`${name} does not answer`);
-    expect(await das(running, rest, 'leader')).toContain('no leader: 2 of 3 voters');
-    expect(await das(running, rest, 'status', 1)).toContain('does not answer');
+    expect(await das(running, rest, 'status', 1)).toMatch(/no leader: 2 of 3 voters.*does not answer/s);
     const ready = (await (await rest.raw('/health/ready')).json()) as { reasons: string[] };
     expect(ready.reasons.join()).toContain('no leader: 2 of 3 voters');
     await running.cluster.getNode(second).restart();

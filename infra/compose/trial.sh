@@ -14,7 +14,7 @@ fail() { echo "failed: $*" >&2 && exit 1; }
 das() { docker compose run --rm -T das "$@" < /dev/null; }
 start() { docker compose up --wait --no-build "$@"; }
 restart() { docker compose restart --no-deps "$1" && start --no-deps --no-recreate "$1"; }
-list_workers() { das members | awk '$1 !~ /^node-/ && / alive / { print $1 }' | sort; }
+list_workers() { das nodes --wide | awk '$1 !~ /^node-/ && / alive / { print $1 }' | sort; }
 
 # Runs the arguments while a job runs. The job must return each result once, in order.
 during_job() {

@@ -44,7 +44,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The gossip of {{ $labels.node }} is unhealthy
-          description: The machine is overloaded, or its network loses packets. `das members --wide` shows the round-trip times.
+          description: The machine is overloaded, or its network loses packets. `das nodes --wide` shows the round-trip times.
       - alert: DasErrorsLogged
         expr: sum by (node, service) (increase(das_log_messages_total{level="error"}[10m])) > 5
         labels: { severity: warning }

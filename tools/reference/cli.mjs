@@ -1,16 +1,12 @@
 // Generates docs/reference/cli.md from the declarations of the commands.
 import { buildProgram } from '../../apps/cli/dist/program.js';
+import { getPath, listBelow } from '../../apps/cli/dist/tree/command-tree.js';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
 import { formatSentence, joinBlocks } from './markdown.mjs';
 
-const getPath = (command) => (command.parent ? `${getPath(command.parent)} ${command.name()}` : command.name());
-const formatLink = (command) => `[\`${getPath(command)}\`](#${toAnchor(getPath(command))})`;
+const formatPath = (command) => `das ${getPath(command)}`;
+const formatLink = (command) => `[\`${formatPath(command)}\`](#${toAnchor(formatPath(command))})`;
 const listOptions = (command) => command.options.filter((option) => !option.hidden);
-
-function listCommands(parent) {
-  const visible = parent.createHelp().visibleCommands(parent);
-  return parent.commands.filter((one) => visible.includes(one)).flatMap((one) => [one, ...listCommands(one)]);
-}
 
 const formatOption = (command, option) =>
   `- \`${option.flags}\`: ${formatSentence(command.createHelp().optionDescription(option))}`;
@@ -46,7 +42,7 @@ function formatCommand(command, _index, commands) {
   const help = command.createHelp();
   const epilogue = readEpilogue(command);
   return [
-    `${command.parent.parent ? '###' : '##'} ${getPath(command)}`,
+    `${command.parent.parent ? '###' : '##'} ${formatPath(command)}`,
     formatSentence(command.description()),
     `\`\`\`text\n${help.commandUsage(command)}\n\`\`\``,
     help
@@ -61,17 +57,17 @@ function formatCommand(command, _index, commands) {
 /** Returns the page. */
 export function formatCli() {
   const program = buildProgram({}, '0');
-  const commands = listCommands(program);
+  const commands = listBelow(program);
   const rows = commands
     .filter((command) => command.parent === program)
     .map((command) => {
       const purpose = formatSentence(command.summary() || command.description());
-      return `| ${formatLink(command)} | ${purpose.replaceAll('|', '\\|')} |`;
+      return `| ${command.helpGroup().replace(':', '')} | ${formatLink(command)} | ${purpose.replaceAll('|', '\\|')} |`;
     });
   return joinBlocks(
     '# Command line',
     '`das COMMAND --help` prints the same descriptions as this page.',
-    ['| command | purpose |', '| --- | --- |', ...rows].join('\n'),
+    ['| group | command | purpose |', '| --- | --- | --- |', ...rows].join('\n'),
     '## Options of all commands',
     listOptions(program)
       .map((option) => formatOption(program, option))

@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 
 /** Defines the commands for logins and tokens. */
@@ -17,10 +16,6 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('logout')
     .description('forget the login; its token stays valid')
     .action(bound(async () => (await loadLogin()).logOut));
-  program
-    .command('whoami')
-    .description('show the cluster that commands use, your user and your scopes')
-    .action(bound(async () => (await loadLogin()).printCaller));
   const token = program.command('token').description('manage the tokens of users');
   token
     .command('create <user>')
@@ -39,11 +34,4 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('revoke <id>')
     .description('make a token invalid, with its sessions and its certificate')
     .action(bound(async () => (await loadTokens()).revokeToken));
-  program
-    .command('authority')
-    .description('manage the keys that issue all credentials')
-    .command('rotate')
-    .description('replace all secrets of a stopped cluster; jobs stay, machines join again, and users need new tokens')
-    .option(...yesOption)
-    .action(bound(async () => (await import('./commands/maintenance/rotate.js')).rotateSecrets));
 }

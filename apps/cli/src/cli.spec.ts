@@ -144,7 +144,7 @@ describe('das', () => {
     [['run', 'job.py', '--range', '0:1', '--header', 'off'], /--header requires --input/],
     [['run', 'job.py', '--what'], /unknown option '--what'/],
     [['run'], /no script or command specified/],
-    [['set', 'last', 'rate=5'], /field: rate/],
+    [['job', 'set', 'last', 'rate=5'], /field: rate/],
     [['fly'], /unknown command/],
     [['up', '--nodes', '0'], /--nodes/],
     [['up', '--detach', '--nodes', '0'], /--nodes/],
@@ -258,12 +258,12 @@ describe('das', () => {
   });
 
   it('prints the past events of a running job, and all events of an ended one', async () => {
-    expect((await das(['events', 'j-1'])).out.trim().split('\n')).toEqual([
+    expect((await das(['job', 'events', 'j-1'])).out.trim().split('\n')).toEqual([
       '1970-01-01T00:00:00.001Z  j-1  progress  1/3 items (33 %), 2 running, ETA 0.9 s',
       '1970-01-01T00:00:00.002Z  j-1  state     succeeded',
     ]);
     routes['GET /v1/jobs/j-1/events?follow=0'] = (_, response) => response.end(sse(progress));
     routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('running')));
-    expect(JSON.parse((await das(['events', 'j-1', '--json'])).out)).toEqual(progress);
+    expect(JSON.parse((await das(['job', 'events', 'j-1', '--json'])).out)).toEqual(progress);
   });
 });

@@ -5,14 +5,17 @@ import type { FieldFlag } from './core/cli-errors.js';
 import { formatError, toExitCode, exitCodes } from './errors.js';
 import { buildProgram } from './program.js';
 import type { ProcessIo } from './process-io.js';
+import { formatOverview, getPath } from './tree/command-tree.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
   let ownFields: readonly FieldFlag[] = [];
   try {
-    await buildProgram(io, softwareVersion)
+    const program = buildProgram(io, softwareVersion);
+    if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
+    await program
       .hook('preAction', (_, command) => {
-        if (command.name() === 'set') ownFields = changeNames;
+        if (getPath(command) === 'job set') ownFields = changeNames;
       })
       .parseAsync(args, { from: 'user' });
     return exitCodes.succeeded;

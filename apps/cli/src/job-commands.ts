@@ -1,8 +1,7 @@
 import { jobStateSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
 import { suggest } from './completion/command-table.js';
-import { changesHelp, suggestPause } from './core/changes.js';
-import { UsageError } from './core/parse.js';
+import { changesHelp } from './core/changes.js';
 import { yesOption } from './commands/safety/confirm-loss.js';
 import type { Bind } from './context.js';
 import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
@@ -24,20 +23,6 @@ export function addJobCommands(program: Command, bound: Bind): void {
     )
     .option('--last <n>', 'maximum number of jobs, 1 to 1000', '20')
     .action(bound(async () => (await import('./commands/jobs.js')).printJobs));
-  program
-    .command('job <id>')
-    .description('show a job; the ID `last` means the newest job')
-    .option('--report', 'show how the job used its slots, and what would make the job faster')
-    .action(bound(async () => (await import('./commands/jobs.js')).printJob));
-  program
-    .command('logs <id>')
-    .description('print what the script of a job printed')
-    .option('-f, --follow', 'continue until the job ends')
-    .action(bound(async () => (await import('./commands/jobs.js')).printLogs));
-  program
-    .command('failures <id>')
-    .description('show why items of a job failed; --json prints every failed item with its input')
-    .action(bound(async () => (await import('./commands/failures.js')).printFailures));
   program
     .command('results <id>')
     .summary('print the result of a job, after its end')
@@ -63,42 +48,60 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .option('--overwrite', overwriteHelp)
     .action(bound(async () => (await import('./commands/files.js')).fetchFiles));
   program
-    .command('events <id>')
-    .description('print the events of a job')
+    .command('logs <id>')
+    .description('print what the script of a job printed')
     .option('-f, --follow', 'continue until the job ends')
-    .action(bound(async () => (await import('./commands/jobs.js')).printEvents));
+    .action(bound(async () => (await import('./commands/jobs.js')).printLogs));
   program
-    .command('stack <id> [item]')
-    .description('show where a running item is now; by default the oldest')
-    .action(bound(async () => (await import('./commands/jobs.js')).printStack));
-  program
-    .command('serve-files <id> <workspace>', { hidden: true })
-    .description('answer the nodes that run a job on a copy; das and the Python client start this command')
-    .action(bound(async () => (await import('./commands/serve-files.js')).serveFiles));
-  addChangeCommands(program, bound);
-}
-
-function addChangeCommands(program: Command, bound: Bind): void {
-  program
-    .command('set <id> <name=value...>')
-    .description('change options of a running job, pause it or resume it')
-    .addHelpText('after', changesHelp)
-    .action(bound(async () => (await import('./commands/jobs.js')).setOptions));
-  addPauseHints(program);
+    .command('failures <id>')
+    .description('show why items of a job failed; --json prints every failed item with its input')
+    .action(bound(async () => (await import('./commands/failures.js')).printFailures));
   program
     .command('cancel <id>')
     .description('cancel a job')
     .action(bound(async () => (await import('./commands/jobs.js')).cancel));
   program
+    .command('serve-files <id> <workspace>', { hidden: true })
+    .description('answer the nodes that run a job on a copy; das and the Python client start this command')
+    .action(bound(async () => (await import('./commands/serve-files.js')).serveFiles));
+  addJobGroup(program, bound);
+}
+
+function addJobGroup(program: Command, bound: Bind): void {
+  const load = () => import('./commands/jobs.js');
+  const job = program
+    .command('job')
+    .description('show, change, pause or delete one job; the ID `last` means the newest');
+  job
+    .command('show <id>', { isDefault: true })
+    .description('show a job; `das job ID` does the same')
+    .option('--report', 'show how the job used its slots, and what would make the job faster')
+    .action(bound(async () => (await load()).printJob));
+  job
+    .command('events <id>')
+    .description('print the events of a job')
+    .option('-f, --follow', 'continue until the job ends')
+    .action(bound(async () => (await load()).printEvents));
+  job
+    .command('stack <id> [item]')
+    .description('show where a running item is now; by default the oldest')
+    .action(bound(async () => (await load()).printStack));
+  job
+    .command('set <id> <name=value...>')
+    .description('change options of a running job')
+    .addHelpText('after', changesHelp)
+    .action(bound(async () => (await load()).setOptions));
+  job
+    .command('pause <id>')
+    .description('start no new work of a job; running work continues')
+    .action(bound(async () => (await load()).pauseJob));
+  job
+    .command('resume <id>')
+    .description('continue a paused job, with the concurrency that it had')
+    .action(bound(async () => (await load()).resumeJob));
+  job
     .command('delete <id>')
     .description('delete an ended job with its results and files')
     .option(...yesOption)
-    .action(bound(async () => (await import('./commands/jobs.js')).deleteJob));
-}
-
-function addPauseHints(program: Command): void {
-  for (const word of ['pause', 'resume'])
-    program.command(`${word} [ids...]`, { hidden: true }).action(([job = 'ID']: string[]) => {
-      throw new UsageError(`das has no command ${word}`, suggestPause(job, word));
-    });
+    .action(bound(async () => (await load()).deleteJob));
 }

@@ -34,7 +34,7 @@ describe('the output for a job with a hook', () => {
       `job j-1 succeeded in 1.2 s: 3 items\nwarning: on_success failed; the outcome of the job does not change\n${sink}`,
     );
     expect((await stub.das(['job', 'j-1'])).out).toContain(`\nhook failed\n${sink}`);
-    const events = (await stub.das(['events', 'j-1'])).out;
+    const events = (await stub.das(['job', 'events', 'j-1'])).out;
     expect(events).toContain("succeeded; its hook failed: on_success failed: KeyError: 'sink'");
   });
 

@@ -37,7 +37,7 @@ const keys: KeysView = {
   ],
 };
 
-describe('das members and das gossip keys', () => {
+describe('das nodes --wide and das cluster rotate-keys gossip', () => {
   const stub = StubCluster.forTests();
   let reply: unknown;
   let requests: string[];
@@ -58,19 +58,7 @@ describe('das members and das gossip keys', () => {
   };
 
   it('lists the members', async () => {
-    expect((await das(['members'])).out.trimEnd().split('\n')).toEqual(
-      [
-        'MEMBER  STATE  FOR           ADDRESS        VERSION',
-        'agent   alive  1 min 05 s    10.0.0.1:7946',
-        'node-1  alive  1 min 05 s    10.0.0.1:7946  0.1.0',
-        'node-2  dead   4.0 s         10.0.0.1:7946  0.1.0',
-      ].map((line) => expect.stringMatching(new RegExp(`^${line.replace(/ +/g, ' +')}$`)) as string),
-    );
-    expect(requests).toEqual(['GET /v1/members?limit=50']);
-  });
-
-  it('prints all details with --wide', async () => {
-    const { out } = await das(['members', '--wide']);
+    const { out } = await das(['nodes', '--wide']);
     expect(out).toMatch(
       /node-1 +alive +1 min 05 s +10\.0\.0\.1:7946 +direct +3 +0\.4 ms +0\.1\.0 +executor,membership +zone=west/,
     );
@@ -78,16 +66,13 @@ describe('das members and das gossip keys', () => {
     expect(out).toContain(
       'reported by node-1\ngossip  encrypted, profile cluster, health score 1\nnotes   wire.label 2\n',
     );
-    expect(JSON.parse((await das(['members', '--wide', '--json'])).out)).toEqual(members);
-    expect(JSON.parse((await das(['members', '--json'])).out)).toEqual({
-      reportedBy: 'node-1',
-      members: members.members,
-    });
+    expect(JSON.parse((await das(['nodes', '--wide', '--json'])).out)).toEqual(members);
+    expect(requests).toEqual(['GET /v1/members?limit=50', 'GET /v1/members']);
   });
 
   it('prints the fingerprints of the keys', async () => {
     reply = keys;
-    const { code, out } = await das(['gossip', 'keys', 'list']);
+    const { code, out } = await das(['cluster', 'rotate-keys', 'gossip', 'list']);
     expect([code, out]).toEqual([0, expect.stringMatching(/node-1 +done +1a2b3c4d \* \(AES-256\)/)]);
     expect(requests).toEqual(['GET /v1/gossip/keys']);
   });
@@ -96,8 +81,8 @@ describe('das members and das gossip keys', () => {
     'requests %s with a key from the command line or standard input',
     async (action) => {
       reply = keys;
-      expect((await das(['gossip', 'keys', action, 'KEY'])).code).toBe(0);
-      expect((await das(['gossip', 'keys', action, '-'], 'KEY\n')).code).toBe(0);
+      expect((await das(['cluster', 'rotate-keys', 'gossip', action, 'KEY'])).code).toBe(0);
+      expect((await das(['cluster', 'rotate-keys', 'gossip', action, '-'], 'KEY\n')).code).toBe(0);
       const sent = `POST /v1/gossip/keys {"action":"${action}","key":"KEY"}`;
       expect(requests).toEqual([sent, sent]);
     },
@@ -106,32 +91,34 @@ describe('das members and das gossip keys', () => {
   it('confirms changed keys of foreign members with --foreign-changed', async () => {
     reply = keys;
     for (const action of ['use', 'remove'])
-      expect((await das(['gossip', 'keys', action, 'KEY', '--foreign-changed'])).code).toBe(0);
+      expect((await das(['cluster', 'rotate-keys', 'gossip', action, 'KEY', '--foreign-changed'])).code).toBe(0);
     expect(requests).toEqual(
       ['use', 'remove'].map((action) => `POST /v1/gossip/keys {"action":"${action}","key":"KEY","foreign":"changed"}`),
     );
-    expect((await das(['gossip', 'keys', 'install', 'KEY', '--foreign-changed'])).code).toBe(2);
+    expect((await das(['cluster', 'rotate-keys', 'gossip', 'install', 'KEY', '--foreign-changed'])).code).toBe(2);
   });
 
   it('warns of a key in the arguments, but not of a fingerprint', async () => {
     reply = keys;
     const key = Buffer.alloc(16).toString('base64');
-    expect((await das(['gossip', 'keys', 'use', key])).err).toContain('`echo KEY | das gossip keys use -`');
-    expect((await das(['gossip', 'keys', 'use', '5093437e'])).err).toBe('');
+    expect((await das(['cluster', 'rotate-keys', 'gossip', 'use', key])).err).toContain(
+      '`echo KEY | das cluster rotate-keys gossip use -`',
+    );
+    expect((await das(['cluster', 'rotate-keys', 'gossip', 'use', '5093437e'])).err).toBe('');
   });
 
   it('exits with 1 and names the node that failed', async () => {
     const silent = { node: parseNodeId('node-2'), outcome: 'unreachable' as const, reason: 'no answer', keys: [] };
     reply = { complete: false, nodes: [...keys.nodes, silent] };
-    const { code, out, err } = await das(['gossip', 'keys', 'install', 'KEY']);
+    const { code, out, err } = await das(['cluster', 'rotate-keys', 'gossip', 'install', 'KEY']);
     expect([code, err]).toEqual([1, 'failed on some nodes: node-2 (unreachable)\n']);
     expect(out).toMatch(/node-2 +unreachable +no answer/);
   });
 
   it('generates a different key each time, without a request', async () => {
     const [one, other] = [
-      (await das(['gossip', 'keys', 'generate'])).out,
-      (await das(['gossip', 'keys', 'generate'])).out,
+      (await das(['cluster', 'rotate-keys', 'gossip', 'generate'])).out,
+      (await das(['cluster', 'rotate-keys', 'gossip', 'generate'])).out,
     ];
     expect(Buffer.from(one, 'base64')).toHaveLength(32);
     expect(one).not.toBe(other);
@@ -139,9 +126,9 @@ describe('das members and das gossip keys', () => {
   });
 
   it.each([
-    [['gossip', 'keys', 'install'], ''],
-    [['gossip', 'keys', 'install', '-'], '\n'],
-    [['gossip', 'keys', 'frobnicate'], ''],
+    [['cluster', 'rotate-keys', 'gossip', 'install'], ''],
+    [['cluster', 'rotate-keys', 'gossip', 'install', '-'], '\n'],
+    [['cluster', 'rotate-keys', 'gossip', 'frobnicate'], ''],
   ])('rejects %j with exit code 2', async (args, input) => {
     expect((await das(args, input)).code).toBe(2);
     expect(requests).toEqual([]);

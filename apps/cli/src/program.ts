@@ -2,18 +2,30 @@ import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { addAccessCommands } from './access-commands.js';
 import type { GlobalOptions } from './client/endpoint.js';
-import { addClusterCommands } from './cluster-commands.js';
+import { addNodeCommands, addStartCommands, addStatusCommands } from './cluster-commands.js';
 import { addAllocCommands } from './commands/alloc/alloc-commands.js';
 import { addConfigCommands } from './commands/config/config-commands.js';
+import { addMaintenanceCommands } from './commands/maintenance/maintenance-commands.js';
 import { checkUrlApplies } from './commands/safety/home-commands.js';
 import { runWithCluster } from './commands/up/implicit-cluster.js';
 import { type Action, createContext } from './context.js';
 import { addJobCommands } from './job-commands.js';
 import type { ProcessIo } from './process-io.js';
-import { addSetupCommands } from './setup-commands.js';
+import { addCompletionCommand, addServiceCommands } from './setup-commands.js';
 import { addSubmitCommands } from './submit-commands.js';
+import { getPath, listBelow, suggestCommands } from './tree/command-tree.js';
 
 const docsFolder = fileURLToPath(new URL('../../../docs', import.meta.url));
+
+/** The headings of the help, and the functions that define their commands. */
+const groups = {
+  Run: [addSubmitCommands],
+  Results: [addJobCommands],
+  Watch: [addStatusCommands],
+  Machines: [addStartCommands, addNodeCommands, addAllocCommands, addServiceCommands],
+  Access: [addAccessCommands],
+  Other: [addConfigCommands, addMaintenanceCommands, addCompletionCommand],
+};
 
 /** Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. */
 export function buildProgram(io: ProcessIo, version: string): Command {
@@ -38,20 +50,18 @@ export function buildProgram(io: ProcessIo, version: string): Command {
     .showHelpAfterError(formatHelpHint('das'));
   const bindAction = <Options extends GlobalOptions>(load: () => Promise<Action<Options>>) =>
     async function (this: Command): Promise<void> {
-      checkUrlApplies(this);
+      checkUrlApplies(getPath(this), this.optsWithGlobals());
       const action = await load();
       const given = createContext(io, this.optsWithGlobals<Options>());
-      await runWithCluster(given, this.name(), (context) => action(context, this.args[0] ?? '', this.args));
+      await runWithCluster(given, getPath(this), (context) => action(context, this.args[0] ?? '', this.args));
     };
-  addClusterCommands(program, bindAction);
-  addSubmitCommands(program, bindAction);
-  addJobCommands(program, bindAction);
-  addAccessCommands(program, bindAction);
-  addConfigCommands(program, bindAction);
-  addAllocCommands(program, bindAction);
-  addSetupCommands(program, bindAction);
-  for (const command of program.commands) command.showHelpAfterError(formatHelpHint(`das ${command.name()}`));
-  return program;
+  for (const [heading, definitions] of Object.entries(groups))
+    for (const define of definitions) define(program.commandsGroup(`${heading}:`), bindAction);
+  for (const command of listBelow(program)) command.showHelpAfterError(formatHelpHint(`das ${getPath(command)}`));
+  return program.helpCommand(true).on('command:*', ([word = '']: string[]) => {
+    const meant = suggestCommands(program, word).map((path) => `das ${path}`);
+    program.error(`error: unknown command '${word}'${meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : ''}`);
+  });
 }
 
 const formatHelpHint = (command: string): string => `(run \`${command} --help\` for details)`;

@@ -9,9 +9,9 @@ Run the line for your shell once, and again after an update of das:
   zsh   das completion zsh > ~/.das.zsh       and add to ~/.zshrc, after compinit: source ~/.das.zsh
   fish  das completion fish > ~/.config/fish/completions/das.fish`;
 
-/** Defines the commands that connect `das` with containers, with systemd and with the shell. */
-export function addSetupCommands(program: Command, bound: Bind): void {
-  program
+/** Defines `das cluster setup`. */
+export function addSetupCommand(cluster: Command, bound: Bind): void {
+  cluster
     .command('setup')
     .summary('create the secrets and settings for servers and nodes that you start yourself')
     .description(
@@ -34,6 +34,10 @@ export function addSetupCommands(program: Command, bound: Bind): void {
       ).conflicts(['control', 'bus', 'database', 'nats']),
     )
     .action(bound(async () => (await import('./commands/access/setup.js')).setUp));
+}
+
+/** Defines the group `das service`. */
+export function addServiceCommands(program: Command, bound: Bind): void {
   const service = program
     .command('service')
     .description('run the cluster or the node of this machine as a systemd service');
@@ -49,6 +53,10 @@ export function addSetupCommands(program: Command, bound: Bind): void {
   addServiceCommand('uninstall')
     .description('stop the service and delete its unit; the data of the cluster stays')
     .action(bound(async () => (await import('./commands/service/service.js')).uninstallService));
+}
+
+/** Defines `das completion`. */
+export function addCompletionCommand(program: Command, bound: Bind): void {
   program
     .command('completion')
     .description('print the script with which a shell completes the commands and flags of das')

@@ -14,6 +14,13 @@ const execCodesHelp = `
 Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.
 Ctrl-C stops the command.`;
 
+const watchFlags = {
+  code: {
+    '--watch':
+      'keep the job in sync with its script or folder: each change cancels the job and runs it again, until Ctrl-C; .dasignore must list files that the job writes there',
+  },
+};
+
 const detachFlags = { results: { '--detach': 'submit the job, print its ID and exit' } };
 
 /** Defines the commands that submit a job. */
@@ -26,6 +33,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     inputFlags,
     { common },
     scriptFlags,
+    watchFlags,
     detachFlags,
   ])
     .summary('run a script, a program or a command')
@@ -35,16 +43,9 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
         'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
     .addHelpText('after', exitCodesHelp)
-    .action(bound(async () => (await import('./commands/run.js')).run));
-  addExecCommand(program, bound);
-  addJobOptions(program.command('sync <folder>'), [inputFlags, scriptFlags])
-    .summary('run a folder or script again whenever its files change')
-    .description(
-      'Run a folder or script, and run it again whenever its files change, until Ctrl-C. A change cancels the current run. ' +
-        'If the job writes into the watched folder, it runs again, unless .dasignore lists these files.',
-    )
-    .action(bound(async () => (await import('./commands/sync.js')).sync));
+    .action(bound(async () => (await import('./commands/watch/watch.js')).runOrWatch));
   addRetryCommand(program, bound);
+  addExecCommand(program, bound);
 }
 
 function addExecCommand(program: Command, bound: Bind): void {

@@ -53,7 +53,7 @@ describe('a command that waits', () => {
     ['results j-1', events, end],
     ['results j-1 --follow', 'GET /v1/jobs/j-1/results?follow=1', ''],
     ['logs -f j-1', 'GET /v1/jobs/j-1/logs?follow=1', ''],
-    ['events -f j-1', events, end],
+    ['job events -f j-1', events, end],
   ];
 
   it.each(commands)('reports once that all slots are busy: das %s', async (words, route, body) => {

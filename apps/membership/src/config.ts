@@ -60,7 +60,7 @@ export const membershipConfig = z
     ),
     DAS_GOSSIP_TIMINGS: timings.optional().describe('Timings for tests, in which a busy machine can stall a node.'),
     DAS_ROUTE_FILE: textSetting(
-      'File with the route of this node, for `das members --wide`. `das join --via` writes it and sets this.',
+      'File with the route of this node, for `das nodes --wide`. `das join --via` writes it and sets this.',
     ),
     DAS_LABELS: labelsSetting,
   })

@@ -51,6 +51,6 @@ it('a stored job with an unknown option blocks no list and no new leader', async
   expect((await das('jobs')).stdout).toContain('(unreadable)');
   expect((await das(`job ${id}`)).stdout).toContain('colour');
   expect((await das(`results ${id}`)).stderr).toContain('cannot read job');
-  for (const line of ['status', `cancel ${id}`, `delete ${id} --yes`])
+  for (const line of ['status', `cancel ${id}`, `job delete ${id} --yes`])
     expect(await das(line)).toMatchObject({ code: 0 });
 });

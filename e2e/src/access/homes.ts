@@ -2,7 +2,7 @@ import { type Ended, callDas, startProcess } from '../command-line.js';
 import { dasProgram, sandboxPolicy } from '../harness.js';
 
 /** The commands that start or stop other processes. */
-const spawned = new Set(['up', 'join', 'down', 'restart', 'backup', 'restore', 'doctor', 'rotate']);
+const spawned = new Set(['up', 'join', 'down', 'restart', 'backup', 'restore', 'doctor', 'rotate-keys']);
 
 /** Runs `das` for the cluster in `home`. Most commands run in the process of the test. `env` adds to its variables. */
 export function runAtHome(

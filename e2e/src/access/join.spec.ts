@@ -168,7 +168,9 @@ describe('a machine that joins', () => {
 
     expect((await run).stdout).toBe(Array.from({ length: 100 }, (_, n) => `${n}\n`).join(''));
     await until('far is no member', async () =>
-      (await ask<MembersView>('members')).members.every(({ node, state }) => node !== 'far' || state === 'dead'),
+      (await ask<MembersView>('nodes', '--wide')).members.every(
+        ({ node, state }) => node !== 'far' || state === 'dead',
+      ),
     );
     expect(await readKeys(far, 'far')).toEqual(old);
     expect((await readKeys(first, 'node-1')).filter((key) => old.includes(key))).toEqual([]);
@@ -181,7 +183,8 @@ describe('a machine that joins', () => {
     const joined = await das('far', 'join', ...(await invite('--role', 'control')), '--name', 'far', '--detach');
     expect(joined).toMatchObject({ code: 0 });
     await runJobAt('far', joined.stdout);
-    const [{ url }, { ca }] = [await ask<{ url: string }>('whoami'), await readCredential(far, 'far')];
+    const { url } = (await ask<{ caller: { url: string } }>('status')).caller;
+    const { ca } = await readCredential(far, 'far');
     const session = await startSession(/https:\S+/.exec(joined.stdout)![0], { token: await readToken() }, ca);
     expect(await tryHeaders(url, session, ca)).toBe(200);
     await ask('node', 'remove', 'far');

@@ -31,10 +31,10 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
     const job = (await das('run', 'job.py', '--range', '0:2', '--detach')).stdout.trim();
     expect(job).toMatch(/^j-/);
     const commands = [
-      ['events', job, '--follow'],
+      ['job', 'events', job, '--follow'],
       ['job', job],
       ['status'],
-      ['members'],
+      ['nodes', '--wide'],
       ['doctor'],
       ['config', 'list'],
     ];

@@ -48,10 +48,12 @@ afterAll(() => Promise.all(['old', 'new'].map((home) => tryDas(home, 'down'))));
 
 it('restarts the nodes one by one and the leader last, and a client that follows a job continues', async () => {
   const follower = tryDas('old', 'results', job, '--follow');
-  const { leader } = JSON.parse(await das('old', '--json', 'leader')) as { leader: string };
-  const { restarted } = JSON.parse(await das('old', '--json', 'restart', '--rolling')) as { restarted: string[] };
+  const { leader } = (JSON.parse(await das('old', '--json', 'status')) as { leader: { leader: string } }).leader;
+  const { restarted } = JSON.parse(await das('old', '--json', 'cluster', 'restart', '--rolling')) as {
+    restarted: string[];
+  };
   expect(restarted).toEqual([expect.any(String), leader]);
-  await das('old', 'backup', '../running.tar.gz');
+  await das('old', 'cluster', 'backup', '../running.tar.gz');
   gate.open();
   expect(parseLines((await follower).stdout)).toEqual([0, 3, 6, 9, 12, 15]);
 });
@@ -71,12 +73,14 @@ it('returns the metrics of all services of a node', async () => {
 
 it('backs up a stopped cluster, and overwrites neither a file nor a home', async () => {
   await das('old', 'down');
-  await das('old', 'backup', '../stopped.tar.gz', '--no-secrets');
+  await das('old', 'cluster', 'backup', '../stopped.tar.gz', '--no-secrets');
   const token = readFileSync(join(folder, 'old/token'), 'utf8').trim();
   expect(gunzipSync(readFileSync(join(folder, 'stopped.tar.gz'))).includes(token)).toBe(false);
-  expect((await tryDas('old', 'backup', '../stopped.tar.gz')).stderr).toContain('exists already');
-  expect((await tryDas('old', 'backup', '../no/file.tar.gz')).stderr).toMatch(/the folder .* does not exist/);
-  expect((await tryDas('old', 'restore', '../stopped.tar.gz')).stderr).toContain('is not empty');
+  expect((await tryDas('old', 'cluster', 'backup', '../stopped.tar.gz')).stderr).toContain('exists already');
+  expect((await tryDas('old', 'cluster', 'backup', '../no/file.tar.gz')).stderr).toMatch(
+    /the folder .* does not exist/,
+  );
+  expect((await tryDas('old', 'cluster', 'restore', '../stopped.tar.gz')).stderr).toContain('is not empty');
 });
 
 it('refuses a changed file before it creates the home', async () => {
@@ -84,7 +88,7 @@ it('refuses a changed file before it creates the home', async () => {
     .toString('latin1')
     .replace('PGCOPY', 'PGCOPX');
   writeFileSync(join(folder, 'changed.tar.gz'), gzipSync(Buffer.from(changed, 'latin1')));
-  expect((await tryDas('new', 'restore', '../changed.tar.gz')).stderr).toContain('its SHA-256 differs');
+  expect((await tryDas('new', 'cluster', 'restore', '../changed.tar.gz')).stderr).toContain('its SHA-256 differs');
   expect(existsSync(join(folder, 'new'))).toBe(false);
 });
 
@@ -92,7 +96,7 @@ it('completes a job from a backup that was taken while it ran, with its code and
   const ports = await readPorts('old');
   await rm(join(folder, 'old'), { recursive: true });
   expect(statSync(join(folder, 'running.tar.gz')).mode & 0o777).toBe(0o600);
-  expect(await das('new', 'restore', '../running.tar.gz')).toMatch(/^restored 1 job in .* up`$/);
+  expect(await das('new', 'cluster', 'restore', '../running.tar.gz')).toMatch(/^restored 1 job in .* up`$/);
   expect(readdirSync(join(folder, 'new/objects'))).toHaveLength(1);
   expect(await readPorts('new')).toEqual(ports);
   await das('new', 'up', '--detach');

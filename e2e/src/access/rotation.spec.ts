@@ -37,7 +37,7 @@ async function collectCredentials(): Promise<() => Promise<boolean[]>> {
   ];
   const passwords = { das: readHome('postgres/password'), das_node: readHome('postgres/node-password') };
   return async () => {
-    const current = (JSON.parse(await das('whoami', '--json')) as { url: string }).url;
+    const current = (JSON.parse(await das('status', '--json')) as { caller: { url: string } }).caller.url;
     return Promise.all([
       ...headers.map(async (sent) => (await tryHeaders(current, sent, readHome('ca.crt'))) === 200),
       ...Object.entries(passwords).map(([user, password]) => canLogIn(user, password)),
@@ -57,12 +57,16 @@ it('replaces every secret with one command, and a job with --env continues', asy
   expect(await tryOld()).not.toContain(false);
   await das('node', 'invite');
 
-  expect((await tryDas(['authority', 'rotate'])).stderr).toContain('das down');
+  expect((await tryDas(['cluster', 'rotate-keys', 'all'])).stderr).toContain('das down');
   await das('down');
-  expect((await tryDas(['authority', 'rotate'], { DAS_TOKEN: readHome('token') })).stderr).toContain('unset it');
-  expect((await tryDas(['authority', 'rotate'])).stderr).toMatch(/the admin token and 1 user \(ann\) [^]*--yes/);
+  expect((await tryDas(['cluster', 'rotate-keys', 'all'], { DAS_TOKEN: readHome('token') })).stderr).toContain(
+    'unset it',
+  );
+  expect((await tryDas(['cluster', 'rotate-keys', 'all'])).stderr).toMatch(
+    /the admin token and 1 user \(ann\) [^]*--yes/,
+  );
   expect(listSecrets(home)).toEqual(secrets);
-  await das('authority', 'rotate', '--yes');
+  await das('cluster', 'rotate-keys', 'all', '--yes');
   await das('up', '--detach');
 
   expect(listSecrets(home).filter((secret) => !secrets.includes(secret))).toHaveLength(secrets.length);

@@ -101,8 +101,8 @@ describe('a cluster with jobs, files and a joined node', () => {
     await expect(das('m3', ...second)).rejects.toThrow('is used up');
     await serve('m3', ...third, '--name', 'm3');
     await waitForSurvival('m3');
-    await expect(das('m2', 'node', 'invite', '--role', 'server')).rejects.toThrow('das server replace');
-    await expect(das('m2', 'server', 'replace', 'm3')).rejects.toThrow('still runs');
+    await expect(das('m2', 'node', 'invite', '--role', 'server')).rejects.toThrow('das node replace');
+    await expect(das('m2', 'node', 'replace', 'm3')).rejects.toThrow('still runs');
   });
 
   it('hands the database over when its first machine stops, and keeps jobs, files and keys', async () => {
@@ -114,7 +114,7 @@ describe('a cluster with jobs, files and a joined node', () => {
     await stop('other');
     await serve('other', 'join');
     expect(await runWithVariable('m3', '--node', 'other')).toContain('secret');
-    expect(await das('m2', 'backup', join(folder, 'backup.tar.gz'))).toContain('wrote');
+    expect(await das('m2', 'cluster', 'backup', join(folder, 'backup.tar.gz'))).toContain('wrote');
   });
 
   it('notifies a returning machine that a node was removed', async () => {
@@ -140,8 +140,8 @@ describe('a cluster with jobs, files and a joined node', () => {
     const lonely = await das('m3', 'up', '--nats-port', '1234').catch(String);
     expect(lonely).toContain('cannot change');
     await serve('m1', 'up');
-    await expect(das('m1', 'server', 'replace', 'm3')).rejects.toThrow('--yes');
-    const [successor = []] = findJoins(await das('m1', 'server', 'replace', 'm3', '--yes'));
+    await expect(das('m1', 'node', 'replace', 'm3')).rejects.toThrow('--yes');
+    const [successor = []] = findJoins(await das('m1', 'node', 'replace', 'm3', '--yes'));
     await writeFile(join(folder, 'invitation'), successor[2]!);
     await serve(
       'spare',
@@ -160,7 +160,7 @@ describe('a cluster with jobs, files and a joined node', () => {
 
   it('restores the backup of a server machine on a single machine', async () => {
     const home = ['--home', join(folder, 'restored')];
-    await das('other', ...home, 'restore', join(folder, 'backup.tar.gz'));
+    await das('other', ...home, 'cluster', 'restore', join(folder, 'backup.tar.gz'));
     expect(await readdir(join(folder, 'restored', 'gossip'))).toContain('node-1.keyring');
     await serve('other', ...home, 'up', '--bind', '127.0.0.1');
     await das('other', ...home, 'files', job, '--output-dir', join(folder, 'again'));

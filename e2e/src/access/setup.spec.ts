@@ -5,7 +5,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { runAtHome } from './homes.js';
 
 const folder = createTestFolder();
-const setUp = (...words: string[]) => runAtHome(join(folder, 'home'), ['setup', ...words], folder, {});
+const setUp = (...words: string[]) => runAtHome(join(folder, 'home'), ['cluster', 'setup', ...words], folder, {});
 const read = (path: string) => readFile(join(folder, path), 'utf8');
 
 async function listFiles(root: string) {
@@ -19,7 +19,7 @@ async function listFiles(root: string) {
 /** Returns the public key and the JWT of the cluster's account in a NATS configuration. */
 const findAccount = (text: string) => /resolver_preload \{ (\w+): "([^"]+)"/.exec(text)!.slice(1) as [string, string];
 
-describe('das setup', () => {
+describe('das cluster setup', () => {
   const words = ['--out', 'out', '--control', 'one,two.example.com'];
   beforeAll(async () => expect(await setUp(...words)).toMatchObject({ code: 0 }));
 
@@ -54,7 +54,7 @@ describe('das setup', () => {
 
   it.each([
     [['--kubernetes', '../das', '--out', 'other'], 'the name of a Helm release'],
-    [['--kubernetes', 'das'], 'das setup --kubernetes das --out das-secrets'],
+    [['--kubernetes', 'das'], 'das cluster setup --kubernetes das --out das-secrets'],
   ])('refuses %j', async (given, reason) => {
     expect(await setUp(...given)).toMatchObject({ stdout: '', stderr: expect.stringContaining(reason) });
   });

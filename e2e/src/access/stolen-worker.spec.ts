@@ -332,7 +332,9 @@ describe('a thief who also has the invitation of the worker', () => {
   it('cannot offer an address to which clients would send their tokens', async () => {
     const restUrl = 'https://127.0.0.1:9';
     thief.bus.publish(contracts.nodeAttributes, { restUrl });
-    await until('gossip has the address', async () => (await das('first', 'members', '--json')).includes(restUrl));
+    await until('gossip has the address', async () =>
+      (await das('first', 'nodes', '--wide', '--json')).includes(restUrl),
+    );
     expect(await das('first', 'nodes', '--json')).not.toContain(restUrl);
     expect((await findNode(victim))?.restUrl).toBe(invited.url);
   });

@@ -28,7 +28,7 @@ describe('a cluster', () => {
       hostname after
       das status
       das open --credentials | grep -q /das/before
-      das backup copy.tar
+      das cluster backup copy.tar
       das down
       test ! -e das/before/cluster.json`;
     const others = { PGPORT: '5433', PGSSLMODE: 'require', PGOPTIONS: '-c search_path=other' };

@@ -56,7 +56,7 @@ it('a user logs in with the printed line and runs a job, until the token is revo
   expect((await dasAsAdmin('jobs', '--all')).stdout).toMatch(/OWNER\n.* ada\n/);
   const id = /^(\w+) +ada /m.exec((await dasAsAdmin('token', 'list')).stdout)?.[1] ?? '';
   expect(await dasAsAdmin('token', 'revoke', id)).toMatchObject({ code: 0 });
-  await until('the token is refused', async () => (await dasAsAda('whoami')).code !== 0);
+  await until('the token is refused', async () => (await dasAsAda('jobs')).code !== 0);
   await expectClients(ada, {}, /revoked.*das /s);
 });
 

@@ -93,7 +93,7 @@ describe('another user next to a private cluster', () => {
     const listener = startAttack('listen', port);
     try {
       await until('the tab sends its session', async () => listener.stdout().includes('das-session'));
-      expect(await das(running, ['whoami'])).toContain('admin');
+      expect(await das(running, ['nodes'])).toContain('node-');
     } finally {
       listener.child.kill();
     }

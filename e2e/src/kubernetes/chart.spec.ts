@@ -62,7 +62,7 @@ describe('the API server', () => {
 });
 
 describe('the pods of the chart, as plain processes', () => {
-  const setUp = `${process.execPath} ${dasProgram} setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
+  const setUp = `${process.execPath} ${dasProgram} cluster setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
   let pods: Pods;
   let [admin, worker] = ['', ''];
   const das = (...words: string[]) => readOutput(pods.exec(admin, ['das', ...words]));

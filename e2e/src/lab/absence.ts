@@ -60,7 +60,7 @@ export async function waitUntilBack(site: Site, host: string): Promise<void> {
     node === host && state === 'alive' && address.startsWith(`${site.network.address(host)}:`);
   const ask = (...args: string[]) => site.run(root, typeDas(site, root, args)).catch(() => undefined);
   const isBack = async (): Promise<boolean> => {
-    const listed = /^[[{].*/m.exec((await ask('members', '--json')) ?? '')?.[0];
+    const listed = /^[[{].*/m.exec((await ask('nodes', '--wide', '--json')) ?? '')?.[0];
     const { members = [] } = JSON.parse(listed ?? '{}') as { members?: Member[] };
     return members.some(isThere) && (await ask('exec', '--sandbox', '--node', host, '--', 'true')) !== undefined;
   };

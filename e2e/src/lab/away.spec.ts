@@ -80,7 +80,7 @@ it(
     await site.changeAddress(root);
     await waitUntilBack(site, root);
     await waitUntilBack(site, worker);
-    expect(await das(laptop, ['whoami'])).toContain(`ada at https://${hostName}`);
+    expect(await das(laptop, ['status'])).toContain(`ada at https://${hostName}`);
 
     // Without a name, the errors lead to the new address. A worker follows while it runs.
     await stopFirst();
@@ -95,12 +95,12 @@ it(
     await das(control, ['down']);
     await waitUntilBack(site, worker);
     await das(laptop, ['login', getUrl()]);
-    expect(await das(laptop, ['whoami'])).toContain(`ada at ${getUrl()}`);
+    expect(await das(laptop, ['status'])).toContain(`ada at ${getUrl()}`);
     expect(await bootUntilRefused(site, removed, ['join', getUrl()])).toContain('was removed from the cluster');
 
     // New secrets end every membership.
     await stopFirst();
-    await das(root, ['authority', 'rotate', '--yes']);
+    await das(root, ['cluster', 'rotate-keys', 'all', '--yes']);
     first = await bootUntilReady(site, root, ['up']);
     for (const host of [control, removed])
       expect(await bootUntilRefused(site, host, ['join', getUrl()])).toContain('needs a new invitation');

@@ -24,9 +24,9 @@ it('backs up a running and a stopped home of an older version, and does not migr
   await current.run(['up', '--detach']);
   job = await current.run(['run', 'job.py', '--range', '0:3', '--detach']);
   await current.run(['results', job]);
-  await next.run(['backup', join(files, 'running.tar.gz')]);
+  await next.run(['cluster', 'backup', join(files, 'running.tar.gz')]);
   await current.run(['down']);
-  await next.run(['backup', join(files, 'stopped.tar.gz')]);
+  await next.run(['cluster', 'backup', join(files, 'stopped.tar.gz')]);
   // The older version would refuse a migrated database.
   await current.run(['up', '--detach']);
   await current.run(['down']);
@@ -34,9 +34,9 @@ it('backs up a running and a stopped home of an older version, and does not migr
 
 it('migrates an older backup during the restore, so that the older version refuses a backup of the result', async () => {
   const [next, back] = [use('next', newFolder), use('current', createTestFolder())];
-  await next.run(['restore', join(files, 'running.tar.gz')]);
-  await next.run(['backup', join(files, 'next.tar.gz')]);
-  const { code, stderr } = await back.attempt(['restore', join(files, 'next.tar.gz')]);
+  await next.run(['cluster', 'restore', join(files, 'running.tar.gz')]);
+  await next.run(['cluster', 'backup', join(files, 'next.tar.gz')]);
+  const { code, stderr } = await back.attempt(['cluster', 'restore', join(files, 'next.tar.gz')]);
   expect([code, existsSync(back.home)]).toEqual([1, false]);
   expect(stderr).toContain(`nothing was restored; install version ${versions.next}`);
   await next.run(['up', '--detach']);

@@ -45,7 +45,7 @@ it('an old first machine runs jobs on a new worker, and refuses a new option', a
 
 it('a new first machine runs jobs on an old worker, but none with a new option', async () => {
   installations.get(root)!.install('next');
-  await site.das('restart');
+  await site.das('cluster', 'restart');
   const expected = [versions.next, versions.next, versions.current].join();
   await until('all nodes have reported', async () => {
     const nodes = (await site.rest.nodes()).filter(({ limits }) => limits !== undefined);
@@ -62,7 +62,7 @@ it('a worker gets a job with a new option as soon as it is upgraded', async () =
   using gate = new Gate();
   const { id } = await site.rest.submit({ ...gate.createJob(), ...items, colour: 'red' });
   installations.get(late)!.install('next');
-  await site.dasOn(late, 'restart');
+  await site.dasOn(late, 'cluster', 'restart');
   await waitForHeldParts(site.rest, id, late);
   gate.open();
   expect(await waitForEnd(site.rest, id)).toMatchObject({ state: 'succeeded' });

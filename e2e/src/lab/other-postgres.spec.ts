@@ -60,7 +60,7 @@ it('names one line that gets the programs of the home, with which a backup works
   // The test runner has installed this package already.
   mkdirSync(dirname(join(folder, prefix)), { recursive: true });
   symlinkSync(dirname(oldBin), join(folder, prefix));
-  await run(['backup', 'old.tar.gz'], { DAS_PG_BIN: '' });
+  await run(['cluster', 'backup', 'old.tar.gz'], { DAS_PG_BIN: '' });
   expect(readVersion()).toBe(oldVersion);
 });
 

@@ -41,7 +41,7 @@ describe.each(records.map((record) => [basename(record), record]))('the record o
   it('has the first migrations of this version', () => expectFrozen(record, migrations));
 
   it('has a backup from which this version reads the same results', async () => {
-    await home.run(['restore', join(record, 'backup.tar.gz')]);
+    await home.run(['cluster', 'restore', join(record, 'backup.tar.gz')]);
     await home.run(['up', '--detach']);
     const commands = readJson<{ words: string[]; output: string }[]>(record, 'commands.json');
     expect(commands).not.toEqual([]);

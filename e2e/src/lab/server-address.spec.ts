@@ -25,8 +25,8 @@ it(
       await site.halt(moved);
       const address = await site.changeAddress(moved);
       const hint = await bootUntilRefused(site, moved, ['up']);
-      expect(await bootUntilRefused(site, moved, ['up', '--bind', address])).toContain('das server replace');
-      const [, replace = '', erase = ''] = /`das (server replace \S+)`.*`(rm -r .*?)`/.exec(hint) ?? [];
+      expect(await bootUntilRefused(site, moved, ['up', '--bind', address])).toContain('das node replace');
+      const [, replace = '', erase = ''] = /`das (node replace \S+)`.*`(rm -r .*?)`/.exec(hint) ?? [];
       const [forServer, url] = await readLine(other, ...replace.split(' '), '--yes');
       await site.run(moved, ['sh', '-c', erase]);
       await servers.join(moved, url, forServer);

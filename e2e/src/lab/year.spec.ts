@@ -126,18 +126,18 @@ async function upgrade(): Promise<void> {
   const job = await submit(...gated);
   await until('two items are done', async () => (await ask<JobView>('job', job)).items.committed === 2);
   onRoot.install('next');
-  await das(root, 'restart');
+  await das(root, 'cluster', 'restart');
   await waitForVersions(versions.next, versions.current);
   const withNewOption = [...gated, '--colour', 'red', '--node', worker];
   await expect(submit(...withNewOption)).rejects.toThrow(`the option colour is too new for ${worker}`);
 
   onRoot.install('current');
   const refusal = `the database needs version ${versions.next} of DAS Node, and this is ${versions.current}`;
-  expect(await runDas(site, root, 'restart')).toEqual({ code: 1, text: expect.stringContaining(refusal) });
+  expect(await runDas(site, root, 'cluster', 'restart')).toEqual({ code: 1, text: expect.stringContaining(refusal) });
 
   for (const installation of [onRoot, onWorker]) installation.install('next');
   await waitForVersions(versions.next, versions.current);
-  await das(worker, 'restart');
+  await das(worker, 'cluster', 'restart');
   await waitForVersions(versions.next, versions.next);
   gate.open();
   for (const id of [job, await submit(...withNewOption)])
@@ -165,7 +165,7 @@ async function growAndReplace(): Promise<void> {
   for (const host of [second, third]) await addServer(host, root, 'node', 'invite', '--role', 'server');
   await waitForSurvival(second);
   await das(root, 'down');
-  await addServer(successor, second, 'server', 'replace', root, '--yes');
+  await addServer(successor, second, 'node', 'replace', root, '--yes');
   await waitForSurvival(successor);
   await until('the worker runs a command', () => das(successor, 'exec', '--sandbox', '--node', worker, '--', 'true'));
 }

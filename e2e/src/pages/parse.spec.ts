@@ -1,6 +1,8 @@
 // @tier always
+import { execFileSync } from 'node:child_process';
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';
 import { buildProgram } from '../../../apps/cli/src/program.js';
+import { repository } from '../harness.js';
 import { listBlocks, listPages, listSteps, readPage } from './page.js';
 
 /** Matches a comment, a word with its quoted parts, or a character that ends a command. */
@@ -42,6 +44,16 @@ describe('the command line accepts the commands and options of', () => {
     // A sentence can name a command without its arguments.
     const mentioned = await checkTexts(text.match(/(?<=`)das [a-z][^`\n]*(?=`)/g) ?? []);
     expect(mentioned.filter((error) => error.includes('error: unknown'))).toEqual([]);
+  });
+
+  it('the messages of the product', async () => {
+    // A hint has one of these beginnings. Few other texts do, and `prose` lists them.
+    const hint = '(`|<code>|command: |(run|with|see|until|and) )\\Kdas( [a-z][a-z-]*)+';
+    const paths = ['apps', 'libs', 'sdk', 'infra', 'examples', 'docker-compose.yml', ':!*.md', ':!*.spec.ts'];
+    const found = execFileSync('git', ['grep', '-IhoP', hint, '--', ...paths], { cwd: repository, encoding: 'utf8' });
+    const prose = /^das (as|cannot|renew|systemd|alloc cannot)\b/;
+    const errors = await checkTexts([...new Set(found.split('\n'))].filter((text) => !prose.test(text)));
+    expect(errors.filter((error) => error.includes('unknown command'))).toEqual([]);
   });
 
   it('no page with a mistake', async () => {

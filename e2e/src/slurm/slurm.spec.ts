@@ -69,7 +69,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     // The limit comes from Slurm, so the drain begins after 20 s.
     await start(`${invite('control')} --drain-time 100s`);
     const [node] = await waitForBusyWorkers(1);
-    expect(await run('das members --wide')).not.toMatch(/^slurm.*election/m);
+    expect(await run('das nodes --wide')).not.toMatch(/^slurm.*election/m);
     await waitFor('das nodes', /^slurm\S+ +alive, drained/m);
     await run(`echo ${node!.name} > shared/gate`);
     await expectNothingLeft();

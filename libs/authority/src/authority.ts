@@ -50,7 +50,7 @@ export async function loadAuthority(path: string): Promise<Authority> {
     return authoritySchema.parse(JSON.parse(text));
   } catch {
     throw new StartError(`the authority ${path} is damaged`, {
-      hint: 'restore it from a backup, or run `das authority rotate` and let the other machines join again',
+      hint: 'restore it from a backup, or run `das cluster rotate-keys all` and let the other machines join again',
     });
   }
 }

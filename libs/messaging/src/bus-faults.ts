@@ -15,7 +15,7 @@ export const createNoResponderFault = (subject: string): Fault =>
 /** The server has refused the message, because the credential does not permit its subject. */
 export const createForbiddenFault = (subject: string): Fault =>
   new Fault('BUS_FORBIDDEN', `the credential does not permit requests on ${subject}`, {
-    hint: 'the subject must end in the name of the credential; `das members` shows the role of a node',
+    hint: 'the subject must end in the name of the credential; `das nodes` shows the role of a node',
   });
 
 /** The message was not sent, or its reply was lost. */

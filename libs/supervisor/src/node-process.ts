@@ -269,7 +269,7 @@ export class NodeProcess implements NodeHandle {
     if (!this.#mustRun) return;
     const { revive, note } = this.options;
     this.#setState('down');
-    // A node exits with 0 only after a signal to stop, which `das restart` sends.
+    // A node exits with 0 only after a signal to stop, which `das cluster restart` sends.
     const how = exit === 0 ? 'was stopped by a signal' : `exited unexpectedly (${exit ?? 'unknown'})`;
     note(`${this.name} ${how}${revive ? '; restarting it' : ''}`);
     if (revive) void this.#restartUntilReady(exit === 0 ? Infinity : livedMs);

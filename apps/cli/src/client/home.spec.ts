@@ -83,7 +83,7 @@ describe('a home that other users can write to', () => {
     ['run', 'job.py', '--range', '0:3'],
     ['nodes'],
     ['status'],
-    ['members'],
+    ['nodes', '--wide'],
     ['up'],
     ['up', '--detach'],
     ['join'],

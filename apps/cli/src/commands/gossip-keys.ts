@@ -22,26 +22,27 @@ export interface KeyOptions extends GlobalOptions {
   readonly foreignChanged?: boolean;
 }
 
-/** `das gossip keys list`: prints the keys of each node. */
+/** `das cluster rotate-keys gossip list`: prints the keys of each node. */
 export async function listKeys(context: Context): Promise<void> {
   await printKeys(context, await (await context.createClient()).call(api.listGossipKeys, {}));
 }
 
-/** `das gossip keys generate`: prints a new key. Does not change the keys of the cluster. */
+/** `das cluster rotate-keys gossip generate`: prints a new key. Does not change the keys of the cluster. */
 export async function generateKey(context: Context): Promise<void> {
   const key = Buffer.from(createRandomKey(keyBytes)).toString('base64');
   await context.print({ key }, key);
 }
 
 /**
- * `das gossip keys install|use|remove KEY`: performs one step of a key rotation on every member. If the step fails on a node, prints the
+ * `das cluster rotate-keys gossip install|use|remove KEY`: performs one step of a key rotation on every member. If the step fails on a node, prints the
  * name of the node and exits with code 1.
  */
 export const changeKeys =
   (action: 'install' | 'use' | 'remove') =>
   async (context: Context<KeyOptions>, given: string): Promise<void> => {
     const key = given === '-' ? await readKey(context) : given;
-    if (given.length >= keyCharsMin) warnOfSecretArgument(context.io, 'key', `das gossip keys ${action} -`);
+    if (given.length >= keyCharsMin)
+      warnOfSecretArgument(context.io, 'key', `das cluster rotate-keys gossip ${action} -`);
     const foreign = context.options.foreignChanged === true ? 'changed' : undefined;
     // The request can be repeated, because each step of a key rotation is idempotent.
     await printKeys(context, await (await context.createClient()).call(api.changeGossipKeys, { action, key, foreign }));

@@ -1,5 +1,5 @@
 import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/client';
-import { type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
+import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -89,17 +89,32 @@ export async function printJob(
   await context.print({ ...view, running: list.items }, text);
 }
 
-/** `das stack ID [ITEM]`: prints where a running item is now. */
+/** `das job stack ID [ITEM]`: prints where a running item is now. */
 export async function printStack(context: Context, id: string, [, given]: readonly string[]): Promise<void> {
   const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 0);
   const found = await (await context.createClient()).call(api.getStack, { job: id, item });
   await context.print(found, formatStack(found));
 }
 
-/** `das set ID NAME=VALUE…`: changes options of a job, and prints the options that the job has now. */
+/** `das job set ID NAME=VALUE…`: changes options of a job, and prints the options that the job has now. */
 export async function setOptions(context: Context, id: string, all: readonly string[]): Promise<void> {
-  const changes = parseChanges(id, all.slice(1));
-  const view = await (await context.createClient()).call(api.setJobOptions, { job: id, ...changes });
+  await changeJob(context, await context.createClient(), id, parseChanges(id, all.slice(1)));
+}
+
+/** `das job pause ID`. The request is idempotent. */
+export async function pauseJob(context: Context, id: string): Promise<void> {
+  await changeJob(context, await context.createClient(), id, { concurrency: 0 });
+}
+
+/** `das job resume ID`. A paused job keeps its concurrency, and setting that value again ends the pause. */
+export async function resumeJob(context: Context, given: string): Promise<void> {
+  const client = await context.createClient();
+  const { id, options } = await client.call(api.getJob, { job: given });
+  await changeJob(context, client, id, { concurrency: options?.concurrency ?? null });
+}
+
+async function changeJob(context: Context, client: ClusterClient, job: string, changes: JobChanges): Promise<void> {
+  const view = await client.call(api.setJobOptions, { job, ...changes });
   const pause = view.waiting?.code === 'paused' ? `\n${view.waiting.text} Its running work still finishes.` : '';
   await context.print(view, `job ${view.id}: ${formatChangeable(view) ?? view.state}${pause}`);
 }
@@ -110,7 +125,7 @@ export async function cancel(context: Context, id: string): Promise<void> {
   await context.print(view, `job ${view.id} is ${view.state}`);
 }
 
-/** `das delete ID`: deletes an ended job with its results and files. */
+/** `das job delete ID`: deletes an ended job with its results and files. */
 export async function deleteJob(context: Context<ConfirmOptions>, given: string): Promise<void> {
   const client = await context.createClient();
   // A repeated request for `last` would delete a second job.
@@ -152,7 +167,7 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
   if (isEmpty) context.note(`the script of job ${view.id} has printed nothing`);
 }
 
-/** `das events [-f] ID`: prints each event as a line, or as JSON with `--json`. Without `-f`, prints past events only. */
+/** `das job events [-f] ID`: prints each event as a line, or as JSON with `--json`. Without `-f`, prints past events only. */
 export async function printEvents(context: Context<FollowOptions>, id: string): Promise<void> {
   const { io, options } = context;
   const client = await context.createClient();

@@ -35,6 +35,7 @@ describe('a cluster of 1,000 nodes', () => {
 
   it('prints only the summary as its status', async () => {
     stub.routes['GET /v1/leader'] = (_, response) => response.end('{"leader":"n-1000","term":1}');
+    stub.routes['GET /v1/session'] = (_, response) => response.end('{"scopes":["read"]}');
     stub.routes['GET /v1/jobs?*'] = (_, response) => response.end('{"rows":[]}');
     const { out } = await stub.das(['status']);
     expect(out).toMatch(/^nodes {3}1,000, 2 with problems/);

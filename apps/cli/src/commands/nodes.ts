@@ -3,13 +3,13 @@ import { formatBytes } from '@das/kernel';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
+import { formatMembers } from '../output/cluster/members.js';
 import { addSummary } from '../output/cluster/node-summary.js';
 
-/** The options of `das nodes` and `das members`. */
-export type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean };
+type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean; readonly wide?: boolean };
 
 /** Lists nodes with `read`. Of a long list, a table gets only the first nodes, and the nodes with problems come first. */
-export async function readList<List extends { readonly next?: string | undefined }>(
+async function readList<List extends { readonly next?: string | undefined }>(
   { state, role, label, release, name, problems, all, json }: ListOptions,
   read: (query: NodeQuery) => Promise<List>,
 ): Promise<List> {
@@ -20,9 +20,13 @@ export async function readList<List extends { readonly next?: string | undefined
   return list.next === undefined ? list : read({ ...filter, limit, sort: 'problems' });
 }
 
-/** `das nodes`: prints the nodes and their load. */
+/** `das nodes`: prints the nodes and their load, or with `--wide` the members of the gossip protocol. */
 export async function printNodes(context: Context<ListOptions>): Promise<void> {
   const client = await context.createClient();
+  if (context.options.wide === true) {
+    const view = await readList(context.options, (query) => client.call(api.listMembers, query));
+    return context.print(view, addSummary(formatMembers(view), view.members.length, view.summary, 'das nodes --wide'));
+  }
   const list = await readList(context.options, (query) => client.call(api.listNodes, query));
   const { nodes, summary } = list;
   const table = [formatNodes(nodes), ...listWarnings(nodes)].join('\n');

@@ -42,8 +42,7 @@ export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions,
   readonly withItems?: boolean;
   readonly unordered?: boolean;
   readonly quiet?: boolean;
-  /** Set by `das sync`, which cancels a job in order to start a newer one. */
-  readonly repeats?: boolean;
+  readonly watch?: boolean;
 }
 
 /** `das run SCRIPT` and `das run --command …`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
@@ -147,7 +146,8 @@ async function finish(
   }
   if (options.json !== true && job.state === 'failed')
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
-  if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
+  // --watch cancels a job only in order to start a newer one.
+  if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 

@@ -1,4 +1,5 @@
 import type { Command, Option } from 'commander';
+import { listSubcommands } from '../tree/command-tree.js';
 
 /** What a shell offers for a value: the names of files or folders, or fixed words. An empty list offers nothing. */
 export type Values = 'files' | 'folders' | readonly string[];
@@ -52,7 +53,7 @@ function listFlags(command: Command): Flag[] {
 /** Returns a row for a command and for each visible command below it. */
 export function listCommands(command: Command, path = command.name()): CommandRow[] {
   const help = command.createHelp();
-  const below = help.visibleCommands(command).filter((one) => command.commands.includes(one));
+  const below = listSubcommands(command);
   const subcommands = below.map((one) => ({ name: one.name(), summary: summarize(help.subcommandDescription(one)) }));
   const [first] = command.registeredArguments;
   const values = first?.name() === 'id' ? ['last'] : (first?.argChoices ?? findValues(first?.name() ?? ''));

@@ -1,7 +1,7 @@
 import type { JobView } from '@das/contracts';
 import { formatChangeable, parseChanges } from './changes.js';
 
-describe('the words of das set', () => {
+describe('the words of das job set', () => {
   const parse = (words: string) => parseChanges('j-1', words.split(' '));
 
   it('have the units of the flags', () =>

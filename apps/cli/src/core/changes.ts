@@ -10,14 +10,14 @@ import type { FieldFlag } from './cli-errors.js';
 import { parseOptionText } from './options.js';
 import { UsageError } from './parse.js';
 
-/** The names that `das set` uses for the fields of the REST API. */
+/** The names that `das job set` uses for the fields of the REST API. */
 export const changeNames: readonly FieldFlag[] = changeableFields.map((field) => ({
   path: field.path,
   flag: getOptionName(field),
 }));
 const names = changeNames.map(({ flag }) => flag).join(', ');
 
-/** Parses the words NAME=VALUE of `das set`. The cluster checks the ranges of the values. @throws UsageError. */
+/** Parses the words NAME=VALUE of `das job set`. The cluster checks the ranges of the values. @throws UsageError. */
 export function parseChanges(job: string, words: readonly string[]): JobChanges {
   const changes = new Map<string, unknown>();
   for (const word of words) {
@@ -37,16 +37,14 @@ export function parseChanges(job: string, words: readonly string[]): JobChanges 
 }
 
 /** Returns a hint for people who expect the word pause or resume. For other words, the object is empty. */
-export const suggestPause = (job: string, word: string): { hint?: string } =>
-  /^(pause|resume)d?$/.test(word)
-    ? { hint: `\`das set ${job} concurrency=0\` pauses the job, and \`das set ${job} concurrency=all\` resumes it` }
-    : {};
+const suggestPause = (job: string, word: string): { hint?: string } =>
+  /^(pause|resume)d?$/.test(word) ? { hint: `run \`das job pause ${job}\` or \`das job resume ${job}\`` } : {};
 
 function createNameError(job: string, name: string): UsageError {
   const expected = `one of ${names}`;
   const flag = optionFields.find((field) => getOptionName(field) === name)?.flag;
   if (flag === undefined)
-    return new UsageError(`${JSON.stringify(name)} is not an option that das set knows`, {
+    return new UsageError(`${JSON.stringify(name)} is not an option that das job set knows`, {
       expected,
       ...suggestPause(job, name),
     });
@@ -54,7 +52,7 @@ function createNameError(job: string, name: string): UsageError {
   return new UsageError(`${name} cannot change while a job runs`, { expected, hint });
 }
 
-/** Returns the options of a job that can change, as words for `das set`. Returns undefined if they can no longer change. */
+/** Returns the options of a job that can change, as words for `das job set`. Returns undefined if they can no longer change. */
 export function formatChangeable({ options }: JobView): string | undefined {
   if (options === undefined) return undefined;
   const texts = formatOptions(changeableFields, { ...options, tolerate: options.tolerate || undefined });
@@ -62,12 +60,12 @@ export function formatChangeable({ options }: JobView): string | undefined {
   return given.map((field) => `${getOptionName(field)}=${texts[field.path]}`).join(' ');
 }
 
-/** The help of `das set` that follows its options. */
+/** The help of `das job set` that follows its options. */
 export const changesHelp = `
 Names:
 ${changeableFields.map((field) => `  ${getOptionName(field).padEnd(12)} ${field.help}`).join('\n')}
 
-The value none removes a limit. concurrency=0 pauses the job, and every other concurrency, such as all, resumes it.
+The value none removes a limit. concurrency=0 pauses the job, and every other concurrency resumes it.
 Work that a node has already received finishes with the old options.
 
-Example: das set last priority=200 concurrency=8 rate=50/s`;
+Example: das job set last priority=200 concurrency=8 rate=50/s`;

@@ -16,7 +16,7 @@ export function formatRunningItems(job: string, { items, more, silent }: Running
     memoryBytes === undefined ? '' : formatBytes(memoryBytes),
   ]);
   return [
-    `${more ? `the ${items.length} oldest running items` : 'running items'} (das stack ${job} [ITEM] shows where one is):`,
+    `${more ? `the ${items.length} oldest running items` : 'running items'} (das job stack ${job} [ITEM] shows where one is):`,
     formatTable(['ITEM', 'INPUT', 'NODE', 'AGE', 'MEMORY'], rows),
     ...(silent.length === 0 ? [] : [`no reply from ${silent.join(', ')}; these rows come from the last heartbeat`]),
   ].join('\n');

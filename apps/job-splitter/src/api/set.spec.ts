@@ -14,7 +14,7 @@ describe('PATCH /v1/jobs/{id}', () => {
     const { body } = await patch(id, { priority: 200, concurrency: 0, rate: null });
     expect([body.options, body.waiting]).toEqual([
       { priority: 200, concurrency: 2, tolerate: 0 },
-      { code: 'paused', text: `It is paused; das set ${id} concurrency=2 resumes it.` },
+      { code: 'paused', text: `It is paused; das job resume ${id} continues it.` },
     ]);
     const submission = (await api.rest.get(`/v1/jobs/${id}/submission`)).body;
     const clone = (await api.rest.get(`/v1/jobs/${await submit(submission)}`)).body;

@@ -35,7 +35,7 @@ describe('no acknowledged job is lost', () => {
     }),
   );
 
-  check('if the last primary is away, and das server replace refuses to remove it', (servers, primary) =>
+  check('if the last primary is away, and das node replace refuses to remove it', (servers, primary) =>
     expectNoLoss(servers, primary, async (small) => {
       const [first = '', second = ''] = listOthers(primary);
       small.contacts = [primary];
@@ -46,7 +46,7 @@ describe('no acknowledged job is lost', () => {
       await servers.cutPower(primary);
       await servers.site.run(primary, ['nft', 'delete table ip block']);
       small.contacts = [first, second];
-      const replacing = servers.site.run(first, [process.execPath, dasProgram, 'server', 'replace', primary, '--yes']);
+      const replacing = servers.site.run(first, [process.execPath, dasProgram, 'node', 'replace', primary, '--yes']);
       await expect(replacing).rejects.toThrow('may have the latest commits');
       expect((await waitForFault(servers.site, first, 'primary')).cause).toMatch(
         new RegExp(`${primary} .* is off.*last commits`),

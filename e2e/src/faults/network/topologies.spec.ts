@@ -49,7 +49,7 @@ describe('a node whose firewall drops all incoming connections', () => {
       await expectCompleteResult(site.rest, id, job);
       expect(await site.das('exec', '--node', 'far', '--', 'echo', 'behind', 'the wall')).toContain('behind the wall');
       await probing;
-      expect(await site.das('members')).toMatch(/^far +(alive|suspect) .* bus /m);
+      expect(await site.das('nodes', '--wide')).toMatch(/^far +(alive|suspect) .* bus /m);
       expect(await site.listLogTimes(root, 'far is dead')).toEqual([]);
       expect(await site.listLogTimes('far', `${root} is dead`)).toEqual([]);
     },
@@ -177,7 +177,7 @@ describe('das-quality returns the same bytes as without relays', () => {
       await waitForWork();
       const left = links.filter((link) => !link.includes(victim));
       await survive(left, () => site.kill(victim));
-      await site.das('set', id, 'rate=1000/s');
+      await site.das('job', 'set', id, 'rate=1000/s');
       expect(await readResult(id)).toBe(expected);
 
       const farthest = listLayers(left).flat().at(-1) ?? '';

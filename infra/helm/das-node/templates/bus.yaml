@@ -8,7 +8,7 @@ metadata:
   name: {{ $name }}-bus
   labels: {{ $labels }}
 spec:
-  # `das setup --kubernetes` writes the configuration of exactly three servers.
+  # `das cluster setup --kubernetes` writes the configuration of exactly three servers.
   replicas: 3
   serviceName: {{ $name }}-bus
   podManagementPolicy: Parallel

@@ -62,7 +62,8 @@ export class GossipKeyRotation {
       return nodes
         .filter(({ keys }) => keys.length !== 1 || keys[0]?.fingerprint !== fingerprint)
         .map(
-          ({ node, reason }) => `${node} keeps an old gossip key (${reason ?? 'refused'}); see das gossip keys list`,
+          ({ node, reason }) =>
+            `${node} keeps an old gossip key (${reason ?? 'refused'}); see das cluster rotate-keys gossip list`,
         );
     });
     this.#turn = done.catch(() => undefined);
@@ -127,6 +128,6 @@ function toFingerprint(action: KeyAction, key: string): string {
   throw new Fault('REQUEST_INVALID', 'key: not a valid gossip key', {
     field: 'key',
     expected: `base64 of 16, 24 or 32 bytes${action === 'install' ? '' : ', or the fingerprint of an installed key'}`,
-    hint: 'run das gossip keys generate to create a key',
+    hint: 'run das cluster rotate-keys gossip generate to create a key',
   });
 }

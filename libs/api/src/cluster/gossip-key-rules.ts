@@ -36,7 +36,7 @@ const describeOutcome = (outcome: NodeKeys['outcome']): string =>
 const listNames = (nodes: readonly NodeKeys[]): string =>
   nodes.map(({ node, outcome }) => `${node}${describeOutcome(outcome)}`).join(', ');
 
-const goneHint = 'if a node has shut down permanently, wait until das members shows it as dead or left';
+const goneHint = 'if a node has shut down permanently, wait until das nodes --wide shows it as dead or left';
 /** Returns the part of an error's hint that says how to continue if some members are foreign. */
 const formatForeignHint = (nodes: readonly NodeKeys[]): string =>
   nodes.some(({ outcome }) => outcome === 'foreign')
@@ -50,7 +50,7 @@ function createNotInstalledFault(fingerprint: string, nodes: readonly NodeKeys[]
     `key ${fingerprint} is not known to be installed on ${listNames(nodes)}`,
     {
       field: 'key',
-      hint: `install it first with das gossip keys install; ${goneHint}${formatForeignHint(nodes)}`,
+      hint: `install it first with das cluster rotate-keys gossip install; ${goneHint}${formatForeignHint(nodes)}`,
     },
   );
 }
@@ -58,6 +58,6 @@ function createNotInstalledFault(fingerprint: string, nodes: readonly NodeKeys[]
 function createInUseFault(what: string, nodes: readonly NodeKeys[]): Fault {
   return new Fault('GOSSIP_KEY_IN_USE', `${what} ${listNames(nodes)}`, {
     field: 'key',
-    hint: `select another key first with das gossip keys use; ${goneHint}${formatForeignHint(nodes)}`,
+    hint: `select another key first with das cluster rotate-keys gossip use; ${goneHint}${formatForeignHint(nodes)}`,
   });
 }

@@ -15,7 +15,7 @@ export function listRemainingAccess(
   { name, role, isRevoked }: ReplyOf<typeof expelNode> & { readonly name: string },
   nodes: readonly Listed[],
 ): string[] {
-  const rotate = 'if you do not trust its machine, run das authority rotate';
+  const rotate = 'if you do not trust its machine, run das cluster rotate-keys all';
   if (role === 'authority') return [`${name} still has all secrets, and is listed again when it starts; ${rotate}`];
   const invitation = nodes.find((node) => node.name === name)?.invitation;
   const others = nodes.flatMap((node) =>

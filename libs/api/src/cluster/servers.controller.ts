@@ -36,7 +36,7 @@ export async function readServers({ DAS_HOME, DAS_AUTHORITY }: CommonSettings): 
 export function checkFreePlace({ members }: Servers): void {
   if (members.length >= limits.serverMachines)
     throw new Fault('REQUEST_INVALID', `the cluster has its servers: ${members.map(({ name }) => name).join(', ')}`, {
-      hint: 'if one of them is lost, run `das server replace NAME`',
+      hint: 'if one of them is lost, run `das node replace NAME`',
     });
 }
 
@@ -66,7 +66,7 @@ export class ServersController {
     const twin = servers.members.find((member) => member.name === name || member.address === address);
     if (twin)
       throw new Fault('NODE_NAME_TAKEN', `the cluster already has the server ${twin.name} at ${twin.address}`, {
-        hint: `choose another --name and --bind; if its disk is lost, run \`das server replace ${twin.name}\``,
+        hint: `choose another --name and --bind; if its disk is lost, run \`das node replace ${twin.name}\``,
       });
     checkFreePlace(servers);
     const secrets = { servers, ...(await this.#readSecrets()) };

@@ -121,7 +121,7 @@ export class Jobs {
         hint: `wait for its end, or run das cancel ${job} first`,
       });
     throw new Fault('JOB_IN_USE', `job ${job} cannot be deleted, because its retries use its items or results`, {
-      hint: `delete them first: ${retries.map((retry) => `das delete ${retry}`).join('; ')}`,
+      hint: `delete them first: ${retries.map((retry) => `das job delete ${retry}`).join('; ')}`,
     });
   }
 
@@ -170,5 +170,5 @@ const createFinalizingFault = (job: JobId, decision: JobRecord['decision'], verb
   new Fault(
     'JOB_FINALIZING',
     `job ${job} can no longer be ${verb}: it has ${decision?.outcome ?? 'ended'}, and ${getHookName(decision?.outcome)} is running`,
-    { hint: 'run das events -f to wait for its end' },
+    { hint: 'run das job events -f to wait for its end' },
   );

@@ -69,6 +69,6 @@ export const examineDatabase = defineOperation(
     bytes: z.number().describe('size of the database'),
     oldestJobAt: z.number().nullable().describe('ms since 1970'),
     unusedTokens: z.array(z.string()).describe('IDs of at most 20 tokens without expiry that were unused for 90 days'),
-    backupAt: z.number().nullable().describe('time of the last `das backup` (ms since 1970)'),
+    backupAt: z.number().nullable().describe('time of the last `das cluster backup` (ms since 1970)'),
   }),
 );

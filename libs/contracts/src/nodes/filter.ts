@@ -5,7 +5,7 @@ import { limits } from '../values/limits.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
 import { afterField } from '../values/pages.js';
 
-/** Selects nodes or members. The options of `das nodes` and `das members` come from this schema. */
+/** Selects nodes or members. The options of `das nodes` come from this schema. */
 export const nodeFilterSchema = z.strictObject({
   state: z
     .enum([...memberStateSchema.options, 'drained'])

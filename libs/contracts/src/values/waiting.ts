@@ -32,8 +32,8 @@ export type Waiting = z.infer<typeof waitingSchema>;
 export const lacksNodes = (waiting: Pick<Waiting, 'code'> | undefined): boolean =>
   waiting?.code === 'slots' || waiting?.code === 'placement' || waiting?.code === 'drained';
 
-/** Returns the reason of a paused job. Its command resumes the job with the concurrency that the job had before. */
-export const explainPause = (job: string, concurrency: number | undefined): Waiting => ({
+/** Returns the reason of a paused job. */
+export const explainPause = (job: string): Waiting => ({
   code: 'paused',
-  text: `It is paused; das set ${job} concurrency=${concurrency ?? 'all'} resumes it.`,
+  text: `It is paused; das job resume ${job} continues it.`,
 });

@@ -86,7 +86,7 @@ export async function* readEntries(file: string): AsyncGenerator<Entry> {
 /** Creates the error for a file that cannot be restored. */
 export const createDamageError = (file: string, reason: string): BackupError =>
   new BackupError(`${file} is not an intact backup: ${reason}`, {
-    hint: 'nothing was restored; use an unchanged file of `das backup`',
+    hint: 'nothing was restored; use an unchanged file of `das cluster backup`',
   });
 
 function createReader(stream: AsyncIterable<Buffer>): (bytes: number, mayEnd?: boolean) => Promise<Buffer> {

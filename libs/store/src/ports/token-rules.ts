@@ -39,7 +39,7 @@ export const createClusterToken = (now: number): StoredToken => ({
 export function checkRevocable(id: string): void {
   if (id !== clusterToken.id) return;
   throw new Fault('REQUEST_INVALID', 'the token of the cluster cannot be revoked', {
-    hint: 'to replace it, run das down, das authority rotate and das up',
+    hint: 'to replace it, run das down, das cluster rotate-keys all and das up',
   });
 }
 

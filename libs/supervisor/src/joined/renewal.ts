@@ -76,7 +76,7 @@ function explainFailure(urls: readonly string[], errors: readonly unknown[]): St
   const [where, reason] = [urls.join(', '), reasons.join('; ')];
   return /certificate/i.test(reason)
     ? new StartError(`${where} has no valid certificate of this node's cluster (${reason})`, {
-        hint: 'check the address and the clock; after `das authority rotate`, this machine needs a new invitation',
+        hint: 'check the address and the clock; after `das cluster rotate-keys all`, this machine needs a new invitation',
       })
     : new StartError(`no cluster at ${where} (${reason})`, {
         hint: findClusterHint,

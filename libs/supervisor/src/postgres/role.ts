@@ -12,7 +12,7 @@ export function createNodeRoleStatements(password: string, superuserPassword: st
   const statements = [
     `do $$ begin if not exists (select from pg_roles where rolname = '${nodeRole}') then create role ${nodeRole}; end if; end $$`,
     `alter role ${nodeRole} login nosuperuser nocreatedb nocreaterole noreplication password '${password}'`,
-    // `das authority rotate` changes only the file of this password.
+    // `das cluster rotate-keys all` changes only the file of this password.
     `alter role ${superuser} password '${superuserPassword}'`,
     `alter database postgres owner to ${nodeRole}`,
     `grant all on schema public to ${nodeRole}`,

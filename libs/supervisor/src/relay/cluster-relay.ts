@@ -69,7 +69,9 @@ export class ClusterRelay {
     if (via === undefined || route === null) return;
     this.#saved = this.#saved
       .then(() => replaceFile(this.#file, `${JSON.stringify(relays)}\n`))
-      .catch((thrown: unknown) => note(`the route cannot be saved for \`das members\`: ${getErrorMessage(thrown)}`));
+      .catch((thrown: unknown) =>
+        note(`the route cannot be saved for \`das nodes --wide\`: ${getErrorMessage(thrown)}`),
+      );
   }
 }
 

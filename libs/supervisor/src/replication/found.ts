@@ -89,7 +89,7 @@ export async function checkHomeHasDatabase(home: string): Promise<void> {
   const settings = (await readHomeRecord(home)).up?.settings ?? {};
   if (settings['DAS_DATABASE_URL'] || settings['DAS_DATABASE_URL_FILE'])
     throw new StartError('the jobs of this cluster are in an external database, which server machines cannot use', {
-      hint: 'run `das backup`, `das restore` with another --home, and this command with that home',
+      hint: 'run `das cluster backup`, `das cluster restore` with another --home, and this command with that home',
     });
 }
 

@@ -54,7 +54,7 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
   const identityFile = toServerPath(setup, await ensureIdentity(setup));
   const settings = [...own, ...requiredNatsSettings];
   const permissions = Object.keys(authority.nats.roles).map((role) => listPermissions(role as 'client'));
-  const origin = `# Written by das setup for ${computePin(authority.ca.certificate)}`;
+  const origin = `# Written by das cluster setup for ${computePin(authority.ca.certificate)}`;
   const stamp = `${origin}, ${createHash('sha256')
     .update(text([mounts ?? folder, settings, permissions]))
     .digest('base64url')}`;

@@ -55,7 +55,7 @@ class DurableResults(Iterator[T]):
 
     @property
     def jobs(self) -> list[str]:
-        """The IDs of the jobs that have the results, for commands such as `das logs` and `das delete`."""
+        """The IDs of the jobs that have the results, for commands such as `das logs` and `das job delete`."""
         return [job.id for job in self._calls.jobs]
 
     def __next__(self) -> T:

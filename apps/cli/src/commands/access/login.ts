@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { api } from '@das/contracts';
 import { computePin } from '@das/platform/basics';
 import { findUsedLogin, getLoginFile, readLogin, removeLogin, resolveEndpoint, writeLogin } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { formatCaller, readCaller } from '../../output/cluster/caller.js';
 import { warnOfSecretArgument } from '../../output/secret-words.js';
 
 /** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. Without a token, it keeps the stored one. */
@@ -60,17 +60,3 @@ export async function logOut(context: Context): Promise<void> {
   const text = `deleted ${getLoginFile(env)}; its token is valid until an admin runs \`das token revoke\``;
   await context.print({ existed }, existed ? text : 'there is no login');
 }
-
-/** `das whoami`: prints the user, the scopes and the cluster. */
-export async function printCaller(context: Context): Promise<void> {
-  const caller = await readCaller(await context.createClient());
-  await context.print(caller, formatCaller(caller));
-}
-
-async function readCaller(client: Awaited<ReturnType<Context['createClient']>>) {
-  const { user, scopes } = await client.call(api.getSession, {});
-  return { user, scopes, url: client.current };
-}
-
-const formatCaller = ({ user, scopes, url }: Awaited<ReturnType<typeof readCaller>>): string =>
-  `${user} at ${url}, with the scopes ${scopes.join(', ')}`;

@@ -13,14 +13,14 @@ interface SetupOptions extends GlobalOptions {
   readonly kubernetes?: string;
 }
 
-/** `das setup`: writes the files for a cluster that `das up` does not start. @throws UsageError; StartError. */
+/** `das cluster setup`: writes the files for a cluster that `das up` does not start. @throws UsageError; StartError. */
 export async function setUp(context: Context<SetupOptions>): Promise<void> {
   const { out, control, bus = 'bus', database = 'db', nats, kubernetes } = context.options;
   if (kubernetes !== undefined) return printSecrets(context, kubernetes);
   if (nats === true) return printNatsConfiguration(context);
   if (out === undefined || control === undefined)
     throw new UsageError('expected --out with --control or --kubernetes, or --nats', {
-      hint: 'for example: das setup --out cluster --control node-1,node-2,node-3',
+      hint: 'for example: das cluster setup --out cluster --control node-1,node-2,node-3',
     });
   const folder = resolve(context.io.cwd, out);
   const hosts = {
@@ -43,7 +43,7 @@ async function printSecrets(context: Context<SetupOptions>, release: string): Pr
     );
   if (context.options.out === undefined)
     throw new UsageError('--kubernetes needs a folder that keeps the secrets for upgrades', {
-      hint: `for example: das setup --kubernetes ${release} --out ${release}-secrets`,
+      hint: `for example: das cluster setup --kubernetes ${release} --out ${release}-secrets`,
     });
   const secrets = await setUpKubernetes(resolve(context.io.cwd, context.options.out), release, context.clock.now());
   await context.print(secrets, JSON.stringify(secrets, undefined, 2));

@@ -38,7 +38,7 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   await context.print({ ...invited, url, command }, command);
 }
 
-/** `das server replace NAME`: frees the place of a lost server machine, and invites its successor. */
+/** `das node replace NAME`: frees the place of a lost server machine, and invites its successor. */
 export async function replaceServer(context: Context<ConfirmOptions>, name: string): Promise<void> {
   const { removeServer } = await loadServerAdministration();
   const loss = `this would remove the server ${name} for good: its copy of the database becomes useless, and no other server may fail until a successor has joined`;

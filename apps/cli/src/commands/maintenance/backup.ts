@@ -31,7 +31,7 @@ import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 import { placeSettings, selectReach, suggestStart } from './restored-start.js';
 
-/** `das backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
+/** `das cluster backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
 export async function backUp(
   given: Context<GlobalOptions & { objects?: boolean; secrets?: boolean }>,
   path: string,
@@ -77,7 +77,7 @@ async function noteOtherCluster({ options, io }: Context, home: string): Promise
     io.err(`warning: this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
 }
 
-/** `das restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
+/** `das cluster restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
 export async function restore(context: Context<GlobalOptions & { databaseOnly?: boolean }>, path: string) {
   if ((context.options.databaseOnly === true) === (path !== ''))
     throw new UsageError('expected either a file or --database-only');

@@ -20,7 +20,7 @@ const restartWithinMs = 90_000;
 /** The supervisor repeats a failed start. After this number of failures, the command no longer waits. */
 const failedStartsMax = 2;
 
-/** `das restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
+/** `das cluster restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
 export async function restartNodes(context: Context<GlobalOptions & { rolling?: boolean }>): Promise<void> {
   const { options, io } = context;
   const home = resolveHome(options, io);

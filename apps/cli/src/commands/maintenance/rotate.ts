@@ -14,14 +14,14 @@ import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 const remainingSteps = {
   DAS_DATABASE_URL: 'change the password of the database',
   DAS_NATS_URL:
-    'give your NATS server the new token or the output of `das setup --nats`, or replace its own credentials',
+    'give your NATS server the new token or the output of `das cluster setup --nats`, or replace its own credentials',
   DAS_NATS_TOKEN: 'change this token, from which the key of --env is derived',
   DAS_MQTT_URL: 'give the broker a new password, and set DAS_MQTT_PASSWORD to it',
   DAS_GOSSIP_KEYRING_FILE: 'replace the keys in this file',
   DAS_TLS_KEY: 'replace this key and its certificate',
 };
 
-/** `das authority rotate`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
+/** `das cluster rotate-keys all`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
 export async function rotateSecrets(given: Context<ConfirmOptions>): Promise<void> {
   const context = await withSavedSettings(given);
   const [{ home, url }, { env }, now] = [locateData(context), context.io, context.clock.now()];

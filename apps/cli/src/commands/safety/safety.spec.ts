@@ -34,7 +34,7 @@ describe('a command that destroys data', () => {
   });
 
   describe.each([
-    ['delete j-1', 'job j-1 (job.py) with its logs and the results of 3 items'],
+    ['job delete j-1', 'job j-1 (job.py) with its logs and the results of 3 items'],
     ['config set job-retention 1d', '2 ended jobs'],
   ])('das %s', (line, loss) => {
     it('names the loss and --yes without a terminal, and takes no answer from a pipe', async () => {
@@ -61,7 +61,7 @@ describe('a command that destroys data', () => {
 
   it('does not ask for a job that cannot be deleted', async () => {
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('running')));
-    expect((await stub.das(['delete', 'j-1'])).err).toContain('das cancel j-1');
+    expect((await stub.das(['job', 'delete', 'j-1'])).err).toContain('das cancel j-1');
   });
 });
 
@@ -98,7 +98,7 @@ describe('a home that has joined a cluster', () => {
   });
 
   it('warns that its backup is not one of that cluster', async () => {
-    const { err } = await stub.das(['--home', stub.cwd, 'backup', 'f'], {
+    const { err } = await stub.das(['--home', stub.cwd, 'cluster', 'backup', 'f'], {
       DAS_DATABASE_URL: 'postgres://127.0.0.1:1/d',
     });
     expect(err).toMatch(/^warning: .*to back up the cluster at https:\/\/a:1/);
@@ -117,7 +117,7 @@ describe('a home that has joined a cluster', () => {
 });
 
 describe('a command on the wrong machine', () => {
-  it.each(['down', 'backup file', 'server replace m2', 'alloc remove a', 'service uninstall'])(
+  it.each(['down', 'cluster backup file', 'node replace m2', 'alloc remove a', 'service uninstall'])(
     'das %s does not ignore --url',
     async (line) => {
       const { code, err } = await stub.das(['--url', stub.url, ...line.split(' ')]);
@@ -126,10 +126,10 @@ describe('a command on the wrong machine', () => {
   );
 
   it.each([
-    ['backup file', 'on the machine of `das up`'],
-    ['authority rotate --yes', 'on the machine of `das up`'],
-    ['restart', 'on the machine of the nodes'],
-    ['server replace m2 --yes', 'on a machine that was started with --replicas 3'],
+    ['cluster backup file', 'on the machine of `das up`'],
+    ['cluster rotate-keys all --yes', 'on the machine of `das up`'],
+    ['cluster restart', 'on the machine of the nodes'],
+    ['node replace m2 --yes', 'on a machine that was started with --replicas 3'],
     ['alloc remove a', 'only on the machine of `das up`'],
   ])('das %s names the right one', async (line, hint) => {
     const { code, err } = await stub.das(line.split(' '), { DAS_URL: stub.url });
@@ -137,7 +137,9 @@ describe('a command on the wrong machine', () => {
   });
 
   it('does not rotate the secrets of a database that belongs to another home', async () => {
-    const { err } = await stub.das(['authority', 'rotate', '--yes'], { DAS_DATABASE_URL: 'postgres://127.0.0.1:1/d' });
+    const { err } = await stub.das(['cluster', 'rotate-keys', 'all', '--yes'], {
+      DAS_DATABASE_URL: 'postgres://127.0.0.1:1/d',
+    });
     expect(err).toContain('has no secrets of a cluster');
   });
 });

@@ -4,6 +4,7 @@ import { getErrorMessage } from '@das/kernel';
 import { z } from 'zod';
 import type { ClusterFacts } from '../../core/status/facts.js';
 import type { OpenJobs } from '../../core/status/job-lines.js';
+import { type Caller, readCaller } from '../../output/cluster/caller.js';
 import { probe } from './probe.js';
 
 /** `das status` reads at most this number of pages of open jobs. */
@@ -12,6 +13,7 @@ const readinessSchema = z.object({ reasons: z.array(z.string().max(2_000)).max(2
 
 /** The state of a cluster that replies. */
 export interface ClusterView extends Pick<ReplyOf<typeof api.listNodes>, 'nodes' | 'summary'> {
+  readonly caller: Caller;
   readonly leader: ReplyOf<typeof api.getLeader>;
   readonly survival: Survival;
   /** Undefined while the database does not reply. */
@@ -41,21 +43,22 @@ export async function checkReadiness(client: ClusterClient, signal: AbortSignal)
   }
 }
 
-/** Reads the nodes, the leader, the servers and the open jobs. @throws ProblemError, NoClusterError; the reason of `signal`. */
+/** Reads the nodes, the caller, the leader, the servers and the open jobs. @throws ProblemError, NoClusterError; the reason of `signal`. */
 export async function readCluster(
   client: ClusterClient,
   signal: AbortSignal,
   isStoreAway: boolean,
 ): Promise<ClusterView> {
-  const [{ nodes, summary }, leader, survival] = await Promise.all([
+  const [{ nodes, summary }, leader, survival, caller] = await Promise.all([
     client.call(api.listNodes, {}, { signal }),
     client.call(api.getLeader, {}, { signal }),
     readSurvival(client, signal),
+    readCaller(client, signal),
   ]);
   // The list of jobs does not reply while commits wait, and the other lines then matter most.
   const jobs =
-    isStoreAway || survival.commitsWait ? undefined : await listOpenJobs(client, signal).catch(() => undefined);
-  return { nodes, summary, leader, survival, jobs };
+    isStoreAway || survival.commitsWait ? undefined : await listOpenJobs(client, caller, signal).catch(() => undefined);
+  return { nodes, summary, caller, leader, survival, jobs };
 }
 
 /** Asks whether the cluster survives the loss of one machine. If the request fails, its error is the reason. */
@@ -65,8 +68,7 @@ const readSurvival = (client: ClusterClient, signal: AbortSignal): Promise<Survi
     return { survives: false, commitsWait: false, reasons, standbys: [] };
   });
 
-async function listOpenJobs(client: ClusterClient, signal: AbortSignal): Promise<OpenJobs> {
-  const { scopes } = await client.call(api.getSession, {}, { signal });
+async function listOpenJobs(client: ClusterClient, { scopes }: Caller, signal: AbortSignal): Promise<OpenJobs> {
   const rows: JobRow[] = [];
   let cursor: string | undefined;
   for (let pages = 0; pages === 0 || (cursor !== undefined && pages < pagesMax); pages++) {

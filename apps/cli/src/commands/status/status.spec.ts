@@ -10,12 +10,12 @@ describe('das status', () => {
     void (stub.routes[`GET ${route}`] = (_, response) => response.end(JSON.stringify(body)));
   const waitingRow = (id: string) => ({ id, state: 'waiting', waiting: { code: 'placement', text: 'It waits.' } });
   beforeEach(() => {
+    reply('/v1/session', { user: 'ada', scopes: ['admin'] });
     reply('/v1/leader', { leader: 'node-1', term: 1 });
     reply('/v1/nodes', { nodes: [{ name: 'node-1', state: 'alive', slots: 4, jobSlots: { 'j-1': 1, 'j-9': 3 } }] });
   });
 
   it('counts the jobs on all pages, and names each reason to wait once', async () => {
-    reply('/v1/session', { scopes: ['admin'] });
     stub.routes['GET /v1/jobs?*'] = ({ url = '' }, response) =>
       response.end(
         JSON.stringify(
@@ -36,6 +36,15 @@ describe('das status', () => {
     reply('/v1/session', { scopes: ['read'] });
     reply('/v1/jobs?*', { rows: [{ id: 'j-1', state: 'running' }] });
     expect((await stub.das(['status'])).out).toContain('(yours); 4 of 4 slots busy, 3 with jobs of other users');
+  });
+
+  it('shows the caller and the leader, also as JSON', async () => {
+    const { out } = await stub.das(['status']);
+    expect(out).toContain(`user    ada at ${stub.url}, with the scopes admin\nleader  node-1, term 1\n`);
+    expect(JSON.parse((await stub.das(['status', '--json'])).out)).toMatchObject({
+      caller: { user: 'ada', scopes: ['admin'], url: stub.url },
+      leader: { leader: 'node-1', term: 1 },
+    });
   });
 
   it('names the next step for a dead node', async () => {

@@ -7,6 +7,7 @@ import type { MachineFacts, Trouble } from '../../core/status/facts.js';
 import { describeJobs } from '../../core/status/job-lines.js';
 import { toTerminalText } from '../../core/terminal-text.js';
 import { ExitError, exitCodes } from '../../errors.js';
+import { formatCaller } from '../../output/cluster/caller.js';
 import { formatSummary } from '../../output/cluster/node-summary.js';
 import { describeSurvival, listLeaderProblems } from '../cluster.js';
 import { formatNodes, listWarnings } from '../nodes.js';
@@ -25,7 +26,7 @@ export async function printStatus(context: Context): Promise<void> {
   const { machine, cluster, troubles } = await examine(context);
   const home = machine?.home ?? resolveOwnHome(context.options, context.io);
   const local = home === undefined || machine?.phase === 'stopped' ? undefined : await readState(home);
-  const { nodes, leader, survival, jobs } = cluster ?? {};
+  const { nodes, caller, leader, survival, jobs } = cluster ?? {};
   const runningJobs = jobs?.rows.filter(({ state }) => state === 'running').length;
   const waitingJobs = jobs?.rows.flatMap(({ id, state, waiting }) => (state === 'waiting' ? [{ id, waiting }] : []));
   const isHealthy = !hasFault(troubles);
@@ -42,6 +43,7 @@ export async function printStatus(context: Context): Promise<void> {
     role: machine?.role,
     local,
     nodes,
+    caller,
     leader,
     runningJobs,
     waitingJobs,
@@ -77,11 +79,12 @@ function suggestForDead(nodes: ClusterView['nodes']): string[] {
   return [`${formatList(dead)}: run \`das status\` on ${dead.length === 1 ? 'that' : 'each'} machine to see the cause`];
 }
 
-function formatCluster({ nodes, summary, leader, survival, jobs }: ClusterView): string[] {
+function formatCluster({ nodes, summary, caller, leader, survival, jobs }: ClusterView): string[] {
   return [
     ...(nodes.length > limits.listedNodesMax
       ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
       : [formatNodes(nodes), ...listWarnings(nodes), ...suggestForDead(nodes)]),
+    ...label('user', [formatCaller(caller)]),
     ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
     ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),
     ...label('servers', describeSurvival(survival)),

@@ -26,7 +26,7 @@ export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home
 export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>
   utimes(getMarker(home), clock.now() / 1000, clock.now() / 1000).catch(() => undefined);
 
-/** Returns the numbers of open and of ended jobs. A paused job is not open: it stays stored, and `das set` starts the cluster. @throws the errors of the client. */
+/** Returns the numbers of open and of ended jobs. A paused job is not open: it stays stored, and `das job set` starts the cluster. @throws the errors of the client. */
 export async function countJobs(client: ClusterClient): Promise<{ readonly open: number; readonly ended: number }> {
   const { succeeded, failed, cancelled } = (await client.call(api.summarizeJobs, { hours: 1 })).counts;
   // The summary can be ten seconds old, but the rows are current. Rows beyond the first page count as one open job.

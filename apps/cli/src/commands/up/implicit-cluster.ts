@@ -22,22 +22,9 @@ import { withSavedSettings } from './saved-start.js';
 import { startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
-const submitting = ['run', 'exec', 'sync', 'open'];
+const submitting = ['run', 'exec', 'open'];
 /** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
-const reading = [
-  'retry',
-  'jobs',
-  'job',
-  'logs',
-  'failures',
-  'results',
-  'files',
-  'events',
-  'stack',
-  'set',
-  'cancel',
-  'delete',
-];
+const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel'];
 
 /**
  * Runs a command. If the command needs a client and there is neither a cluster in the home nor a login, starts one in the background first. That cluster stops
@@ -45,10 +32,11 @@ const reading = [
  */
 export async function runWithCluster<Options extends GlobalOptions>(
   context: Context<Options>,
-  command: string,
+  path: string,
   action: (context: Context<Options>) => Promise<void>,
 ): Promise<void> {
   const { options, io, clock } = context;
+  const [command = ''] = path.split(' ');
   const isRemote = Boolean(options.url ?? io.env['DAS_URL']);
   if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command)) return action(context);
   let stopReports: Cancel | undefined;

@@ -27,7 +27,7 @@ export function checkServerOptions({ io }: Context, bind: string | undefined): s
 /** @throws UsageError if the machine has lost the address by which the other servers know it. */
 async function checkServerAddress(home: string, { name, address, members }: ServerRecord): Promise<void> {
   if (await isOwnAddress(address)) return;
-  const replace = `, or replace it: run \`das server replace ${name}\` on another server machine; only after it has succeeded, run \`${formatShellWords(['rm', '-r', home])}\` here, which deletes this machine's copy of the database, its keys and its logs; then run the printed line`;
+  const replace = `, or replace it: run \`das node replace ${name}\` on another server machine; only after it has succeeded, run \`${formatShellWords(['rm', '-r', home])}\` here, which deletes this machine's copy of the database, its keys and its logs; then run the printed line`;
   throw new UsageError(`the server ${name} needs the address ${address}, which this machine no longer has`, {
     hint: `give the machine this address again${members.length < limits.serverMachines ? '' : replace}`,
   });

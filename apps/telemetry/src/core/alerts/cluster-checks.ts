@@ -109,14 +109,14 @@ const checkExpiry = ({ nodes, database: { now } }: CheckedFacts): Flaw[] =>
 function checkCaExpiry({ nodes, database: { now } }: CheckedFacts): Flaw {
   const leftMs = Math.min(...nodes.map(({ credential }) => credential?.caExpiresAt ?? Infinity)) - now;
   const days = Math.max(0, Math.floor(leftMs / (24 * hourMs)));
-  const says = `the CA has ${days} days left; run \`das down\` and \`das authority rotate\`, and let the machines join again`;
+  const says = `the CA has ${days} days left; run \`das down\` and \`das cluster rotate-keys all\`, and let the machines join again`;
   return days < caNoticeDays && { isFault: leftMs <= 0, says };
 }
 
 function checkVersions({ nodes }: CheckedFacts): Flaw[] {
   const versions = [...new Set(nodes.flatMap(({ version }) => version ?? []))].sort();
   const isFault = versions.some((one) => versions.some((other) => !areVersionsCompatible(one, other)));
-  const says = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das restart --rolling\``;
+  const says = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das cluster restart --rolling\``;
   return [versions.length > 1 && { isFault, says }];
 }
 
@@ -130,7 +130,10 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
   // The retention deletes jobs, so the oldest job of an old cluster can be younger than a week.
   const isOverdue = backupAt === null ? ageMs > backupAgeMsMax - 24 * hourMs : now - backupAt > backupAgeMsMax;
   return [
-    isOverdue && { isChoice: backupAt === null, says: 'no backup was taken in the last 7 days; run `das backup FILE`' },
+    isOverdue && {
+      isChoice: backupAt === null,
+      says: 'no backup was taken in the last 7 days; run `das cluster backup FILE`',
+    },
     nodes.length > limits.nodesMax && {
       says: `the cluster has ${nodes.length} nodes, but supports ${limits.nodesMax}, so the load of some nodes is unknown; stop the others`,
     },

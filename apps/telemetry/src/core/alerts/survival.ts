@@ -45,7 +45,7 @@ function judgeDatabase({ primary, synchronousNames, standbys, databaseHosts }: S
   if (ready.length === needed) {
     const listed = formatList(ready.map(({ name }) => name));
     return {
-      says: `the database has no spare standby besides ${listed}, so commits wait if another machine fails; start or replace the missing one (\`das server replace\` on server machines)`,
+      says: `the database has no spare standby besides ${listed}, so commits wait if another machine fails; start or replace the missing one (\`das node replace\` on server machines)`,
       isLoss,
     };
   }

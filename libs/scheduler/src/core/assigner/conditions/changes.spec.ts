@@ -15,7 +15,7 @@ describe('a job whose options change', () => {
     const [running] = cluster.load(change(0, { concurrency: 1 })).attempts;
     cluster.load(change(1, { concurrency: 1 }, true));
     expect(cluster.finish(running!).attempts).toEqual([]);
-    const text = 'It is paused; das set j concurrency=1 resumes it.';
+    const text = 'It is paused; das job resume j continues it.';
     expect(listWaiting(cluster.state, cluster.now, 0)).toEqual([{ job, waiting: { code: 'paused', text } }]);
     const { attempts, sends } = cluster.load(change(2, { concurrency: 3, rate: '5/s' }));
     expect([attempts.length, sends[0]?.spec.options.rate]).toEqual([3, '5/s']);

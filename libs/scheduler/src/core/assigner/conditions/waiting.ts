@@ -61,7 +61,7 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (isPaused(job, now)) return { code: 'store', text: 'The database does not accept changes to this job.' };
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
-  if (getAttemptsMax(job) === 0) return explainPause(record.spec.job, record.spec.options.concurrency);
+  if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
   const missing = explainMissingFiles(state, job);
   if (missing !== undefined) return missing;
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);

@@ -1,30 +1,38 @@
 import { stat } from 'node:fs/promises';
-import type { Context } from '../context.js';
-import { UsageError } from '../core/parse.js';
-import { formatError } from '../errors.js';
-import { Changes } from '../input/changes.js';
-import { findCodeFiles } from '../input/code.js';
-import { OutputClosedError } from '../process-io.js';
-import { type RunOptions, run } from './run.js';
-import { type Round, SyncLoop } from './sync-loop.js';
+import type { Action, Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import { formatError } from '../../errors.js';
+import { Changes } from '../../input/changes.js';
+import { findCodeFiles } from '../../input/code.js';
+import { separateScript } from '../../input/separate-script.js';
+import { OutputClosedError } from '../../process-io.js';
+import { type RunOptions, run } from '../run.js';
+import { type Round, WatchLoop } from './watch-loop.js';
 
-/** `das sync FOLDER`: repeats `das run` whenever the files change, until Ctrl-C. */
-export async function sync(context: Context<RunOptions>, path: string): Promise<void> {
+/** `das run`: runs the job once, or with `--watch` until Ctrl-C. */
+export const runOrWatch: Action<RunOptions> = (context, first, typed) =>
+  context.options.watch === true ? watch(context, typed) : run(context, first, typed);
+
+/** Repeats `das run` whenever the files of its script or folder change. */
+async function watch(context: Context<RunOptions>, typed: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
-  if (options.detach === true) throw new UsageError('--detach cannot be used with `das sync`', { field: '--detach' });
+  const [path] = separateScript(typed, options).words;
+  if (options.detach === true) throw new UsageError('--detach cannot be used with --watch', { field: '--detach' });
+  if (path === undefined || options.command !== undefined)
+    throw new UsageError('--watch needs a script or a folder', { hint: 'for example: das run --watch job.py' });
   const changes = new Changes(() => describeFiles(path, options, io), clock);
   // Throws if the path is missing when the command starts. If the path is missing later, the command continues, because the user may be
   // replacing the files.
   await findCodeFiles(path, options, io);
   await changes.settle();
-  const loop = new SyncLoop({
-    start: () => startRound(context, path),
+  const loop = new WatchLoop({
+    start: () => startRound(context, path, typed),
     waitForChange: (signal) => changes.waitForChange(signal),
     reportError: (thrown) => {
       if (thrown instanceof OutputClosedError) throw thrown;
       for (const line of formatError(thrown, options.json === true)) io.err(line);
     },
-    say: (line) => io.err(options.json === true ? JSON.stringify({ event: 'sync', message: line }) : line),
+    say: (line) => io.err(options.json === true ? JSON.stringify({ event: 'watch', message: line }) : line),
   });
   const removeListener = io.onInterrupt(() => loop.press());
   try {
@@ -38,7 +46,7 @@ export async function sync(context: Context<RunOptions>, path: string): Promise<
  * Starts a run of the job. On Ctrl-C, the run is interrupted by the loop that repeats it. So the run does not listen to signals of the
  * process.
  */
-function startRound(context: Context<RunOptions>, path: string): Round {
+function startRound(context: Context<RunOptions>, path: string, typed: readonly string[]): Round {
   let listener: (() => void) | undefined;
   let interrupted = false;
   const onInterrupt = (onPress: () => void): (() => void) => {
@@ -47,8 +55,7 @@ function startRound(context: Context<RunOptions>, path: string): Round {
     if (interrupted) queueMicrotask(() => listener?.());
     return () => (listener = undefined);
   };
-  const options = { ...context.options, repeats: true };
-  const over = run({ ...context, options, io: { ...context.io, onInterrupt } }, path, [path]);
+  const over = run({ ...context, io: { ...context.io, onInterrupt } }, path, typed);
   const interrupt = (): void => {
     interrupted = true;
     listener?.();

@@ -1,6 +1,6 @@
 import { FakeClock } from '@das/testing';
-import { Changes } from '../input/changes.js';
-import { type Round, SyncLoop } from './sync-loop.js';
+import { Changes } from '../../input/changes.js';
+import { type Round, WatchLoop } from './watch-loop.js';
 
 /** Resolves after all pending promise callbacks have run. */
 const flushCallbacks = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -43,7 +43,7 @@ describe('the detection of changes', () => {
   });
 });
 
-describe('das sync', () => {
+describe('das run --watch', () => {
   let rounds: Array<{ end: (error?: Error) => void; interrupts: number }>;
   let change: (() => void) | undefined;
   let messages: string[];
@@ -55,8 +55,8 @@ describe('das sync', () => {
     rounds.push(round);
     return { over, interrupt: () => (round.interrupts++, round.end(new Error('cancelled'))) };
   };
-  const loop = (): SyncLoop =>
-    new SyncLoop({
+  const loop = (): WatchLoop =>
+    new WatchLoop({
       start,
       waitForChange: (signal) =>
         new Promise((resolve) => {
@@ -65,7 +65,7 @@ describe('das sync', () => {
         }),
       reportError: ({ message }: Error) => void messages.push(message),
       say: (line) => void messages.push(line),
-    } as ConstructorParameters<typeof SyncLoop>[0]);
+    } as ConstructorParameters<typeof WatchLoop>[0]);
   beforeEach(() => ([rounds, messages, change] = [[], [], undefined]));
 
   it('cancels the current run before it runs changed files', async () => {

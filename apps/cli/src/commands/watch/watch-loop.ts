@@ -1,4 +1,4 @@
-import { ExitError, exitCodes } from '../errors.js';
+import { ExitError, exitCodes } from '../../errors.js';
 
 /** One run of the job with the current files. */
 export interface Round {
@@ -8,7 +8,7 @@ export interface Round {
   interrupt(): void;
 }
 
-export interface SyncTools {
+export interface WatchTools {
   /** Starts a run of the job with the current files. */
   readonly start: () => Round;
   /** Resolves with true when the files have changed, and with false if aborted. */
@@ -19,11 +19,11 @@ export interface SyncTools {
 }
 
 /** Whenever the files change, cancels the current run and starts a new one. An interrupt stops the loop. */
-export class SyncLoop {
+export class WatchLoop {
   readonly #ending = new AbortController();
   #round: Round | undefined;
 
-  constructor(private readonly tools: SyncTools) {}
+  constructor(private readonly tools: WatchTools) {}
 
   #leave: (left: Error) => void = () => undefined;
 
@@ -34,7 +34,7 @@ export class SyncLoop {
     this.#round?.interrupt();
   }
 
-  /** Runs until an interrupt. @throws ExitError 130 after an interrupt, and any error that {@link SyncTools.reportError} throws. */
+  /** Runs until an interrupt. @throws ExitError 130 after an interrupt, and any error that {@link WatchTools.reportError} throws. */
   async run(): Promise<never> {
     const { signal } = this.#ending;
     const left = new Promise<never>((_, reject) => (this.#leave = reject));

@@ -1,0 +1,69 @@
+import type { Command } from 'commander';
+import { yesOption } from '../safety/confirm-loss.js';
+import type { Bind } from '../../context.js';
+import { addSetupCommand } from '../../setup-commands.js';
+
+/** Defines the group `das cluster`. */
+export function addMaintenanceCommands(program: Command, bound: Bind): void {
+  const cluster = program
+    .command('cluster')
+    .description('restart, back up, restore and set up a cluster, and replace its keys');
+  cluster
+    .command('restart')
+    .description('restart the nodes of this machine with the installed version; NATS and Postgres keep running')
+    .option(
+      '--rolling',
+      'restart one node at a time and the leader last, so that the cluster stays available; running items begin again, so drain first to keep them',
+    )
+    .action(bound(async () => (await import('./restart.js')).restartNodes));
+  cluster
+    .command('backup <file>')
+    .description('write the jobs, results and keys of the cluster to a new .tar.gz file; jobs can keep running')
+    .option('--objects', 'also include the code and the files of ended jobs (default: only of unfinished jobs)')
+    .option('--no-secrets', 'omit the token, the authority and the gossip keys')
+    .action(bound(async () => (await import('./backup.js')).backUp));
+  cluster
+    .command('restore [file]')
+    .description('fill an empty home and an empty database from a backup')
+    .option('--database-only', 'without a file: prepare the database in DAS_DATABASE_URL after pg_restore')
+    .action(bound(async () => (await import('./backup.js')).restore));
+  addSetupCommand(cluster, bound);
+  addKeyCommands(cluster.command('rotate-keys').description('replace all secrets, or only the keys of gossip'), bound);
+}
+
+function addKeyCommands(rotate: Command, bound: Bind): void {
+  rotate
+    .command('all')
+    .description(
+      'replace the authority and all other secrets of a stopped cluster; jobs stay, machines join again, and users need new tokens',
+    )
+    .option(...yesOption)
+    .action(bound(async () => (await import('./rotate.js')).rotateSecrets));
+  const keys = rotate
+    .command('gossip')
+    .description(
+      'change the encryption keys of gossip without downtime: generate, install and use a new key, then remove the old one. The key - means standard input',
+    );
+  keys
+    .command('list')
+    .description('list the keys of each node')
+    .action(bound(async () => (await import('../gossip-keys.js')).listKeys));
+  keys
+    .command('generate')
+    .description('print a new key, without installing it')
+    .action(bound(async () => (await import('../gossip-keys.js')).generateKey));
+  const steps = {
+    install: 'install a key on every node, so that it can decrypt messages',
+    use: 'encrypt with an installed key on every node; <key> may be its fingerprint',
+    remove: 'remove a key that is no longer used for encryption from every node; <key> may be its fingerprint',
+  } as const;
+  for (const [action, description] of Object.entries(steps) as [keyof typeof steps, string][]) {
+    const step = keys.command(`${action} <key>`).description(description);
+    if (action !== 'install')
+      step.option(
+        '--foreign-changed',
+        'confirm that you have already changed the keys of foreign members, which are not DAS nodes',
+      );
+    step.action(bound(async () => (await import('../gossip-keys.js')).changeKeys(action)));
+  }
+}

@@ -1,0 +1,14 @@
+import type { ClusterClient } from '@das/client';
+import { type ReplyOf, api } from '@das/contracts';
+
+/** The user of a token, and the node that has accepted it. */
+export type Caller = Pick<ReplyOf<typeof api.getSession>, 'user' | 'scopes'> & { readonly url: string };
+
+/** Asks the cluster who the caller is. @throws the errors of the client. */
+export async function readCaller(client: ClusterClient, signal?: AbortSignal): Promise<Caller> {
+  const { user, scopes } = await client.call(api.getSession, {}, signal && { signal });
+  return { user, scopes, url: client.current };
+}
+
+export const formatCaller = ({ user, scopes, url }: Caller): string =>
+  `${user} at ${url}, with the scopes ${scopes.join(', ')}`;

@@ -1,0 +1,61 @@
+import { text } from 'node:stream/consumers';
+import type { ProcessIo } from '../process-io.js';
+import { buildProgram } from '../program.js';
+import { StubCluster } from '../testing/stub-cluster.js';
+import { listSubcommands } from './command-tree.js';
+
+describe('the commands', () => {
+  const stub = StubCluster.forTests();
+  const das = (line: string) => stub.das(line.split(' '));
+  const listNames = () => listSubcommands(buildProgram({} as ProcessIo, '0')).map((command) => command.name());
+
+  it('have fewer than 28 names', () => expect(listNames().length).toBeLessThan(28));
+
+  it('are all on the one screen that das prints without arguments', async () => {
+    const { code, out, err } = await stub.das([]);
+    const lines = out.trimEnd().split('\n');
+    expect([code, err, lines.filter((line) => line.length > 80)]).toEqual([0, '', []]);
+    expect(lines.length).toBeLessThan(24);
+    expect(out.split(/\s+/)).toEqual(expect.arrayContaining(listNames()));
+  });
+
+  it.each([
+    ['backup file', 'cluster backup'],
+    ['bakup', 'cluster backup'],
+    ['stauts', 'status'],
+    ['set 7', 'job set or das config set'],
+    ['leader', 'status'],
+    ['server replace m2', 'node replace'],
+    ['gossip keys list', 'cluster rotate-keys gossip'],
+    ['authority rotate', 'cluster rotate-keys all'],
+    ['whoami', 'status'],
+    ['members --wide', 'nodes --wide'],
+    ['sync folder', 'run --watch'],
+  ])('answer das %s with das %s', async (line, meant) =>
+    expect(await das(line)).toMatchObject({ code: 2, err: expect.stringContaining(`did you mean das ${meant}?`) }),
+  );
+
+  it.each([
+    ['pause', { concurrency: 2 }, 0],
+    ['resume', { concurrency: 2 }, 2],
+    ['resume', {}, null],
+  ])('%s a job that has the options %j', async (word, options, concurrency) => {
+    const job = JSON.stringify({ id: 'j-1', options });
+    let sent: unknown;
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(job);
+    stub.routes['PATCH /v1/jobs/j-1'] = (request, response) =>
+      void text(request).then((body) => {
+        sent = JSON.parse(body);
+        response.end(job);
+      });
+    expect([(await das(`job ${word} j-1`)).code, sent]).toEqual([0, { concurrency }]);
+  });
+
+  it.each([
+    ['job set 7 paused=true', '`das job pause 7`'],
+    ['run --watch --command true', '--watch needs a script or a folder'],
+    ['run --watch --detach job.py', '--detach cannot be used with --watch'],
+  ])('refuse das %s', async (line, message) =>
+    expect(await das(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) }),
+  );
+});
