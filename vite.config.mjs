@@ -1,9 +1,10 @@
 // Bundles the `das` command and the node, each with its libraries, into a few large files. Node.js loads them four times faster than the two
 // thousand files in the `dist` folders of the projects. The web page has its own configuration in apps/dashboard.
 import { readFileSync } from 'node:fs';
-import { dirname, posix, resolve } from 'node:path';
+import { posix, resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { defineConfig, normalizePath } from 'vite';
+import { programs } from './libs/kernel/dist/installation.js';
 import { readCommit } from './tools/prepare.mjs';
 
 const root = normalizePath(import.meta.dirname);
@@ -11,56 +12,46 @@ const entries = {
   das: 'apps/cli/dist/main.js',
   // The command as a library, for tools/das.cjs.
   cli: 'apps/cli/dist/index.js',
-  node: 'apps/node/dist/main.js',
-  'archive-worker': 'libs/bundles/dist/archive/archive-worker.js',
+  ...programs,
 };
 
-/** Returns the path of a file as seen from `dist/`. For an entry, this is the path of its bundle. */
-function locate(file) {
-  const path = posix.relative(root, normalizePath(file));
-  const entry = Object.keys(entries).find((name) => entries[name] === path);
-  return entry === undefined ? `../${path}` : `./${entry}.js`;
-}
+const [clientContracts, clientRoutes] = ['\0client-contracts', '\0client-routes'];
 
-/** Our modules find other files relative to their own URL. This plugin makes those paths relative to `dist/`, so the installation can move. */
-const keepModuleUrls = {
-  name: 'keep-module-urls',
-  transform(code, file) {
-    if (!file.startsWith(root) || file.startsWith(`${root}/node_modules/`)) return undefined;
-    return code.replaceAll(/new URL\('([^']+)', import\.meta\.url\)|import\.meta\.url/g, (_, path) => {
-      if (path === undefined) return `new URL('../${posix.relative(root, file)}', import.meta.url).href`;
-      return `new URL('${locate(resolve(dirname(file), path))}${path.endsWith('/') ? '/' : ''}', import.meta.url)`;
-    });
+/**
+ * A client needs only the route of an operation. This plugin gives clients an `api` without schemas, so that `das` does not create all of
+ * them at its start.
+ */
+export const provideRoutes = {
+  name: 'provide-routes',
+  enforce: 'pre',
+  resolveId(source, importer = root) {
+    const isClient = /^(apps\/cli|libs\/(client|sdk))\//.test(posix.relative(root, importer));
+    if (source === '@das/contracts' && isClient) return { id: clientContracts, moduleSideEffects: false };
+    return source === clientRoutes ? { id: source, moduleSideEffects: false } : undefined;
   },
-};
-
-/** A client needs only the route of an operation. This plugin inserts it, so that `das` does not create all schemas of the API at its start. */
-export const inlineRoutes = {
-  name: 'inline-routes',
-  async transform(code, file) {
-    if (!/^(apps\/cli|libs\/(client|sdk))\//.test(posix.relative(root, file))) return undefined;
+  async load(id) {
+    const contracts = JSON.stringify(`${root}/libs/contracts/dist/index.js`);
+    if (id === clientContracts)
+      return `export * from ${contracts}; export * as api from ${JSON.stringify(clientRoutes)};`;
+    if (id !== clientRoutes) return undefined;
     const { api } = await import('@das/contracts');
-    return code.replaceAll(/(?<![\w.])api\.(\w+)(?=\.http\b|,)/g, (text, name) =>
-      api[name]?.http === undefined
-        ? text
-        : `(${JSON.stringify({ http: api[name].http, inQuery: api[name].inQuery })})`,
-    );
+    return Object.entries(api)
+      .map(([name, { http, inQuery }]) => `export const ${name} = ${JSON.stringify({ http, inQuery })};`)
+      .join('\n');
   },
 };
 
-const copiedFolders = new Set();
+/** The libraries of gRPC read their files from `../../proto`. With this statement in each chunk, that is `dist/proto`. */
+const libraryFolder = "__dirname += '/build/src';";
 
-/** The libraries of gRPC read .proto files from `../../proto`. This plugin copies those files to `dist/proto`, and changes the paths. */
 const copyProtoFiles = {
   name: 'copy-proto-files',
-  transform(code, file) {
-    if (!/\/node_modules\/@?grpc/.test(file) || !code.includes('../../proto')) return undefined;
-    const folder = resolve(dirname(file), '../../proto');
-    const names = copiedFolders.has(folder) ? [] : globSync('**', { cwd: folder });
-    copiedFolders.add(folder);
-    for (const name of names)
-      this.emitFile({ type: 'asset', fileName: `proto/${name}`, source: readFileSync(resolve(folder, name)) });
-    return code.replaceAll('../../proto', 'proto');
+  generateBundle() {
+    for (const folder of ['@grpc/grpc-js', '@grpc/reflection/build', 'grpc-health-check']) {
+      const cwd = resolve(root, 'node_modules', folder);
+      for (const fileName of globSync('proto/**', { cwd }))
+        this.emitFile({ type: 'asset', fileName, source: readFileSync(resolve(cwd, fileName)) });
+    }
   },
 };
 
@@ -87,14 +78,15 @@ const addStartFiles = {
 };
 
 export default defineConfig({
-  plugins: [keepModuleUrls, inlineRoutes, copyProtoFiles, addStartFiles],
+  plugins: [provideRoutes, copyProtoFiles, addStartFiles],
+  define: { DAS_IS_BUNDLE: 'true' },
   ssr: { noExternal: true },
   build: {
     ssr: true,
     target: 'node20',
     // Running nodes load some of the old files later.
     emptyOutDir: false,
-    // `keepModuleUrls` needs all chunks directly in `dist/`.
+    // The loader and `locateFile` need all chunks directly in `dist/`.
     assetsDir: '',
     ssrEmitAssets: true,
     rolldownOptions: {
@@ -106,6 +98,7 @@ export default defineConfig({
         format: 'cjs',
         dynamicImportInCjs: false,
         strict: true,
+        intro: libraryFolder,
         entryFileNames: '[name].[hash].js',
         chunkFileNames: '[name]-[hash].js',
         // Nest and TypeORM use the names of classes.

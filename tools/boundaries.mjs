@@ -2,7 +2,7 @@
 // tests them.
 
 /** Packages that all projects except `kernel` and `contracts` may use. */
-const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod'];
+const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod', 'lru-cache', 'p-limit'];
 const bus = ['@nats-io/*'];
 const tracing = ['@opentelemetry/*'];
 const database = ['typeorm', 'pg', 'sql-template-tag'];
@@ -32,13 +32,17 @@ export const projects = {
     npm: ['@nestjs/common'],
     node: false,
   },
-  'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
+  'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
   'libs/input': {
     das: [],
     npm: ['lossless-json', 'csv-parse', 'hyparquet', 'hyparquet-compressors', 'hyparquet-writer'],
     node: true,
   },
-  'libs/objects': { das: ['kernel', 'contracts', 'bundles', 'durable'], npm: ['@aws-sdk/client-s3'], node: true },
+  'libs/objects': {
+    das: ['kernel', 'contracts', 'bundles', 'durable'],
+    npm: ['@aws-sdk/client-s3', 'p-limit'],
+    node: true,
+  },
   'libs/authority': {
     das: ['kernel', 'contracts', 'platform', 'messaging', 'durable'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
@@ -53,10 +57,10 @@ export const projects = {
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/workspace': {
     das: ['kernel', 'contracts', 'platform', 'durable', 'bundles', 'sandbox'],
-    npm: ['zod'],
+    npm: ['zod', 'lru-cache'],
     node: true,
   },
-  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
+  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash', 'p-limit'], node: true },
   'libs/api': {
     das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
     npm: [...common, '@fastify/busboy', 'express', 'tar'],
@@ -105,7 +109,7 @@ export const projects = {
       'authority',
       'durable',
     ],
-    npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
+    npm: ['commander', 'cli-progress', 'p-limit', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.

@@ -11,7 +11,7 @@ const { build } = await import('vite');
 const { formatAs } = await import('../format.mjs');
 const contracts = await import('@das/contracts');
 const { declareType } = await import('./declare-type.mjs');
-const { inlineRoutes } = await import('../../vite.config.mjs');
+const { provideRoutes } = await import('../../vite.config.mjs');
 
 const root = resolve(import.meta.dirname, '../..');
 const compiled = join(root, 'libs/sdk/dist');
@@ -54,7 +54,7 @@ const bundle = (outDir, entries) =>
     root,
     configFile: false,
     logLevel: 'warn',
-    plugins: [inlineRoutes],
+    plugins: [provideRoutes],
     ssr: { noExternal: true },
     build: {
       ssr: true,

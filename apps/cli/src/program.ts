@@ -1,5 +1,5 @@
-import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import { locateFile } from '@das/kernel/installation';
 import { addAccessCommands } from './access-commands.js';
 import type { GlobalOptions } from './client/endpoint.js';
 import { addNodeCommands, addStartCommands, addStatusCommands } from './cluster-commands.js';
@@ -15,7 +15,7 @@ import { addCompletionCommand, addServiceCommands } from './setup-commands.js';
 import { addSubmitCommands } from './submit-commands.js';
 import { getPath, listBelow, suggestCommands } from './tree/command-tree.js';
 
-const docsFolder = fileURLToPath(new URL('../../../docs', import.meta.url));
+const docsFolder = locateFile('docs');
 
 /** The headings of the help, and the functions that define their commands. */
 const groups = {

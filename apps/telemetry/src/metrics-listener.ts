@@ -9,13 +9,19 @@ export interface MetricsListener {
 }
 
 /** Serves GET /metrics with the result of `text()`. @throws StartError if the server cannot listen on the address. */
-export async function listenForMetrics(host: string, port: number, text: () => string): Promise<MetricsListener> {
+export async function listenForMetrics(
+  host: string,
+  port: number,
+  text: () => Promise<string>,
+): Promise<MetricsListener> {
   const server = createServer((request, response) => {
-    const isMetrics = request.url === '/metrics' && request.method === 'GET';
-    const [status, type, body] = isMetrics
-      ? ([200, 'text/plain; version=0.0.4; charset=utf-8', text()] as const)
-      : ([404, 'text/plain', 'use GET /metrics\n'] as const);
-    response.writeHead(status, { 'content-type': type }).end(body);
+    const reply = (status: number, body: string, type = 'text/plain'): void =>
+      void response.writeHead(status, { 'content-type': type }).end(body);
+    if (request.url !== '/metrics' || request.method !== 'GET') return reply(404, 'use GET /metrics\n');
+    text().then(
+      (body) => reply(200, body, 'text/plain; version=0.0.4; charset=utf-8'),
+      (error: unknown) => reply(500, `${getErrorMessage(error)}\n`),
+    );
   });
   await listen(server, host, port);
   const bound = (server.address() as AddressInfo).port;

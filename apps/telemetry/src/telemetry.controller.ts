@@ -95,8 +95,8 @@ export class TelemetryController {
   }
 
   @HandlesRequest(nodeMetrics)
-  getMetrics(): ReplyOf<typeof nodeMetrics> {
-    return { text: this.telemetry.formatMetrics() };
+  async getMetrics(): Promise<ReplyOf<typeof nodeMetrics>> {
+    return { text: await this.telemetry.formatMetrics() };
   }
 
   @HandlesRequest(runChecks)

@@ -15,7 +15,6 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import type { Cancel, NodeId, Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { TelemetrySettings } from './config.js';
-import { toPrometheusText } from './core/prometheus.js';
 import { TelemetryView } from './core/view.js';
 import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
 import { observeMetrics } from './observe-metrics.js';
@@ -62,7 +61,9 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
   }
 
   /** Returns the metrics of this node in the text format of Prometheus. */
-  formatMetrics(): string {
+  async formatMetrics(): Promise<string> {
+    // Most nodes are never asked, and so never load the exporter.
+    const { toPrometheusText } = await import('./prometheus.js');
     return toPrometheusText(this.view.listSamples(this.clock.monotonic()));
   }
 

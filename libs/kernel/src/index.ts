@@ -15,7 +15,6 @@ export { formatAddress, toLocalHost } from './address.js';
 export { getBackoffMs } from './backoff.js';
 export { withTimeout } from './timeout.js';
 export { createRng } from './random.js';
-export { Semaphore } from './semaphore.js';
 export { deleteOldest } from './oldest.js';
 export { formatBytes, formatShellWords } from './format.js';
 export { formatDuration } from './duration.js';

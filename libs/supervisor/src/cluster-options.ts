@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ServerRecord } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { type Gpu, countCores } from '@das/platform/basics';
+import { locateProgram } from '@das/kernel/installation';
 import type { JoinedCluster } from './home/home-record.js';
 import type { RelayChoices } from './relay/cluster-relay.js';
 import { getAuthorityFile } from './home/secured-home.js';
@@ -64,8 +64,8 @@ const storesMax = 5;
 
 const servicesOfWorker = 'membership,executor,telemetry';
 
-/** The main script of a node. In the bundle, this URL names the bundle of the node. */
-export const nodeProgram = fileURLToPath(new URL('../../../apps/node/dist/main.js', import.meta.url));
+/** The main script of a node. */
+export const nodeProgram = locateProgram('node');
 
 /**
  * Returns where one node listens for other nodes. DAS_GOSSIP_PORT and DAS_OBJECTS_PORT are the ports of the first node on this machine.

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { LRUCache } from 'lru-cache';
 
 /** Names a block. No other submitter can guess `version`, and `owner` separates the users of the cluster even if one could. */
 export const toBlockKey = (owner: string, version: string, block: number): string =>
@@ -16,9 +17,8 @@ const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id',
 
 /** The blocks that this node has fetched for copies, one file each. At the limit, it deletes the least recently used ones. */
 export class BlockCache {
-  /** The size of each block (bytes), the least recently used first. */
-  readonly #sizes = new Map<string, number>();
-  #bytes = 0;
+  /** The key of each block, with its size (bytes). Only `#shrink` evicts, because it must wait until the files are deleted. */
+  readonly #keys = new LRUCache<string, string>({ maxSize: Number.MAX_SAFE_INTEGER });
   #writes = 0;
 
   private constructor(
@@ -42,17 +42,15 @@ export class BlockCache {
   }
 
   has(key: string): boolean {
-    return this.#sizes.has(key);
+    return this.#keys.has(key);
   }
 
   /** Returns the file of a block, or undefined if the cache lacks it. */
   async find(key: string): Promise<string | undefined> {
-    const size = this.#sizes.get(key);
-    if (size === undefined) return undefined;
+    if (this.#keys.get(key) === undefined) return undefined;
     const file = join(this.folder, key);
-    this.#record(key, size);
     if ((await stat(file).catch(() => undefined)) !== undefined) return file;
-    this.#forget(key);
+    this.#keys.delete(key);
     return undefined;
   }
 
@@ -61,7 +59,7 @@ export class BlockCache {
     await this.#shrink(this.bytesMax - content.length);
     await this.#write(key, content).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
-      await this.#shrink(this.#bytes / 2);
+      await this.#shrink(this.#keys.calculatedSize / 2);
       await this.#write(key, content);
     });
     this.#record(key, content.length);
@@ -90,21 +88,11 @@ export class BlockCache {
   }
 
   async #shrink(bytesMax: number): Promise<void> {
-    for (const key of this.#sizes.keys()) {
-      if (this.#bytes <= bytesMax) return;
-      this.#forget(key);
-      await rm(join(this.folder, key), { force: true });
-    }
+    while (this.#keys.calculatedSize > Math.max(0, bytesMax))
+      await rm(join(this.folder, this.#keys.pop()!), { force: true });
   }
 
   #record(key: string, size: number): void {
-    this.#forget(key);
-    this.#sizes.set(key, Math.max(size, fileBytesMin));
-    this.#bytes += Math.max(size, fileBytesMin);
-  }
-
-  #forget(key: string): void {
-    this.#bytes -= this.#sizes.get(key) ?? 0;
-    this.#sizes.delete(key);
+    this.#keys.set(key, key, { size: Math.max(size, fileBytesMin) });
   }
 }

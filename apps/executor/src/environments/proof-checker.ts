@@ -1,5 +1,6 @@
 import process from 'node:process';
-import { type Clock, deleteOldest } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import { NodeIncompatibleError } from '@das/workers';
 import { type Proof, type ProofFolder, comparePlaces, readNodePlace } from '@das/workspace';
 
@@ -28,7 +29,9 @@ export class NotSharedError extends NodeIncompatibleError {
 
 /** Decides whether this node has the account and the files of a submitter. */
 export class ProofChecker {
-  readonly #checks = new Map<string, { readonly checking: Promise<CheckedProof>; readonly atMs: number }>();
+  readonly #checks = new LRUCache<string, { readonly checking: Promise<CheckedProof>; readonly atMs: number }>({
+    max: checksMax,
+  });
 
   /** `cluster` is undefined if the node has no secret of its cluster. */
   constructor(
@@ -45,7 +48,6 @@ export class ProofChecker {
     if (known !== undefined && nowMs - known.atMs < trustMs) return known.checking;
     const checking = this.#check(workspace);
     this.#checks.set(workspace, { checking, atMs: nowMs });
-    deleteOldest(this.#checks, checksMax);
     return checking;
   }
 

@@ -1,5 +1,5 @@
 import { type ErrorCode, type Fault, readObjectPage } from '@das/contracts';
-import { Semaphore } from '@das/kernel';
+import pLimit from 'p-limit';
 import { type DirectPages, ObjectClient } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
 import type { StoreClient } from '@das/store-client';
@@ -23,12 +23,11 @@ export function connectForInput(
   signal: AbortSignal,
   direct?: DirectPages,
 ): ObjectClient {
-  const requests = new Semaphore(pagesMax);
+  const limit = pLimit(pagesMax);
   // Time of the first failed request since the last successful one. All requests share this time, so that they give up together.
   let failingSince: number | undefined;
   return new ObjectClient(
-    async (operation, body, raw) => {
-      const end = await requests.take();
+    (operation, body, raw) => {
       const isRead = operation.name === readObjectPage.name;
       const endIfAway = ({ code, message }: Fault): void => {
         if (!isRead || waitMs[code] === undefined) return;
@@ -40,13 +39,11 @@ export function connectForInput(
           'the job continues when the storage is available again',
         );
       };
-      try {
+      return limit(async () => {
         const reply = await store.askUntilReply(operation, body, signal, raw, endIfAway);
         if (isRead) failingSince = undefined;
         return reply;
-      } finally {
-        end();
-      }
+      });
     },
     createId,
     direct,

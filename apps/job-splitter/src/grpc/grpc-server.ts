@@ -1,5 +1,4 @@
 import { AsyncResource } from 'node:async_hooks';
-import { fileURLToPath } from 'node:url';
 import { type Cancel, getErrorMessage } from '@das/kernel';
 import { type ServiceContext, StartError } from '@das/platform';
 import * as grpc from '@grpc/grpc-js';
@@ -7,9 +6,9 @@ import * as protoLoader from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { ServerGrpc } from '@nestjs/microservices';
 import { HealthImplementation } from 'grpc-health-check';
+import { locateFile } from '@das/kernel/installation';
 
-/** The relative path is the same from `src/` and from `dist/`, and the bundle keeps the URL of each module. */
-const protoPath = fileURLToPath(new URL('../../proto/das.proto', import.meta.url));
+const protoPath = locateFile('apps/job-splitter/proto/das.proto');
 /** The empty name stands for the whole server. */
 const healthNames = ['', 'das.v1.Scheduler', 'das.v1.JobService'];
 const healthEveryMs = 1_000;

@@ -11,7 +11,8 @@ import {
   readUploadedArchive,
 } from '@das/bundles';
 import { Fault, type JobSpec, type StoredObject } from '@das/contracts';
-import { type Clock, deleteOldest } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import { createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store';
@@ -32,7 +33,7 @@ const knownMax = 32;
 @Injectable()
 export class CodeBundles {
   readonly limiter = new ArchiveLimiter();
-  readonly #known = new Map<string, readonly BundleFile[]>();
+  readonly #known = new LRUCache<string, readonly BundleFile[]>({ max: knownMax });
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -90,7 +91,6 @@ export class CodeBundles {
   #remember(digest: string, files: readonly BundleFile[]): readonly BundleFile[] {
     const objects = files.filter(({ isObject }) => isObject);
     this.#known.set(digest, objects);
-    deleteOldest(this.#known, knownMax);
     return objects;
   }
 }

@@ -13,7 +13,8 @@ import {
   inspectScript,
   limits,
 } from '@das/contracts';
-import { type Clock, type NodeId, deleteOldest, getErrorMessage } from '@das/kernel';
+import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { listCommandFunctions } from './command.js';
@@ -41,7 +42,7 @@ interface Inspected {
  */
 @Injectable()
 export class Scripts {
-  readonly #known = new Map<string, Inspected>();
+  readonly #known = new LRUCache<string, Inspected>({ max: apiLimits.inspectedScriptsMax });
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -115,7 +116,6 @@ export class Scripts {
 
   private remember(digest: string, inspected: Inspected): void {
     this.#known.set(digest, inspected);
-    deleteOldest(this.#known, apiLimits.inspectedScriptsMax);
   }
 
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */

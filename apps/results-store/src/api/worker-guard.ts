@@ -1,5 +1,6 @@
 import { type Claim, Fault, type Operation, hasRole, sealObject } from '@das/contracts';
-import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
+import type { Clock, NodeId } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
 import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
@@ -19,8 +20,10 @@ const rememberedMax = 10_000;
  */
 @Injectable()
 export class WorkerGuard {
-  readonly #roles = new Map<string, { readonly isControl: boolean; readonly until: number }>();
-  readonly #trueUntil = new Map<string, number>();
+  readonly #roles = new LRUCache<string, { readonly isControl: boolean; readonly until: number }>({
+    max: rememberedMax,
+  });
+  readonly #trueUntil = new LRUCache<string, number>({ max: rememberedMax });
   readonly #running = new Map<string, Promise<unknown>>();
 
   constructor(
@@ -94,7 +97,7 @@ export class WorkerGuard {
     const { node } = await this.store.findNode({ name: sender as NodeId });
     if (node === undefined) return false;
     const isControl = hasRole(node.role, 'control');
-    remember(this.#roles, sender, { isControl, until: this.clock.monotonic() + rememberedMs });
+    this.#roles.set(sender, { isControl, until: this.clock.monotonic() + rememberedMs });
     return isControl;
   }
 
@@ -102,14 +105,9 @@ export class WorkerGuard {
     const [key, now] = [`${sender} ${text}`, this.clock.monotonic()];
     if (now < (this.#trueUntil.get(key) ?? now)) return true;
     const verdict = await this.store.checkClaim(sender, claim);
-    if (verdict === 'true') remember(this.#trueUntil, key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));
+    if (verdict === 'true') this.#trueUntil.set(key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));
     return verdict !== 'false';
   }
-}
-
-function remember<Value>(entries: Map<string, Value>, key: string, value: Value): void {
-  entries.delete(key);
-  deleteOldest(entries.set(key, value), rememberedMax);
 }
 
 const listStoredClaims = ({ attempt, runs, item, ran, uses }: Claim): StoredClaim[] => [

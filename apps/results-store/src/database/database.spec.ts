@@ -1,6 +1,5 @@
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform';
-import type { Socket } from 'node:net';
 import pg from 'pg';
 import { renewTerm } from '../operations/terms.js';
 import { storeDatabasePerTest } from '../testing/test-store.js';
@@ -98,7 +97,7 @@ describe('a transaction with pipelined statements', () => {
   it('sends pipelined statements in one write', async () => {
     const writes: string[] = [];
     pool.on('acquire', (client) => {
-      const { stream } = (client as unknown as { connection: { stream: Socket } }).connection;
+      const { stream } = client.connection;
       const [write, writev] = [stream._write.bind(stream), stream._writev?.bind(stream)];
       stream._write = (chunk, ...rest) => (writes.push('one'), write(chunk, ...rest));
       stream._writev = (chunks, done) => (writes.push('many'), writev?.(chunks, done));

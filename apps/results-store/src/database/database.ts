@@ -1,8 +1,8 @@
 import { Fault } from '@das/contracts';
 import { InvalidRequestError, toStoreFault } from '@das/store';
-import { type Clock, Semaphore, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage } from '@das/kernel';
+import pLimit from 'p-limit';
 import process from 'node:process';
-import type { Writable } from 'node:stream';
 import { sleep } from '@das/platform';
 import { DatabaseClient } from '@das/store/database';
 import type { ClientBase, Pool, PoolClient, QueryResultRow } from 'pg';
@@ -13,6 +13,7 @@ import {
   QueryFailedError,
   type SelectQueryBuilder,
 } from 'typeorm';
+import { ConnectionQueue } from './connection-queue.js';
 import { type Sql, sql, toPrepared } from './sql.js';
 
 /** Maximum number of times that a transaction runs if it fails because of deadlocks or serialization failures. */
@@ -47,34 +48,25 @@ export const waitForStandbySql = sql`select pg_logical_emit_message(true, 'das',
 
 /** The connection pool. It converts database errors to faults that callers can handle. */
 export class Database {
-  readonly #scans = new Semaphore(scansMax);
+  readonly #scans = pLimit(scansMax);
+  readonly #connections: ConnectionQueue;
 
   constructor(
     private readonly pool: Pool,
     readonly clock: Clock,
     private readonly dataSource: DataSource,
-  ) {}
+  ) {
+    this.#connections = new ConnectionQueue(pool);
+  }
 
   /**
    * Runs one statement as its own transaction. If it writes nothing, it can return rows that a standby does not have yet.
    * @throws Fault STORE_UNAVAILABLE. It is then unknown whether the statement was executed.
    */
-  readonly query: Query = async (statement) => {
-    try {
-      return await this.#useClient((client) => queryRows(client, statement));
-    } catch (thrown) {
-      throw toDatabaseFault(thrown);
-    }
-  };
+  readonly query: Query = (statement) => this.#query(statement, false);
 
   /** Like {@link query}, but takes the next free connection, before all statements that wait for one. */
-  readonly queryFirst: Query = (statement) => {
-    const rows = this.query<never>(statement);
-    // The driver has no priorities. The call above has appended its request to this queue, unless it opens a new connection.
-    const { _pendingQueue: waiting } = this.pool as unknown as { _pendingQueue: unknown[] };
-    waiting.unshift(...waiting.splice(-1));
-    return rows;
-  };
+  readonly queryFirst: Query = (statement) => this.#query(statement, true);
 
   /** Like {@link query} for a read, but opens a connection if none is free. Without a standby, waiting commits occupy all of them. */
   readonly queryApart: Query = async (statement) => {
@@ -125,7 +117,7 @@ export class Database {
   async runTransaction<T>(act: Transaction<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#useClient((client) => runOnClient(client, act), tryRollback);
+        return await this.#useClient((client) => runOnClient(client, act), { recover: tryRollback });
       } catch (thrown) {
         if (!isConflict(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
         await sleep(this.clock, conflictWaitMs * tries);
@@ -138,10 +130,17 @@ export class Database {
    * @throws Fault STORE_UNAVAILABLE if too many wait; any error of `act`.
    */
   async runScan<T>(act: () => Promise<T>): Promise<T> {
-    if (this.#scans.waiting >= waitingScansMax)
+    if (this.#scans.pendingCount >= waitingScansMax)
       throw new Fault('STORE_UNAVAILABLE', 'too many timelines are being read', { hint: 'try again later' });
-    const release = await this.#scans.take();
-    return act().finally(release);
+    return this.#scans(act);
+  }
+
+  async #query<Row extends QueryResultRow>(statement: Sql, isUrgent: boolean): Promise<Row[]> {
+    try {
+      return await this.#useClient((client) => queryRows<Row>(client, statement), { isUrgent });
+    } catch (thrown) {
+      throw toDatabaseFault(thrown);
+    }
   }
 
   /** Lends a connection to TypeORM. Its own transactions would not wait for the standby, and would not be repeated after a conflict. */
@@ -159,9 +158,9 @@ export class Database {
   /** Runs `act` on one connection. After an error, the connection is closed, unless `recover` makes it usable again. */
   async #useClient<T>(
     act: (client: PoolClient) => Promise<T>,
-    recover?: (client: PoolClient) => Promise<boolean>,
+    { recover, isUrgent = false }: { recover?: (client: PoolClient) => Promise<boolean>; isUrgent?: boolean } = {},
   ): Promise<T> {
-    const client = await this.pool.connect();
+    const client = await this.#connections.take(isUrgent);
     let broken: Error | undefined;
     let unconfirmed: Fault | undefined;
     // If the connection is lost between two statements, the client emits `error`. Without a listener, this event would end the process.
@@ -236,7 +235,7 @@ async function runOnClient<T>(client: PoolClient, act: Transaction<T>): Promise<
  * of them would wake up the server.
  */
 function batchWrites(client: PoolClient): void {
-  const { stream } = (client as unknown as { connection: { stream: Writable } }).connection;
+  const { stream } = client.connection;
   stream.cork();
   process.nextTick(() => stream.uncork());
 }

@@ -1,3 +1,5 @@
+import { LRUCache } from 'lru-cache';
+
 /**
  * Maximum size of the cache in bytes. This is enough for the uncompressed blocks of a few jobs whose items are being read at the same time.
  */
@@ -10,30 +12,20 @@ type Blocks = ReadonlyMap<number, Uint8Array>;
 
 /** A cache with a limit in bytes. It evicts the least recently used entries. */
 export class BlockCache {
-  readonly #entries = new Map<string, Uint8Array>();
+  readonly #entries = new LRUCache<string, Uint8Array>({
+    max: entriesMax,
+    maxSize: cacheBytesMax,
+    sizeCalculation: (bytes) => Math.max(1, bytes.length),
+  });
   readonly #loads = new Map<string, Promise<Blocks>>();
-  #bytes = 0;
-
-  constructor(private readonly bytesMax = cacheBytesMax) {}
 
   get(name: string): Uint8Array | undefined {
-    const bytes = this.#entries.get(name);
-    if (!bytes) return undefined;
-    this.#entries.delete(name);
-    this.#entries.set(name, bytes);
-    return bytes;
+    return this.#entries.get(name);
   }
 
   /** Stores and returns the bytes. Entries larger than the cache are not stored. */
   put(name: string, bytes: Uint8Array): Uint8Array {
-    this.#drop(name);
-    if (bytes.length > this.bytesMax) return bytes;
     this.#entries.set(name, bytes);
-    this.#bytes += bytes.length;
-    for (const oldest of this.#entries.keys()) {
-      if (this.#bytes <= this.bytesMax && this.#entries.size <= entriesMax) break;
-      this.#drop(oldest);
-    }
     return bytes;
   }
 
@@ -42,10 +34,5 @@ export class BlockCache {
     const loading = this.#loads.get(name) ?? load().finally(() => this.#loads.delete(name));
     this.#loads.set(name, loading);
     return loading;
-  }
-
-  #drop(name: string): void {
-    this.#bytes -= this.#entries.get(name)?.length ?? 0;
-    this.#entries.delete(name);
   }
 }

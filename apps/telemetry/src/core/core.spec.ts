@@ -1,8 +1,8 @@
 import type { AttemptFinished } from '@das/contracts';
 import { type JobId, type PartId, toEpochMs, parseNodeId } from '@das/kernel';
-import { Counters, metrics, seriesMax } from './metrics.js';
+import { Counters, metrics, seriesMax, toPrometheusName } from './metrics.js';
 import { LatestHeartbeats, heartbeatAgeMsMax, nodesMax } from './latest-heartbeats.js';
-import { toPrometheusName, toPrometheusText } from './prometheus.js';
+import { toPrometheusText } from '../prometheus.js';
 import { TelemetryView } from './view.js';
 import { createHeartbeat } from '../testing/heartbeat.js';
 

@@ -1,7 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { metrics } from './metrics.js';
-import { toPrometheusName } from './prometheus.js';
+import { metrics, toPrometheusName } from './metrics.js';
 
 const root = join(__dirname, '../../../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');

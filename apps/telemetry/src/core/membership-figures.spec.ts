@@ -1,6 +1,6 @@
 import { parseNodeId } from '@das/kernel';
 import { MembershipFigures } from './membership-figures.js';
-import { toPrometheusText } from './prometheus.js';
+import { toPrometheusText } from '../prometheus.js';
 
 const node = parseNodeId('node-a');
 const report = (startedAt: number, notes: Record<string, number>) => ({

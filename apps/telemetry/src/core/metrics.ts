@@ -35,6 +35,13 @@ export const metrics = {
   log: counter('das.log.messages', '{message}', 'Warnings and errors reported by services, by level and service.'),
 } satisfies Record<string, Metric>;
 
+/** Suffixes for units in the names of Prometheus metrics. Counts have no suffix. */
+const unitSuffixes: Readonly<Record<string, string>> = { s: '_seconds', By: '_bytes' };
+
+/** Returns a name such as `das_jobs_attempts_busy_seconds_total`. The exporter of OpenTelemetry would not add the unit. */
+export const toPrometheusName = ({ name, kind, unit }: Metric): string =>
+  `${name.replaceAll('.', '_')}${unitSuffixes[unit] ?? ''}${kind === 'counter' ? '_total' : ''}`;
+
 export type Attributes = Readonly<Record<string, string>>;
 export interface Sample {
   readonly metric: Metric;

@@ -1,6 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { Fault, clusterToken, findToken, tokenIdSchema, tokensChanged } from '@das/contracts';
-import { type Clock, deleteOldest } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, hashToken, loadTokens } from '@das/platform';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
@@ -19,7 +20,7 @@ const admin: Identity = { user: clusterToken.user, tokenId: clusterToken.id, sco
 export class Tokens implements OnModuleInit {
   readonly #clusterHash: Buffer | undefined;
   /** Replaced after a revocation, so that a reply from before it cannot enter the new cache. */
-  #cache = new Map<string, CachedToken>();
+  #cache = createCache();
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -35,7 +36,7 @@ export class Tokens implements OnModuleInit {
   }
 
   clear(): void {
-    this.#cache = new Map();
+    this.#cache = createCache();
   }
 
   /**
@@ -83,7 +84,6 @@ export class Tokens implements OnModuleInit {
       if (token === undefined) return undefined;
       const entry = cacheToken(token, readAt, now);
       cache.set(name, entry).set(token.id, entry);
-      deleteOldest(cache, 2 * cachedMax);
       return entry;
     } catch (error) {
       if (stale && cache === this.#cache) return stale;
@@ -91,6 +91,9 @@ export class Tokens implements OnModuleInit {
     }
   }
 }
+
+/** A token has two entries: its hash and its ID. */
+const createCache = () => new LRUCache<string, CachedToken>({ max: 2 * cachedMax });
 
 const createUnknownFault = (): Fault =>
   new Fault('UNAUTHORIZED', 'the token in the request is not a token of this cluster', {

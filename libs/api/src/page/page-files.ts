@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { Injectable } from '@nestjs/common';
+import { locateFile } from '@das/kernel/installation';
 
 /** The folder that the build of `apps/dashboard` creates. */
-const folder = fileURLToPath(new URL('../../../../apps/dashboard/dist/', import.meta.url));
+const folder = locateFile('apps/dashboard/dist/');
 const types: Readonly<Record<string, string>> = {
   js: 'text/javascript; charset=utf-8',
   css: 'text/css; charset=utf-8',

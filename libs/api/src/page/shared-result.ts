@@ -1,4 +1,5 @@
-import { type Clock, deleteOldest } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import type { LRUCache } from 'lru-cache';
 
 /** Returns the time for which a result is cached (ms), from the duration of its load (ms). `result` is undefined if the load failed. */
 export type ToAgeMax<T = unknown> = (loadMs: number, result: T | undefined) => number;
@@ -31,16 +32,10 @@ export function shareResult<T>(
   };
 }
 
-/**
- * Returns the value of a key, or creates it. Then deletes the values that were not requested for the longest time, until at most `max`
- * remain.
- */
-export function getOrCreate<K, V>(values: Map<K, V>, key: K, max: number, create: () => V): V {
+/** Returns the value of a key, or creates it. */
+export function getOrCreate<V extends object>(values: LRUCache<string, V>, key: string, create: () => V): V {
   const value = values.get(key) ?? create();
-  // Moves the key to the end of the map. So the first key was not requested for the longest time.
-  values.delete(key);
   values.set(key, value);
-  deleteOldest(values, max);
   return value;
 }
 

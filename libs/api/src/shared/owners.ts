@@ -1,5 +1,6 @@
 import { getJob, getOwner, hasScope } from '@das/contracts';
-import { type JobId, deleteOldest } from '@das/kernel';
+import type { JobId } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import { StoreClient, createUnknownJobFault } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
 import { type Identity, getVisibleOwner, requireScope } from './caller.js';
@@ -10,7 +11,7 @@ const ownersMax = 10_000;
 @Injectable()
 export class Owners {
   /** The owner of a job never changes. */
-  readonly #owners = new Map<JobId, string>();
+  readonly #owners = new LRUCache<JobId, string>({ max: ownersMax });
 
   constructor(private readonly store: StoreClient) {}
 
@@ -42,7 +43,6 @@ export class Owners {
     if (!this.#owners.has(job)) {
       const found = (await this.store.ask(getJob, { job })).body.job;
       if (found !== undefined) this.#owners.set(job, getOwner(found.spec));
-      deleteOldest(this.#owners, ownersMax);
     }
     return this.#owners.get(job) === caller.user;
   }

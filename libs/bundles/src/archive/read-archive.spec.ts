@@ -6,6 +6,7 @@ import { type ZipOptions, zipSync } from 'fflate';
 import { Header, create } from 'tar';
 import { createTestFolder } from '@das/testing/folder';
 import { type Bundle, createBundle, packChunks } from '../bundle.js';
+import { InvalidBundleError } from '../core/manifest.js';
 import { readBundle } from '../folder/read-bundle.js';
 import { listFolder } from '../folder/read-folder.js';
 import { findArchiveKind, readArchive } from './read-archive.js';
@@ -148,6 +149,16 @@ describe('an archive', () => {
     const at = Buffer.from(understated).indexOf(Buffer.from([0x50, 0x4b, 1, 2]));
     Buffer.from(understated.buffer).writeUInt32LE(10, at + 24);
     await expect(readArchive(understated)).rejects.toThrow('is damaged');
+  });
+
+  it('is read or rejected, whichever byte of a zip is damaged', async () => {
+    const zip = zipSync({ a: bytes('abc'.repeat(9)), b: [bytes('b'), { level: 0 }] });
+    for (const at of zip.keys())
+      for (const value of [0, 0x7f, 0xff])
+        await readArchive(zip.with(at, value)).then(
+          ({ contents }) => expect(['', 'b', 'abc'.repeat(9)]).toContain(Buffer.from(contents[0]!).toString()),
+          (error: unknown) => expect(error).toBeInstanceOf(InvalidBundleError),
+        );
   });
 
   it('is detected from its first bytes', () => {

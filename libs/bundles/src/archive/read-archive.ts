@@ -1,7 +1,6 @@
 import { type Bundle, type InputFile, createBundle, packMagic } from '../bundle.js';
 import { type BundleFile, InvalidBundleError } from '../core/manifest.js';
 import { readPack } from '../unpack.js';
-import { readZip } from './zip.js';
 
 export type ArchiveKind = 'pack' | 'zip' | 'gzip' | 'tar';
 
@@ -25,15 +24,15 @@ export async function readArchive(bytes: Uint8Array): Promise<Bundle> {
   return createBundle(await readEntries(bytes));
 }
 
-function readEntries(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> | InputFile[] {
+/** The libraries for zip and tar are loaded late, because they would delay every `das run`. */
+function readEntries(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
   switch (findArchiveKind(bytes)) {
     case 'pack':
       return readPack(bytes);
     case 'zip':
-      return readZip(bytes);
+      return import('./zip.js').then(({ readZip }) => readZip(bytes));
     case 'gzip':
     case 'tar':
-      // Loading the library would delay every `das run`.
       return import('./tar.js').then(({ readTar }) => readTar(bytes));
     case undefined:
       throw new InvalidBundleError('it is not an archive', '.tar, .tar.gz, .tgz or .zip');

@@ -47,7 +47,7 @@ describe('readUploadedArchive', () => {
     const broken = Buffer.concat([Buffer.from('PK\x03\x04'), Buffer.alloc(100_000)]);
     await expect(readUploadedArchive(broken, new FakeClock())).rejects.toMatchObject({
       name: 'InvalidBundleError',
-      message: 'the zip archive cannot be read: it has no directory',
+      message: expect.stringMatching(/^the zip archive cannot be read: End of central directory/),
     });
   });
 

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { type Clock, getErrorMessage, withTimeout } from '@das/kernel';
+import { locateProgram } from '@das/kernel/installation';
 import type { Bundle } from '../bundle.js';
 import { type BundleFile, InvalidBundleError, listPacked } from '../core/manifest.js';
 import { readArchive } from './read-archive.js';
@@ -20,7 +21,7 @@ const threadBytesMin = 16 * 1024;
 const heapMbMax = 512;
 
 /** The compiled program of the thread that reads an archive. The tests also start this program, so build it before you run them. */
-const program = new URL('../../dist/archive/archive-worker.js', import.meta.url);
+const program = locateProgram('archive-worker');
 
 /**
  * Reads an archive that a client sent. Large archives are read in a separate thread, so that this process can continue to handle other

@@ -3,7 +3,8 @@ import { Agent, type AgentOptions, request } from 'node:https';
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { PageAddress } from '@das/contracts';
-import { type Clock, Semaphore } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import pLimit from 'p-limit';
 import { receivePage, tlsOptions } from './page-wire.js';
 
 /** Number of pages that a service sends or receives at the same time. */
@@ -15,7 +16,7 @@ const silenceMs = 10_000;
 
 /** The connections to one page server. The first failure of a connection closes all of them. */
 export class PageConnections {
-  readonly #places = new Semaphore(pagesMax);
+  readonly #limit = pLimit(pagesMax);
   readonly #agent: Agent;
   #failure: Error | undefined;
   /** Whether the server has ever responded. */
@@ -44,21 +45,20 @@ export class PageConnections {
   }
 
   /** Sends `raw` with `PUT`, or else a `GET`. Returns the status and the body. @throws Error if the connection fails. */
-  async send(query: object, raw?: Uint8Array): Promise<{ status: number | undefined; raw: Uint8Array }> {
-    const release = await this.#places.take();
-    try {
-      if (this.#failure !== undefined) throw this.#failure;
-      const response = await this.#request(query, raw);
-      const body = await receivePage(response);
-      this.hasWorked = true;
-      return { status: response.statusCode, raw: body };
-    } catch (error) {
-      this.#failure ??= error as Error;
-      this.#agent.destroy();
-      throw this.#failure;
-    } finally {
-      release();
-    }
+  send(query: object, raw?: Uint8Array): Promise<{ status: number | undefined; raw: Uint8Array }> {
+    return this.#limit(async () => {
+      try {
+        if (this.#failure !== undefined) throw this.#failure;
+        const response = await this.#request(query, raw);
+        const body = await receivePage(response);
+        this.hasWorked = true;
+        return { status: response.statusCode, raw: body };
+      } catch (error) {
+        this.#failure ??= error as Error;
+        this.#agent.destroy();
+        throw this.#failure;
+      }
+    });
   }
 
   #request(query: object, raw: Uint8Array | undefined): Promise<IncomingMessage> {

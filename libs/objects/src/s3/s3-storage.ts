@@ -1,6 +1,7 @@
 import type * as S3 from '@aws-sdk/client-s3';
 import { Fault } from '@das/contracts';
-import { Semaphore, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
+import { getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
+import pLimit from 'p-limit';
 import type { ObjectStorage } from '../ports/object-storage.js';
 
 type Sdk = typeof S3;
@@ -33,7 +34,7 @@ export function parseS3Url(url: string): Pick<S3Options, 'bucket' | 'prefix'> | 
  * is large, so it is loaded at the first use.
  */
 export class S3ObjectStorage implements ObjectStorage {
-  readonly #requests = new Semaphore(requestsMax);
+  readonly #limit = pLimit(requestsMax);
   #connection: Promise<{ readonly client: S3Client; readonly sdk: Sdk }> | undefined;
 
   constructor(private readonly options: S3Options) {}
@@ -75,10 +76,9 @@ export class S3ObjectStorage implements ObjectStorage {
   }
 
   async #run<T>(act: (client: S3Client, sdk: Sdk) => Promise<T>): Promise<T> {
-    const end = await this.#requests.take();
     try {
       const { client, sdk } = await (this.#connection ??= connect(this.options));
-      return await act(client, sdk);
+      return await this.#limit(act, client, sdk);
     } catch (error) {
       const name = error instanceof Error && error.name !== 'Error' ? `${error.name}: ` : '';
       throw new Fault(
@@ -89,8 +89,6 @@ export class S3ObjectStorage implements ObjectStorage {
           cause: error,
         },
       );
-    } finally {
-      end();
     }
   }
 }

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { locateFile } from '@das/kernel/installation';
 
-/** The folder with the Python files. This module is two folders below its package, both in `src` and in `dist`. */
-const folder = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'python');
+/** The folder with the Python files. */
+const folder = locateFile('libs/sandbox/python');
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
 /** A Python module: its full name, and its source or its marshalled code in base64. */

@@ -2,8 +2,8 @@ import { getErrorMessage } from '@das/kernel';
 import { type Env, StartError, findProgram, getUserFolder, listProgramFolders } from '@das/platform/basics';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { locateFile } from '@das/kernel/installation';
 import { createServerEnvironment } from '../processes/server-environment.js';
 
 /** The oldest versions that survive the loss of a machine. */
@@ -17,8 +17,8 @@ const required = {
 /** The absolute paths of the programs of a server machine. */
 export type ServerPrograms = Readonly<Record<keyof typeof required, string>>;
 
-const script = fileURLToPath(new URL('../../../../tools/unpack-servers.sh', import.meta.url));
-const guide = fileURLToPath(new URL('../../../../docs/guides/cluster/replication.md', import.meta.url));
+const script = locateFile('tools/unpack-servers.sh');
+const guide = locateFile('docs/guides/cluster/replication.md');
 const versionMaxMs = 60_000;
 
 /** The default folders of the script, for root and for other users. */

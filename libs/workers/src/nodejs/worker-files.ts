@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { locateFile } from '@das/kernel/installation';
 
-/** The folder with the files of the worker. This module is two folders below its package, both in `src` and in `dist`. */
-const folder = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'nodejs');
+/** The folder with the files of the worker. */
+const folder = locateFile('libs/workers/nodejs');
 
 /** The worker's modules. The first one is the entry point. */
 const modules = [
@@ -67,7 +67,7 @@ const texts = new Map<string, Buffer>();
 export function readHelperFile(name: string): Buffer | undefined {
   const library = libraries.get(name);
   if (library === undefined) return undefined;
-  const text = texts.get(name) ?? readFileSync(createRequire(import.meta.url).resolve(library));
+  const text = texts.get(name) ?? readFileSync(createRequire(locateFile('package.json')).resolve(library));
   texts.set(name, text);
   return text;
 }

@@ -1,4 +1,4 @@
-import { Semaphore } from '@das/kernel';
+import pLimit from 'p-limit';
 import type { Clock } from '@das/kernel';
 import { NotStartedError } from '@das/sandbox';
 import type { Inspection, ScriptText } from '../ports/runtime.js';
@@ -55,7 +55,7 @@ export class VenvPools {
   readonly #entries = new Map<string, Entry>();
   readonly #owners = new WeakMap<PooledWorker, Entry>();
   readonly #closing = new Set<Promise<unknown>>();
-  readonly #openings = new Semaphore(openingMax);
+  readonly #openings = pLimit(openingMax);
   #used = 0;
   #closed = false;
 
@@ -132,7 +132,7 @@ export class VenvPools {
     const venv = await this.options.find(folder);
     if (this.#closed) throw createClosedError();
     const known = this.#entries.get(venv.key);
-    if (known === undefined && this.#openings.waiting >= waiting) throw createTooManyError();
+    if (known === undefined && this.#openings.pendingCount >= waiting) throw createTooManyError();
     const entry = known ?? this.#open(venv);
     entry.users += 1;
     entry.used = this.#used += 1;
@@ -150,7 +150,7 @@ export class VenvPools {
     this.#makeRoom();
     const pool = this.options.createPool(venv);
     const stop = new AbortController();
-    const opened = this.#openPool(venv, pool, stop);
+    const opened = this.#openings(() => this.#openPool(venv, pool, stop));
     opened.catch(() => undefined);
     const entry = { pool, opened, stop, users: 0, used: 0 };
     this.#entries.set(venv.key, entry);
@@ -158,7 +158,6 @@ export class VenvPools {
   }
 
   async #openPool(venv: Venv, pool: WorkerPool, stop: AbortController): Promise<void> {
-    const end = await this.#openings.take();
     const cancel = this.options.clock.callAfter(venvOpenMs, () => stop.abort(createTimeoutError()));
     try {
       stop.signal.throwIfAborted();
@@ -169,7 +168,6 @@ export class VenvPools {
       await Promise.race([pool.open(), rejectOnAbort(stop.signal)]);
     } finally {
       cancel();
-      end();
     }
   }
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { type PythonModule, compileModules, readInstallSource, readSandboxModules } from '@das/sandbox';
+import { locateFile } from '@das/kernel/installation';
 
-/** The folder with the Python files. This module is two folders below its package, both in `src` and in `dist`. */
-const folder = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'python');
+/** The folder with the Python files. */
+const folder = locateFile('libs/workers/python');
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
 /** The modules of `das_worker`. Each comes after the modules that it imports. */

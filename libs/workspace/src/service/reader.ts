@@ -9,7 +9,7 @@ import {
   fileMessageBytes,
   fileMessagePaths,
 } from '@das/contracts';
-import { deleteOldest } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { Inspector } from './inspector.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
@@ -28,7 +28,7 @@ export const listNames = (walker: Walker, folder: string): string[] =>
 /** Answers the requests that change nothing. The calls are synchronous, because that is several times faster and a request is small. */
 export class Reader {
   /** The pages of a listing come from the same names. Otherwise, a deletion between two pages would hide another file. */
-  readonly #listings = new Map<string, readonly string[]>();
+  readonly #listings = new LRUCache<string, readonly string[]>({ max: openListingsMax });
 
   constructor(private readonly inspector: Inspector) {}
 
@@ -82,7 +82,7 @@ export class Reader {
       .filter(({ facts }) => facts.error !== 'ENOENT');
     this.#listings.delete(key);
     if (next >= all.length) return { answer: 'list', names };
-    deleteOldest(this.#listings.set(key, all), openListingsMax);
+    this.#listings.set(key, all);
     return { answer: 'list', names, next };
   }
 

@@ -1,6 +1,5 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { CopySettings } from '@das/contracts';
 import {
   type Command,
@@ -11,12 +10,12 @@ import {
   reaperPath,
   spawnProcess,
 } from '@das/sandbox';
+import { locateFile } from '@das/kernel/installation';
 import type { View, ViewSource } from './ports.js';
 import { RunningView } from './running-view.js';
 import { createViewPlan, tempName } from './view-plan.js';
 
-/** This module is two folders below its package, both in `src` and in `dist`. */
-const program = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'python', 'view.py');
+const program = locateFile('libs/workspace/python/view.py');
 
 export interface ViewLauncherOptions {
   /** The interpreter of the node, which runs the daemon. */

@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { locateFile } from '@das/kernel/installation';
 import type { Finding } from './finding.js';
 
-const clientFolder = fileURLToPath(new URL('../../../../../sdk/python', import.meta.url));
+const clientFolder = locateFile('sdk/python');
 
 /** Returns the line that installs the Python client of this version. The npm package has its wheel, and a clone has its sources. */
 export async function describePythonClient(folder = clientFolder): Promise<Finding[]> {

@@ -1,5 +1,6 @@
 import { type FilePoll, type FileReply, type RelayedRequest, fileRelayLimits } from '@das/contracts';
-import { type Cancel, type Clock, Semaphore } from '@das/kernel';
+import type { Cancel, Clock } from '@das/kernel';
+import pLimit from 'p-limit';
 
 /** Time for which the next poll waits for a reply that it can carry (ms). So a quick request costs one round trip, and not two. */
 const gatherMs = 5;
@@ -37,7 +38,7 @@ export class PollLoop {
   readonly #ready: Answer[] = [];
   readonly #uploads = new Set<readonly Answer[]>();
   readonly #polls = new Set<AbortController>();
-  readonly #room = new Semaphore(answersMax);
+  readonly #room = pLimit(answersMax);
   #isWaiting = false;
   #isFirst = true;
   #isStopped = false;
@@ -125,7 +126,8 @@ export class PollLoop {
   }
 
   async #answer(request: RelayedRequest): Promise<void> {
-    const release = await this.#room.take();
+    // The place stays occupied after this function, until the reply is sent.
+    const release = await new Promise<() => void>((enter) => void this.#room(() => new Promise<void>(enter)));
     const reply = this.#isStopped ? undefined : await this.ports.answer(request);
     this.#answering.delete(request.id);
     if (reply === undefined || this.#isStopped) return release();

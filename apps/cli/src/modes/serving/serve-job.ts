@@ -1,5 +1,5 @@
 import { ProblemError } from '@das/client';
-import { type FilePoll, api, workspaceKeyHeader } from '@das/contracts';
+import { type FilePoll, api, workspaceKeyHeader, filePollReplySchema } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { Answers } from './answers.js';
 import { PollLoop } from './poll-loop.js';
@@ -23,8 +23,7 @@ export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitM
   const answers = new Answers(served);
   const headers = { [workspaceKeyHeader]: proof.key };
   const poll = async (upload: FilePoll, signal: AbortSignal) =>
-    api.pollFileRequests.reply.parse(await client.call(api.pollFileRequests, { job }, { upload, headers, signal }))
-      .requests;
+    filePollReplySchema.parse(await client.call(api.pollFileRequests, { job }, { upload, headers, signal })).requests;
   try {
     await new PollLoop({ clock: client.clock, poll, answer: (request) => answers.answer(request), isFinal }).run(
       signal,

@@ -20,6 +20,7 @@ import {
   isAvailable,
 } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
 import { toShownCounts } from '@das/store';
@@ -81,7 +82,7 @@ interface Slots {
 export class LiveState implements OnApplicationShutdown {
   readonly #rates = new ProgressRates();
   readonly #seen = new Map<string, { readonly slots: number; readonly at: number }>();
-  readonly #jobReads = new Map<JobId, () => Promise<LiveJob>>();
+  readonly #jobReads = new LRUCache<string, () => Promise<LiveJob>>({ max: jobReadsMax });
   readonly #getSlots: () => Promise<Slots>;
   readonly #getJobs: () => Promise<{ event: JobsEvent; changes: Change[] }>;
   readonly #getEndedRows: () => Promise<readonly StoredRow[]>;
@@ -94,7 +95,7 @@ export class LiveState implements OnApplicationShutdown {
   readonly #endWatch: JobEndWatch;
   /** The nodes, alerts and totals of the cluster. */
   readonly getCluster: () => Promise<ClusterState>;
-  readonly #summaries = new Map<string | undefined, () => Promise<JobsSummary>>();
+  readonly #summaries = new LRUCache<string, () => Promise<JobsSummary>>({ max: jobReadsMax });
   #survival: Survival | undefined;
   readonly #refreshSurvival: () => Promise<unknown>;
   readonly #getActivity: () => Promise<{ changes: Change[]; alerts: Alert[] }>;
@@ -131,7 +132,7 @@ export class LiveState implements OnApplicationShutdown {
   /** Returns the totals of the stored jobs of one user, or of all users. The field `hours` covers the last 30 days. */
   getSummary(owner?: string): Promise<JobsSummary> {
     const create = () => this.#shareUntilEnd(summaryMs, quietSummaryMs, () => this.#readSummary(owner));
-    return getOrCreate(this.#summaries, owner, jobReadsMax, create)();
+    return getOrCreate(this.#summaries, owner ?? '*', create)();
   }
 
   /** Shares a result for `forMs`, or for `quietMs` if no job has ended since `load` was called. */
@@ -175,7 +176,7 @@ export class LiveState implements OnApplicationShutdown {
    */
   getLiveJob(id: JobId): Promise<LiveJob> {
     const create = () => shareResult(this.clock, toProgressAgeMax, () => this.#readJob(id));
-    return getOrCreate(this.#jobReads, id, jobReadsMax, create)();
+    return getOrCreate(this.#jobReads, id, create)();
   }
 
   async #readJob(id: JobId): Promise<LiveJob> {

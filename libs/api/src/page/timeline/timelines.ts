@@ -8,6 +8,7 @@ import {
   timelineLimits,
 } from '@das/contracts';
 import { type Clock, type JobId, type NodeId, deleteOldest } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
@@ -62,8 +63,8 @@ export interface Period {
 /** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
 @Injectable()
 export class Timelines implements OnApplicationShutdown {
-  readonly #reads = new Map<string, () => Promise<ReportTimeline>>();
-  readonly #recent = new Map<JobId, () => Promise<RecentAttempts | undefined>>();
+  readonly #reads = new LRUCache<string, () => Promise<ReportTimeline>>({ max: readsMax });
+  readonly #recent = new LRUCache<string, () => Promise<RecentAttempts | undefined>>({ max: readsMax });
   /** Jobs whose timelines have bins. */
   readonly #large = new Set<JobId>();
   readonly #endWatch: JobEndWatch;
@@ -79,7 +80,8 @@ export class Timelines implements OnApplicationShutdown {
 
   /** Discards the cached timelines of a job that has ended, because they lack its last attempts. Without `job`, discards all. */
   #forgetTimelines(job: JobId | undefined): void {
-    for (const key of this.#reads.keys()) if (job === undefined || key.startsWith(`${job} `)) this.#reads.delete(key);
+    for (const key of [...this.#reads.keys()])
+      if (job === undefined || key.startsWith(`${job} `)) this.#reads.delete(key);
   }
 
   onApplicationShutdown(): void {
@@ -113,7 +115,7 @@ export class Timelines implements OnApplicationShutdown {
   readAttempts(job: JobId, { from, to, nodes }: Period = {}): Promise<ReportTimeline> {
     this.#endWatch.renew();
     const key = `${job} ${from} ${to} ${nodes?.join()}`;
-    return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to, nodes }))();
+    return getOrCreate(this.#reads, key, () => this.#shareAttempts(job, { from, to, nodes }))();
   }
 
   #shareAttempts(job: JobId, period: Period): () => Promise<ReportTimeline> {
@@ -137,7 +139,7 @@ export class Timelines implements OnApplicationShutdown {
    * attempts would be slow.
    */
   readRecent(job: JobId): Promise<RecentAttempts | undefined> {
-    return getOrCreate(this.#recent, job, readsMax, () => this.#shareRecent(job))();
+    return getOrCreate(this.#recent, job, () => this.#shareRecent(job))();
   }
 
   #shareRecent(job: JobId): () => Promise<RecentAttempts | undefined> {

@@ -41,6 +41,7 @@ export const filePollSchema = z.strictObject({
   isFirst: z.boolean().describe('the service has just started, so the nodes repeat what an earlier one has received'),
 });
 export type FilePoll = z.infer<typeof filePollSchema>;
+export const filePollReplySchema = z.object({ requests: z.array(relayedRequestSchema) });
 
 /**
  * Passes a request to the file service of the job. `again`: no service has answered here, or too many requests wait. `staleAttempt`: the

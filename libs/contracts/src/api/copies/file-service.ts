@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { workspaceKeyHeader, workspaceKeySchema } from '../../access/workspace.js';
 import { defineRoute } from '../define.js';
 import { ofJob } from '../fields.js';
-import { filePollSchema, relayedRequestSchema } from './file-relay.js';
+import { filePollSchema, filePollReplySchema } from './file-relay.js';
 
 export const pollFileRequests = defineRoute({
   summary:
@@ -14,5 +14,5 @@ export const pollFileRequests = defineRoute({
   headers: z.object({ [workspaceKeyHeader]: workspaceKeySchema.describe('The key with which the job was submitted') }),
   request: ofJob,
   upload: { 'application/json': filePollSchema },
-  reply: z.object({ requests: z.array(relayedRequestSchema) }),
+  reply: filePollReplySchema,
 });
