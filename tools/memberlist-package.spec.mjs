@@ -18,8 +18,10 @@ const run = (file, args, cwd) =>
   execFileSync(file, args, { cwd, env, encoding: 'utf8', stdio: 'pipe', timeout: 120_000 });
 
 test('the packed library installs offline, and the example of its README works', () => {
-  const [packed] = JSON.parse(run('npm', ['pack', '--json', '--pack-destination', folder], library));
-  const names = packed.files.map(({ path }) => path);
+  const tarball = run(process.execPath, ['tools/package/pack-memberlist.mjs', folder], root).trim();
+  const names = run('tar', ['-tf', tarball], folder)
+    .replaceAll(/^package\//gm, '')
+    .split('\n');
   for (const wanted of ['LICENSE', 'README.md', 'package.json', 'dist/index.js', 'dist/index.d.ts']) {
     assert.ok(names.includes(wanted), `${wanted} is packed`);
   }
@@ -28,11 +30,11 @@ test('the packed library installs offline, and the example of its README works',
     [],
   );
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'user', private: true, type: 'module' }));
-  run('npm', ['install', '--offline', '--no-audit', '--no-fund', join(folder, packed.filename)], folder);
+  run('npm', ['install', '--offline', '--no-audit', '--no-fund', tarball], folder);
   const { dependencies = {} } = JSON.parse(readFileSync(join(library, 'package.json'), 'utf8'));
   assert.deepEqual(dependencies, {});
 
-  const readme = readFileSync(join(folder, 'node_modules/@das/memberlist/README.md'), 'utf8');
+  const readme = readFileSync(join(folder, 'node_modules/@das-node/memberlist/README.md'), 'utf8');
   const [example, printed] = [...readme.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, code]) => code);
   writeFileSync(join(folder, 'example.ts'), example);
   const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];

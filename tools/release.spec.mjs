@@ -6,8 +6,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { addRelease, readSection } from './release/changelog.mjs';
-import { recordFolder } from './release/record-folder.mjs';
+import { unlink } from './package/unlink.mjs';
+import { addRelease, readNotes, readSection } from './release/changelog.mjs';
 import { needs } from './test/needs.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -21,6 +21,16 @@ const versioned = [
   'infra/helm/das-node/Chart.yaml',
 ];
 const changelog = '# Changelog\n\n## Unreleased\n\n### Added\n\n- New.\n\n## 0.0.1 - 2020-01-01\n\n- Old.\n';
+/** The real programs need a built clone. */
+const standIns = {
+  'prepare.mjs': 'export const prepareBuild = () => {};',
+  'release/pack.mjs':
+    "import { rmSync } from 'node:fs'; rmSync('artifacts', { recursive: true, force: true }); console.log('packed');",
+  'release/record.mjs': `import { mkdirSync, writeFileSync } from 'node:fs';
+    mkdirSync(process.argv[2], { recursive: true });
+    writeFileSync(process.argv[2] + '/migrations.json', '["first"]');
+    writeFileSync(process.argv[2] + '/backup.tar.gz', Buffer.from([0x1f, 0x8b, 0xff]));`,
+};
 
 // Variables of Git and Nx could point to the real repository. Nx leaves files in its temporary folder.
 const env = { PATH: process.env.PATH, HOME: folder, TMPDIR: join(folder, '.git'), NX_DAEMON: 'false' };
@@ -42,6 +52,7 @@ before(() => {
   writeFileSync(join(folder, 'CHANGELOG.md'), changelog);
   writeFileSync(join(folder, '.gitignore'), '.*\nartifacts\nnode_modules\n');
   writeFileSync(join(folder, '.gitconfig'), '[user]\nname = test\nemail = test@example.com\n');
+  for (const [file, text] of Object.entries(standIns)) writeFileSync(join(folder, 'tools', file), text);
   run('git', 'init');
   run('git', 'add', '.');
   run('git', 'commit', '--message', 'start');
@@ -52,6 +63,7 @@ test('a release moves the unreleased lines under its version, and keeps the olde
   const released = addRelease(changelog, '0.1.0', '2020-02-02');
   const sections = ['Unreleased', '0.1.0', '0.0.1'].map((name) => readSection(released, name));
   assert.deepEqual(sections, ['', '### Added\n\n- New.', '- Old.']);
+  for (const text of [changelog, released]) assert.equal(readNotes(text, '0.1.0'), sections[1]);
   assert.throws(() => addRelease(released, '0.2.0', '2020-03-03'), /no lines under "## Unreleased"/);
   assert.throws(() => addRelease(changelog, '0.0.1', '2020-03-03'), /already has the version 0\.0\.1/);
 });
@@ -63,22 +75,65 @@ test('a release refuses to start without a version, or with changes that are not
   assert.match(release('99.0.0').stderr, /changes that the tag would not contain/);
 });
 
-test('a dry run shows the new version and changes nothing', () => {
-  assert.match(run(process.execPath, 'tools/release/main.mjs', '99.0.0', '--dry-run'), /## 99\.0\.0 - /);
+test('a dry run shows the new version, builds the packages, and changes nothing else', () => {
+  assert.match(run(process.execPath, 'tools/release/main.mjs', '99.0.0', '--dry-run'), /## 99\.0\.0 - .*^packed$/ms);
   assert.equal(run('git', 'status', '--porcelain') + run('git', 'tag'), '');
 });
 
-test('nx release commits and tags the version in all files that contain it, and the record of the release', () => {
+test('the first release can have the current version and an earlier record, unless the migrations have changed', () => {
+  const { version } = JSON.parse(read('package.json'));
+  const record = `e2e/releases/${version}/migrations.json`;
+  const commitRecord = (text) => {
+    writeFileSync(join(folder, record), text);
+    run('git', 'add', '.');
+    run('git', 'commit', '--message', 'record');
+  };
+  const first = run('git', 'rev-parse', 'HEAD');
+  mkdirSync(join(folder, record, '..'), { recursive: true });
+  commitRecord('[]');
+  const { status, stdout, stderr } = release(version);
+  assert.match(`${status} ${stdout}${stderr}`, /^1 .*has other migrations/s);
+  commitRecord('[ "first" ]');
+  run(process.execPath, 'tools/release/main.mjs', version);
+  assert.equal(run('git', 'describe', '--exact-match', '--dirty'), `v${version}`);
+  assert.deepEqual([run('git', 'ls-files', 'e2e'), read(record)], [record, '[ "first" ]']);
+  assert.equal(readSection(read('CHANGELOG.md'), version), '### Added\n\n- New.');
+  run('git', 'reset', '--hard', first);
+});
+
+test('a release commits and tags the version in all files that contain it, and the record of the release', () => {
   const backup = Buffer.from([0x1f, 0x8b, 0xff]);
-  mkdirSync(join(folder, recordFolder), { recursive: true });
-  writeFileSync(join(folder, recordFolder, 'backup.tar.gz'), backup);
-  run('node_modules/.bin/nx', 'release', '99.0.0', '--skip-publish');
+  run(process.execPath, 'tools/release/main.mjs', '99.0.0');
   assert.equal(run('git', 'describe', '--exact-match', '--dirty'), 'v99.0.0');
-  assert.equal(run('git', 'ls-files', 'e2e'), 'e2e/releases/99.0.0/backup.tar.gz');
+  assert.equal(run('git', 'ls-files', 'e2e'), 'e2e/releases/99.0.0/backup.tar.gz\ne2e/releases/99.0.0/migrations.json');
   assert.deepEqual(readFileSync(join(folder, 'e2e/releases/99.0.0/backup.tar.gz')), backup);
   for (const file of versioned) assert.match(read(file), /["']99\.0\.0["']/, file);
   assert.equal(read('package-lock.json').match(/"99\.0\.0"/g).length, manifests.length + 1);
   assert.equal(readSection(read('CHANGELOG.md'), '99.0.0'), '### Added\n\n- New.');
+});
+
+test('the Nest packages have one version', () => {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
+  const nest = Object.keys(packages).filter((path) => /node_modules\/@nestjs\/[^/]+$/.test(path));
+  assert.equal(new Set(nest.map((path) => packages[path].version)).size, 1);
+});
+
+test('the sources use nothing that the bundle lacks', () => {
+  const find = (pattern, ...folders) => {
+    const paths = [...folders.map((path) => `${path}/*.ts`), ':!*.spec.ts', ':!*/testing/*', ':!apps/dashboard'];
+    return spawnSync('git', ['grep', '-lP', pattern, '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
+  };
+  assert.equal(find(String.raw`import\.meta|__dirname`, 'apps', 'libs'), 'libs/kernel/src/installation.ts\n');
+  // Clients get only the routes of `api` (vite.config.mjs).
+  assert.equal(find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/client', 'libs/sdk'), '');
+});
+
+test('a document in the package keeps only the labels of links to missing files', () => {
+  const text = '[ADR 1](adr/1.md#why), [guide](guide.md#top), [top](#top)![picture](adr/1.png)';
+  assert.equal(
+    unlink(text, (path) => path.startsWith('adr/')),
+    'ADR 1, [guide](guide.md#top), [top](#top)',
+  );
 });
 
 test('actionlint accepts the workflows', needs('actionlint'), () => {

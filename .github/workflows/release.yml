@@ -19,6 +19,9 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  audit:
+    uses: ./.github/workflows/audit.yml
+
   pack:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -44,7 +47,7 @@ jobs:
           if-no-files-found: error
 
   github:
-    needs: [test, pack]
+    needs: [test, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -64,7 +67,7 @@ jobs:
           PRERELEASE: ${{ env.CHANNEL == 'next' }}
 
   npm:
-    needs: [test, pack]
+    needs: [test, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: npm
@@ -92,7 +95,7 @@ jobs:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
 
   pypi:
-    needs: [test, pack]
+    needs: [test, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: pypi
@@ -108,7 +111,7 @@ jobs:
           skip-existing: true
 
   image:
-    needs: [test, pack]
+    needs: [test, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

@@ -17,10 +17,15 @@ concurrency:
 # `--init` reaps the processes of the nodes that the tests kill.
 jobs:
   all:
+    name: all on Node.js ${{ matrix.node }}
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [22, 24]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init --shm-size 1g
     steps:
       - uses: actions/checkout@v6
@@ -29,16 +34,12 @@ jobs:
       - uses: ./.github/actions/prepare
       - run: .ci/run
 
-  package:
-    name: package on Node.js ${{ matrix.node }}
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24]
+  oldest:
+    name: package on Node.js 20.19
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:20.19-bookworm
       options: --privileged --init --shm-size 1g
     steps:
       - uses: actions/checkout@v6

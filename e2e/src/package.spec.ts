@@ -86,6 +86,13 @@ describe('the installed package', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/needs Node.js 20.19 or newer, but .* is 18.20.4/)]);
   });
 
+  it('has no decision records, and no links to them', async () => {
+    const search = installed.start(
+      `cd '${installed.folder}' && ! test -e docs/adr && ! grep -rE '\\]\\([^):]*adr/' docs *.md`,
+    );
+    expect(await search.ended).toMatchObject({ code: 0, stdout: '' });
+  });
+
   it('keeps a code cache in the installation', async () => {
     expect(await installed.run(`ls '${installed.folder}/dist/code-cache'`)).toContain('cache.');
   });

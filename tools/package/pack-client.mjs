@@ -1,9 +1,8 @@
 // `npm run package:client [-- FOLDER]` writes das-node-client-VERSION.tgz into FOLDER or into the clone, and prints its path.
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { prepareBuild } from '../prepare.mjs';
+import { packFolder } from './pack-folder.mjs';
 
 // A new clone has these libraries only after the preparation.
 await prepareBuild();
@@ -91,18 +90,11 @@ async function writeTypes(folder) {
   for (const entry of ['index', 'nest']) copyTypes(folder, entry);
 }
 
-const destination = resolve(process.argv[2] ?? root);
-const folder = mkdtempSync(join(tmpdir(), 'das-package-'));
-try {
+await packFolder(process.argv[2], async (folder) => {
   await bundle(join(folder, 'node'), ['index', 'nest']);
   await bundle(join(folder, 'browser'), ['browser']);
   await writeTypes(join(folder, 'types'));
   cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
   cpSync(join(root, 'libs/sdk/README.md'), join(folder, 'README.md'));
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(createManifest(), null, 2)}\n`);
-  mkdirSync(destination, { recursive: true });
-  const args = ['pack', '--silent', '--pack-destination', destination];
-  console.log(join(destination, execFileSync('npm', args, { cwd: folder, encoding: 'utf8' }).trim()));
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
+  return createManifest();
+});

@@ -1,18 +1,9 @@
 // `npm run package [-- FOLDER]` writes das-node-VERSION.tgz into FOLDER or into the clone, and prints its path.
-import { execFileSync } from 'node:child_process';
-import {
-  appendFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { prepareBuild } from '../prepare.mjs';
+import { packFolder } from './pack-folder.mjs';
+import { unlink } from './unlink.mjs';
 import { buildWheel } from './wheel.mjs';
 
 // A new clone has these libraries only after the preparation.
@@ -28,7 +19,8 @@ const files = [
   'das',
   'LICENSE',
   '{README,CHANGELOG}.md',
-  'docs/**/*.md',
+  'docs/**/*.{md,svg}',
+  '!docs/adr',
   // `npm run docs` installs the packages of the site there.
   '!docs/node_modules',
   'apps/job-splitter/proto/*.proto',
@@ -62,7 +54,18 @@ function copyFiles(folder) {
   for (const file of globSync(files, { cwd: root })) cpSync(join(root, file), join(folder, file));
   for (const name of libraries)
     cpSync(join(root, 'node_modules', name), join(folder, 'node_modules', name), { recursive: true });
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(createManifest(), null, 2)}\n`);
+}
+
+/** The documents also link to decision records, examples and sources, which only the clone has. */
+function removeDeadLinks(folder) {
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: folder })) {
+    const isIn = (base, path) => existsSync(join(base, dirname(page), path));
+    const text = readFileSync(join(folder, page), 'utf8');
+    writeFileSync(
+      join(folder, page),
+      unlink(text, (path) => isIn(root, path) && !isIn(folder, path)),
+    );
+  }
 }
 
 /** Vite lists only the licences of code, so this function adds those of the fonts. */
@@ -81,19 +84,14 @@ const bundle = (project, folder) =>
     build: { outDir: join(folder, project, 'dist'), emptyOutDir: true, license: { fileName: 'LICENSES.md' } },
   });
 
-const destination = resolve(process.argv[2] ?? root);
 // With another value, the page would contain the development build of React.
 process.env.NODE_ENV = 'production';
-const folder = mkdtempSync(join(tmpdir(), 'das-package-'));
-try {
+await packFolder(process.argv[2], async (folder) => {
   await bundle('.', folder);
   await bundle('apps/dashboard', folder);
   addFontLicences(folder);
   copyFiles(folder);
+  removeDeadLinks(folder);
   await buildWheel(join(folder, 'sdk/python'));
-  mkdirSync(destination, { recursive: true });
-  const args = ['pack', '--silent', '--pack-destination', destination];
-  console.log(join(destination, execFileSync('npm', args, { cwd: folder, encoding: 'utf8' }).trim()));
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
+  return createManifest();
+});

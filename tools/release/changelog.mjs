@@ -9,6 +9,9 @@ export function readSection(changelog, name) {
   return section?.replace(/^.*/, '').trim() ?? '';
 }
 
+/** Returns the notes of a version. Before its release, they are the unreleased lines. */
+export const readNotes = (changelog, version) => readSection(changelog, version) || readSection(changelog, unreleased);
+
 /**
  * Returns the changelog with the unreleased lines under the heading of `version`, and with an empty section for the next lines.
  * Throws if there are no such lines, or if the version is already released.

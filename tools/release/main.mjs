@@ -1,5 +1,5 @@
 // `npm run release -- VERSION [--dry-run]`: records the schema, sets the version, commits, tags and builds the packages.
-// It pushes and publishes nothing.
+// It pushes and publishes nothing. A dry run only shows the changes, and builds the packages with the current version.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { recordFolder } from './record-folder.mjs';
@@ -35,10 +35,10 @@ if (!isDryRun) {
 }
 const nx = join(root, 'node_modules', '.bin', 'nx');
 if (!runNode(nx, 'release', specifier, '--skip-publish', ...(isDryRun ? ['--dry-run'] : []))) process.exit(1);
-if (!isDryRun) {
-  const tag = readGit('describe', '--exact-match');
-  if (!runNode('tools/release/pack.mjs')) {
-    fail(`${tag} is tagged, but its packages were not built`, 'try again with: node tools/release/pack.mjs');
-  }
-  console.log(`To publish ${tag}, run: git push --atomic origin HEAD ${tag}`);
+const tag = isDryRun ? undefined : readGit('describe', '--exact-match');
+if (!runNode('tools/release/pack.mjs')) {
+  const message = isDryRun ? 'the packages were not built' : `${tag} is tagged, but its packages were not built`;
+  fail(message, 'try again with: node tools/release/pack.mjs');
 }
+if (isDryRun) console.log('The dry run has changed only artifacts/. Its packages have the version of package.json.');
+else console.log(`To publish ${tag}, run: git push --atomic origin HEAD ${tag}`);

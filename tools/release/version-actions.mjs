@@ -1,5 +1,6 @@
 // Tells `nx release` where the version of a project is written. It replaces the plugin @nx/js, which would add Babel to each clone.
 import { posix } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { VersionActions } from 'nx/release';
 import { addRelease } from './changelog.mjs';
 import { recordFolder } from './record-folder.mjs';
@@ -27,10 +28,15 @@ function listChanges(root, version) {
   ];
 }
 
-/** Adds the files of record.mjs to the commit of the release. A dry run has none. */
+/** Adds the files of record.mjs to the commit of the release. A dry run has none. An earlier record of the same migrations is kept. */
 function addRecord(tree, version) {
-  for (const name of tree.children(recordFolder))
-    tree.write(`e2e/releases/${version}/${name}`, tree.read(`${recordFolder}/${name}`));
+  const [folder, names] = [`e2e/releases/${version}`, tree.children(recordFolder)];
+  const readMigrations = (record) => JSON.parse(tree.read(`${record}/migrations.json`, 'utf8'));
+  if (!tree.exists(folder)) {
+    for (const name of names) tree.write(`${folder}/${name}`, tree.read(`${recordFolder}/${name}`));
+  } else if (names.length > 0 && !isDeepStrictEqual(readMigrations(folder), readMigrations(recordFolder))) {
+    throw new Error(`${folder} has other migrations than this build. If ${version} was never published, remove it.`);
+  }
 }
 
 /** Nx creates one instance for each of the `release.projects` in nx.json. It writes the files only after all instances have succeeded. */
