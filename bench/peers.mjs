@@ -1,6 +1,7 @@
 // Runs the same work with DAS Node and with other products, one after the other, and prints one table.
-// `node bench/peers.mjs [--rounds 3] [--only 'dask|celery'] [--scale 1] [--conda FOLDER]` first installs the missing Debian packages, which
-// needs root or sudo. `--conda` keeps Ray and Dask in a folder for the next run. At scale 1, it writes bench/results/peers.json.
+// `node bench/peers.mjs [--rounds 3] [--only 'dask|celery'] [--scale 1] [--batches] [--conda FOLDER]` first installs the missing Debian
+// packages, which needs root or sudo. `--batches` omits the runs with one task per item, which take more than half of the time. `--conda`
+// keeps Ray and Dask in a folder for the next run. At scale 1, it writes bench/results/peers.json.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,7 +10,9 @@ import { textCount, writeTexts } from './lib/inputs.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 import { installPeers, readModuleVersion, python, withServers } from './peers/servers.mjs';
 
-const { rounds, only, scale, conda: condaFolder } = readOptions({ rounds: 3, only: '', scale: 1, conda: '' });
+const options = readOptions({ rounds: 3, only: '', scale: 1, batches: false, conda: '' });
+const { rounds, only, scale, conda: condaFolder } = options;
+const modes = options.batches ? ['batch'] : ['single', 'batch'];
 const slots = 2;
 const run = promisify(execFile);
 const interrupted = new AbortController();
@@ -101,7 +104,7 @@ const rows = await withServers(condaFolder, async (env, conda) => {
   for (const [name, { isConda, version }] of Object.entries(products)) {
     if (!wanted.test(name) || (isConda && conda === undefined)) continue;
     versions[name] = (await version(conda)).stdout.trim().split('\n')[0];
-    for (const mode of ['single', 'batch']) {
+    for (const mode of modes) {
       measured.push(await measure(name, mode, { env, conda, texts }));
       console.log(format(measured.at(-1)));
     }
