@@ -74,8 +74,10 @@ it('shows a limited part of much standard error, and none of the standard output
   for (const hidden of ['plain', '\u001b']) expect(stderr).not.toContain(hidden);
 });
 
-it.each(['double.R {}', 'double.pl', 'double.awk'])('runs a program without #! in its interpreter: %s', async (words) =>
-  expect(await das('run', ...words.split(' '), '--range', '1:3')).toMatchObject({ code: 0, stdout: '2\n4\n' }),
+it.each(['double.R {}', 'double.pl --pipe', 'double.awk --pipe'])(
+  'runs a program without #! in its interpreter: %s',
+  async (words) =>
+    expect(await das('run', ...words.split(' '), '--range', '1:3')).toMatchObject({ code: 0, stdout: '2\n4\n' }),
 );
 
 /** Runs its arguments in a terminal, closes that when it shows "begun", and prints the text and the exit code. */

@@ -43,7 +43,7 @@ const shellText = 'echo new > made.txt; cat';
 const kinds = {
   script: ['job.py'],
   bundle: ['folder'],
-  program: ['program.sh'],
+  program: ['program.sh', '--pipe'],
   command: ['--command', shellText],
 };
 type Kind = keyof typeof kinds;
@@ -180,6 +180,9 @@ const others = [
   '--resume',
   '--command',
   '--set language',
+  '--dry-run',
+  '--pipe',
+  '--sample',
   '--detach',
   '--output',
   '--overwrite',

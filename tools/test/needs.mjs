@@ -53,6 +53,7 @@ export const table = {
   venv: { paths: ['/usr/share/doc/python3-venv'], apt: ['python3-venv'] },
   mosquitto: { programs: ['mosquitto', 'mosquitto_sub'], apt: ['mosquitto', 'mosquitto-clients'] },
   chromium: { programs: ['chromium'], apt: ['chromium'] },
+  parallel: { paths: ['/usr/bin/env_parallel'], apt: ['parallel'] },
   serf: { programs: ['serf'], apt: ['serf'] },
   memberlist: {
     programs: ['go'],

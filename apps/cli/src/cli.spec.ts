@@ -24,8 +24,7 @@ describe('das', () => {
       '5%',
     ]);
     expect([code, out]).toEqual([0, '1\n2\n3\n']);
-    expect(err).toContain('1/3 items (33 %), 2 running, ETA 0.9 s');
-    expect(err).toContain('job j-1 succeeded in 1.2 s: 3 items');
+    expect(err).toBe('job j-1 succeeded in 1.2 s: 3 items\n');
     expect(uploads[0]).toContain('{"tolerate":"5%","timeoutMs":2000,"input":{"range":[0,3]},"params":{"n":5},');
     expect(uploads[0]).toContain('name="code"; filename="job.py"');
   });
@@ -46,7 +45,7 @@ describe('das', () => {
       accept(request, response);
     };
     const { code, err } = await das(['run', 'job.py', '--input', 'a', 'b', 'c', '--retries', '0']);
-    expect([code, err]).toEqual([0, expect.stringMatching(/^job j-1\n3 items: JSON lines of 3 files\n/)]);
+    expect([code, err]).toEqual([0, expect.stringContaining('3 items: JSON lines of 3 files\n')]);
     expect(uploads[0]).toMatch(/filename="a"[^]*\{"n":"a"\}\n[^]*filename="b"[^]*\{"n":"b"\}\n[^]*\{"n":"c"\}\n/);
   });
 
@@ -58,8 +57,7 @@ describe('das', () => {
       const problem = { type: 't', title: 't', status: 400, detail: 'no items', code: 'INPUT_MISSING' };
       request.resume().once('end', () => response.writeHead(400).end(JSON.stringify(problem)));
     };
-    const { code, err } = await das(['run', 'job.py']);
-    expect([code, err]).toEqual([0, expect.stringContaining('reading items from standard input')]);
+    expect((await das(['run', 'job.py'])).code).toBe(0);
     expect(uploads[0]).toContain('{"piped":1}');
   });
 

@@ -10,19 +10,23 @@ import { formatOverview, getPath } from './tree/command-tree.js';
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
   let ownFields: readonly FieldFlag[] = [];
+  let own = args;
   try {
     const program = buildProgram(io, softwareVersion);
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
+    // Only `das run` needs this module, which would delay every other command.
+    if (args.includes('run')) own = (await import('./input/command/first-word.js')).prepareArguments(program, args, io);
     await program
       .hook('preAction', (_, command) => {
         if (getPath(command) === 'job set') ownFields = changeNames;
       })
-      .parseAsync(args, { from: 'user' });
+      .parseAsync(own, { from: 'user' });
     return exitCodes.succeeded;
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-    for (const line of formatError(thrown, args.includes('--json'), ownFields)) io.err(line);
+    const isJson = own.find((word) => word === '--json' || word === '--') === '--json';
+    for (const line of formatError(thrown, isJson, ownFields)) io.err(line);
     return toExitCode(thrown);
   }
 }

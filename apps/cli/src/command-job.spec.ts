@@ -61,7 +61,11 @@ describe('das run with a command', () => {
       const problem = { type: 't', title: 't', status: 400, detail: 'neither', code: 'SCRIPT_NO_FUNCTION' };
       request.resume().once('end', () => response.writeHead(400).end(JSON.stringify(problem)));
     };
-    expect(await submitCommand('filter.py')).toEqual([spec({ run: 'file' }), 'filter.py', expect.any(String)]);
+    expect(await submitCommand('filter.py')).toEqual([
+      spec({ run: 'file', words: ['{}'] }),
+      'filter.py',
+      expect.any(String),
+    ]);
   });
 
   it('prints results as lines, or as JSON with --json', async () => {
@@ -83,7 +87,7 @@ describe('das run with a command', () => {
     async (name, text, mode) => {
       writeFileSync(join(stub.cwd, name), text);
       chmodSync(join(stub.cwd, name), mode);
-      expect(await submitCommand(name, 'a b')).toEqual([spec({ run: 'file', words: ['a b'] }), name, text]);
+      expect(await submitCommand(name, 'a b')).toEqual([spec({ run: 'file', words: ['a b', '{}'] }), name, text]);
     },
   );
 

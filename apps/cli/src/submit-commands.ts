@@ -27,19 +27,25 @@ const detachFlags = { results: { '--detach': 'submit the job, print its ID and e
 export function addSubmitCommands(program: Command, bound: Bind): void {
   const common = {
     '--command [text]':
-      'shell command to run instead of a script, or a program with its arguments: --command -- PROGRAM ARGUMENT…',
+      'shell text to which no item is appended, or a program with unchanged arguments: --command -- PROGRAM ARGUMENT…',
+    '--dry-run': 'print the first commands, the number of items, the nodes and what would be sent; run nothing',
+  };
+  const input = {
+    '--pipe': 'write the items as lines to the standard input of the command, which prints one line for each',
+    '--sample <n>': 'run only the first n items, as a trial that `das jobs` does not list',
   };
   addJobOptions(addShortHelp(program.command('run [script] [arguments...]'), shortRunHelp), [
     inputFlags,
-    { common },
+    { common, input },
     scriptFlags,
     watchFlags,
     detachFlags,
   ])
+    .usage('[options] COMMAND… [::: ITEM…]…  |  SCRIPT [options] [::: ITEM…]…')
     .summary('run a script, a program or a command')
     .description(
-      'Run a script, a folder or an archive (.zip, .tar, .tgz). The script defines map(item), which is called for every item, or main(params), which is called once. ' +
-        'Or run any program with its arguments: it reads items as lines and writes results as lines. ' +
+      'Run a command for each item, as GNU parallel does: {} stands for the item, which is otherwise appended. Options come before the command. ' +
+        'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
         'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
     .addHelpText('after', exitCodesHelp)

@@ -1,5 +1,6 @@
 // @tier always
 import { execFileSync } from 'node:child_process';
+import { prepareArguments } from '../../../apps/cli/src/input/command/first-word.js';
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';
 import { buildProgram } from '../../../apps/cli/src/program.js';
 import { repository } from '../harness.js';
@@ -27,7 +28,9 @@ async function findErrors(words: readonly string[]): Promise<string[]> {
   const io: Pick<ProcessIo, 'out' | 'err'> = { out: () => Promise.resolve(), err: (line) => void lines.push(line) };
   const program = buildProgram(io as ProcessIo, '0');
   program.hook('preAction', () => Promise.reject(new Error('parsed')));
-  await program.parseAsync(words, { from: 'user' }).catch(() => undefined);
+  await program
+    .parseAsync(prepareArguments(program, words, { cwd: '/', env: {} }), { from: 'user' })
+    .catch(() => undefined);
   return lines.filter((line) => line.startsWith('error:')).map((line) => `das ${words.join(' ')}: ${line}`);
 }
 

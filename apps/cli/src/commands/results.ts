@@ -1,3 +1,5 @@
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
 import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
@@ -13,6 +15,7 @@ import { type Destination, openDestination } from '../output/destination/destina
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { formatNextSteps, formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
+import { parseOutcome } from '../output/result-window.js';
 import { OutputError } from '../process-io.js';
 import { deliverFiles } from './files.js';
 import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
@@ -159,6 +162,15 @@ export function copyResults(
     const note = nulls.note(job);
     if (note !== undefined) context.note(note);
   });
+}
+
+/** Prints the output of the items that have succeeded in a failed command, in their order, as GNU parallel does. */
+export async function printSucceeded(context: Reader, client: ClusterClient, job: JobView): Promise<void> {
+  const bytes = readWithFailover(client, api.getResults, { job: job.id, partial: true }, {});
+  for await (const line of createInterface({ input: Readable.from(bytes) })) {
+    const value: unknown = JSON.parse(parseOutcome(line)?.result ?? 'null');
+    if (typeof value === 'string') await context.io.out(`${value}\n`);
+  }
 }
 
 /**

@@ -7,12 +7,12 @@ import { type Context, withOneClient } from '../context.js';
 import { formatCount, formatShellWords } from '../core/format.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
-import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
+import { UsageError, parseInteger, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
+import { readRunLine, withItems } from '../input/command/run-line.js';
 import { createOrigin } from '../input/origin.js';
 import { parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
-import { separateScript } from '../input/separate-script.js';
 import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
@@ -20,10 +20,11 @@ import { resolveVenv } from '../input/venv.js';
 import { checkProgram, chooseMode } from '../modes/choose-mode.js';
 import type { JobMode, ModeOptions } from '../modes/mode.js';
 import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
+import { Opening } from '../output/opening.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { deliverFiles, saveFiles } from './files.js';
-import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
+import { checkUnordered, copyResults, listRowNotes, printFollowed, printSucceeded } from './results.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { runPipe } from './run-pipe.js';
@@ -31,8 +32,6 @@ import { type InputOptions, checkFormatFlags, openNamedInput, submitRun } from '
 import { watchJob } from './watch-job.js';
 
 export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions {
-  /** The script that this call sends. */
-  readonly script?: string | undefined;
   readonly param?: readonly string[];
   readonly venv?: string;
   readonly detach?: boolean;
@@ -45,19 +44,21 @@ export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions,
   readonly watch?: boolean;
 }
 
-/** `das run SCRIPT` and `das run --command …`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
+/** `das run`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
-  const { words, ...paths } = separateScript(typed, given.options);
-  const script = given.options.command === undefined ? words[0] : undefined;
-  const options = { ...given.options, ...paths, ...checkUnordered(given.options), script };
+  const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
+  const options = { ...given.options, ...implied, ...checkUnordered(given.options) };
+  const { script } = options;
   const context = { ...withOneClient(given), options };
   await checkProgram(context, words, script);
-  const spec = { ...(await createSpec(context)), origin: createOrigin(context, script) };
+  const sample = options.sample === undefined ? undefined : parseInteger(options.sample, '--sample', 1);
+  const spec = { ...(await createSpec(context)), sample, origin: createOrigin(context, script) };
   const upload = await openNamedInput(context);
   await checkOutput(options.output, context.io);
   await checkOutputFolder(options, context.io);
+  if (options.dryRun === true) return (await import('./dry-run.js')).printDryRun(context, words, upload, sample);
   const mode = await chooseMode(context, script);
-  const program = await mode.resolveProgram(words, options);
+  const program = withItems(await mode.resolveProgram(words, options), options.itemUse);
   return runJob({ ...context, mode }, (client, interrupt) =>
     submitRun({ context, mode, client, interrupt, spec }, program, upload),
   );
@@ -73,6 +74,7 @@ export async function runJob(
   const client = await context.createClient();
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
   let job: JobView | undefined;
+  let opening: Opening | undefined;
   const removeListener = io.onInterrupt((received) => {
     // An open job gets its items from this process, so it cannot continue alone.
     if (received === 'SIGHUP' && job?.open === undefined)
@@ -87,13 +89,12 @@ export async function runJob(
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
-    if (options.json !== true) io.err(`job ${job.id}`);
-    if (job.input !== undefined) io.err(formatInput(job, options.json === true));
+    opening = announce(context, job);
     const resume = formatResumeCommand(job.id, options);
     const print = job.open === undefined ? printFollowed : runPipe;
     const following = options.follow === true ? print(context, client, job, signal) : undefined;
     const watching = interrupt.waitFor(
-      Promise.all([watchJob(context, client, job, { signal, interrupted: interrupt.pressed }), following]),
+      Promise.all([watchJob(context, client, job, { signal, opening, interrupted: interrupt.pressed }), following]),
     );
     const [ended, printRest] = await withJobHint(job.id, watching, resume);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
@@ -101,6 +102,7 @@ export async function runJob(
     job = ended;
     await context.mode.recordEnd(ended, context.clock.now());
     if (ended.state === 'succeeded') await printRest?.(ended);
+    printOutcome(context, ended, opening);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
     if (job.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
@@ -109,9 +111,34 @@ export async function runJob(
   } finally {
     removeListener();
     interrupt.close();
+    opening?.close();
     stop.abort();
     if (job !== undefined) await context.mode.leave(job);
   }
+}
+
+/** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
+function announce({ io, options, clock }: Context<RunOptions>, job: JobView): Opening {
+  const opening = new Opening(clock);
+  const input = describeInput(job, options);
+  opening.add('job', () => {
+    if (options.json !== true) io.err(`job ${job.id}`);
+    if (input !== undefined) io.err(formatInput(job, options.json === true));
+  });
+  if (options.json === true || job.open !== undefined) opening.show();
+  return opening;
+}
+
+/** The items after `:::` need no description. */
+const describeInput = ({ input }: JobView, { lists }: RunOptions): string | undefined =>
+  lists === undefined ? input : undefined;
+
+/** After a short job, the only line also says how the input was read. */
+function printOutcome({ io, options }: Context<RunOptions>, job: JobView, opening: Opening): void {
+  if (options.json === true) return io.err(JSON.stringify(job));
+  if (job.state !== 'succeeded') opening.show('job');
+  const input = opening.isShown ? undefined : describeInput(job, options);
+  for (const [at, line] of formatOutcome(job).entries()) io.err(at === 0 && input ? `${line}: ${input}` : line);
 }
 
 /** Returns what the user must know about a job that was just accepted. */
@@ -134,8 +161,6 @@ async function finish(
   interrupted: boolean,
 ): Promise<void> {
   const { io, options } = context;
-  if (options.json === true) io.err(JSON.stringify(job));
-  else for (const line of formatOutcome(job)) io.err(line);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
@@ -146,10 +171,18 @@ async function finish(
   }
   if (options.json !== true && job.state === 'failed')
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
+  if (job.state === 'failed' && printsText(job, options)) await printSucceeded(context, client, job);
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
+
+/** Returns whether the results of a typed command go to standard output as text, and none of them was printed yet. */
+const printsText = ({ outputFormat, items }: JobView, options: RunOptions): boolean =>
+  options.isTypedCommand === true &&
+  outputFormat === 'text' &&
+  items.committed > 0 &&
+  (options.json ?? options.follow ?? options.output ?? options.outputDir ?? options.withItems) === undefined;
 
 /** Says how a cancelled job can continue, and downloads the files of its finished items. */
 async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {
@@ -167,8 +200,8 @@ async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Pro
 
 /** Returns the fields of the submission that the options specify. @throws UsageError. */
 export async function createSpec({ options, io }: Context<RunOptions>): Promise<Record<string, unknown>> {
-  const { input, files, range, grid, venv } = options;
-  const flags = { '--input': input, '--files': files, '--range': range, '--grid': grid };
+  const { input, files, range, grid, lists, venv } = options;
+  const flags = { '--input': input, '--files': files, '--range': range, '--grid': grid, ':::': lists };
   const sources = Object.entries(flags).filter(([, value]) => value);
   if (sources.length > 1) {
     const names = sources.map(([name]) => name);

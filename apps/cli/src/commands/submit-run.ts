@@ -6,20 +6,34 @@ import type { Context } from '../context.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError } from '../core/parse.js';
+import type { LineOptions } from '../input/command/run-line.js';
 import { formatSkipped } from '../input/find-files.js';
-import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
+import {
+  type FormatFlags,
+  type Upload,
+  openFiles,
+  openInput,
+  openLists,
+  openPipe,
+  parseFormat,
+} from '../input/input.js';
 import { liveInput } from '../input/pipe/live-items.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { JobMode } from '../modes/mode.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
-export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions {
+export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions, LineOptions {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
   readonly range?: string;
   readonly grid?: readonly string[];
   readonly follow?: boolean;
+  readonly sample?: string;
+  readonly dryRun?: boolean;
 }
+
+/** Time after which the user learns why nothing happens (ms). */
+const silentPipeMs = 1_000;
 
 interface Run {
   readonly context: Context<InputOptions>;
@@ -32,7 +46,7 @@ interface Run {
 
 /** Checks that the options of the format have an input to which they apply. @throws UsageError. */
 export function checkFormatFlags(
-  { input, files, range, grid, format, delimiter, header }: InputOptions,
+  { input, files, range, grid, lists, format, delimiter, header }: InputOptions,
   isPiped: boolean,
 ): void {
   const flags = {
@@ -41,7 +55,7 @@ export function checkFormatFlags(
     '--header': header,
   };
   const flag = Object.entries(flags).find(([, value]) => value !== undefined)?.[0];
-  if (flag === undefined || input !== undefined || (isPiped && (files ?? range ?? grid) === undefined)) return;
+  if (flag === undefined || input !== undefined || (isPiped && (files ?? range ?? grid ?? lists) === undefined)) return;
   throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
 }
 
@@ -62,13 +76,13 @@ export async function openNamedInput(context: Context<InputOptions>): Promise<Up
 /** With `--follow`, a pipe feeds an open job. Returns undefined if the input must be complete before the job starts. */
 function openLiveInput(context: Context<InputOptions>): Upload | undefined {
   const { options, io } = context;
-  if (io.streamed !== true || options.follow !== true) return undefined;
+  if (io.streamed !== true || options.follow !== true || options.dryRun === true) return undefined;
   const format = parseFormat(options);
-  const { halt, resume, sample } = parseJobOptions(options) as JobOptions;
+  const { halt, resume } = parseJobOptions(options) as JobOptions;
   const obstacles = {
     '--halt': halt,
     '--resume': resume,
-    '--sample': sample,
+    '--sample': options.sample,
     '--format auto': options.format === 'auto' || undefined,
   };
   const [obstacle] = Object.entries(obstacles).find(([, value]) => value !== undefined) ?? [];
@@ -96,8 +110,9 @@ async function openStandardInput(context: Context<InputOptions>): Promise<Upload
   if (!io.piped) return undefined;
   const live = openLiveInput(context);
   if (live !== undefined) return live;
-  context.note('reading items from standard input');
-  return openPipe(io.stdin as Readable, parseFormat(options));
+  const format = parseFormat(options);
+  const cancel = context.clock.callAfter(silentPipeMs, () => context.note('reading items from standard input'));
+  return openPipe(io.stdin as Readable, format).finally(cancel);
 }
 
 /**
@@ -108,8 +123,14 @@ async function openStandardInput(context: Context<InputOptions>): Promise<Upload
  */
 export async function submitRun(run: Run, program: Program, named: Upload | undefined): Promise<JobView> {
   const { context, interrupt } = run;
-  const readsPipe = isCommand(program) && (named ?? context.options.range ?? context.options.grid) === undefined;
-  const upload = readsPipe ? await interrupt.waitFor(openStandardInput(context)) : named;
+  const { range, grid, lists, itemUse } = context.options;
+  const readsPipe = isCommand(program) && (named ?? range ?? grid ?? lists) === undefined;
+  let upload = lists === undefined ? named : openLists(lists, isCommand(program));
+  if (readsPipe) upload = await interrupt.waitFor(openStandardInput(context));
+  if (readsPipe && upload === undefined && itemUse !== undefined && context.io.piped) {
+    context.note('standard input has no items, so nothing runs; to run the command once, add < /dev/null');
+    upload = openLists([[]], true);
+  }
   try {
     return await submit(run, program, upload);
   } catch (thrown) {
@@ -120,7 +141,7 @@ export async function submitRun(run: Run, program: Program, named: Upload | unde
       if (piped !== undefined) return submitRun(run, program, piped);
     }
     if (code !== 'SCRIPT_NO_FUNCTION' || program.fallback === undefined || upload?.close !== undefined) throw thrown;
-    context.note(`${program.code.filename} defines no map or main, so it runs as a program that reads lines`);
+    context.note(`${program.code.filename} defines no map or main, so it runs as a program`);
     return submitRun(run, program.fallback, upload);
   }
 }

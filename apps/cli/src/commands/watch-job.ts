@@ -3,6 +3,7 @@ import { type JobEvent, type JobView, api } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
+import type { Opening } from '../output/opening.js';
 import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { StderrGroups } from '../output/stderr-groups.js';
@@ -14,14 +15,18 @@ interface WatchOptions extends GlobalOptions {
 
 /**
  * Shows the progress, the notes and the standard error of a job, and resolves with the ended job. `signal` stops the watch. After
- * `interrupted`, an outage stops it too.
+ * `interrupted`, an outage stops it too. `opening` delays the progress.
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
   { io, options, clock }: Context<WatchOptions>,
   client: ClusterClient,
   job: JobView,
-  { signal, ...wait }: { readonly signal: AbortSignal; readonly interrupted?: AbortSignal },
+  {
+    signal,
+    opening,
+    ...wait
+  }: { readonly signal: AbortSignal; readonly interrupted?: AbortSignal; readonly opening?: Opening },
 ): Promise<JobView> {
   const json = options.json === true;
   // A progress bar would overwrite the results.
@@ -29,7 +34,8 @@ export async function watchJob(
   let lastNote = '';
   const show = (event: JobEvent): void => {
     if (event.event === 'note') lastNote = event.message;
-    view.showEvent(event);
+    if (opening !== undefined && event.event === 'progress') opening.add('progress', () => view.showEvent(event));
+    else view.showEvent(event);
   };
   // The scheduler announces some waits itself.
   const isKnown = (reason: string): boolean => !lastNote.startsWith('waiting: ') && lastNote.endsWith(reason);
@@ -49,6 +55,7 @@ export async function watchJob(
   try {
     return await withWaitNotes({ client, job, note, isKnown, ...wait }, follow());
   } finally {
+    opening?.close();
     stderr.flush();
     stalls.close();
     view.close();

@@ -21,6 +21,7 @@ const options: Readonly<Record<string, string>> = {
   'input.range': '--range',
   limit: '--last',
   params: '--param',
+  sample: '--sample',
   state: '--state',
 };
 

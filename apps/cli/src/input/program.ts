@@ -35,6 +35,7 @@ export interface CommandOptions extends CodeOptions, PlacementOptions {
   /** The value of `--command`: a shell command, or true if the other arguments are a program and its arguments. */
   readonly command?: string | true;
   readonly language?: string;
+  readonly pipe?: boolean;
 }
 
 /**
@@ -56,7 +57,10 @@ export function splitProgram(words: readonly string[], options: CommandOptions):
   }
   const [script, ...more] = words;
   if (script !== undefined) return [script, ...more];
-  throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
+  throw new UsageError('no script or command specified', {
+    field: 'SCRIPT',
+    expected: 'das run COMMAND ::: ITEM…, or das run SCRIPT',
+  });
 }
 
 /** Returns the script, program or command of a sandbox job, with all files that it needs. @throws UsageError. */
@@ -170,13 +174,13 @@ export function checkScriptArguments(script: string, more: readonly string[], op
   throw new UsageError(`unexpected argument ${JSON.stringify(more[0])}: a script with functions takes no arguments`, {
     field: 'SCRIPT',
     expected: 'one script; only programs take arguments',
-    hint: 'pass parameters with --param name=value',
+    hint: 'pass parameters with --param name=value; to run a program, name its interpreter: das run python3 FILE ARGUMENT…',
   });
 }
 
 /** Returns the name of the first given option that is valid only for commands. */
 const findCommandOption = (options: CommandOptions): string | undefined =>
-  commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
+  options.pipe === true ? '--pipe' : commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
 
 const hasShebang = (bytes: Buffer): boolean => bytes.toString('latin1', 0, 2) === '#!';
 

@@ -18,7 +18,7 @@ type ModeContext = Context<ModeOptions & Context['options'] & { readonly each?: 
  * Returns whether a job is a sandbox job, whatever the policy of the cluster is. `script` is undefined for a command.
  * @throws UsageError if the user has asked for the opposite.
  */
-function needsSandbox({ options }: ModeContext, script?: string): boolean {
+export function needsSandbox({ options }: ModeContext, script?: string): boolean {
   const reasons = {
     [`a job from ${process.platform}`]: process.platform !== 'linux',
     'an archive': script !== undefined && isArchive(script),

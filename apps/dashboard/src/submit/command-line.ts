@@ -29,7 +29,14 @@ function toRunWords(draft: Draft, hasNewFiles: boolean): [string[], string[]] {
     return [['run', filename, ...(code.entry === undefined ? [] : ['--entry', code.entry])], []];
   const include = code.bundle === undefined || hasNewFiles ? [] : ['--include', 'FILE…'];
   const rest = command.words.length === 0 ? [] : ['--', ...command.words];
-  if (command.run === 'file') return [['run', `./${filename}`, ...include], rest];
+  if (command.run === 'file') {
+    // `das run` appends the item to the arguments of a program, unless they have a placeholder.
+    const pipe = command.words.some((word) => /\{[^{}]*\}/.test(word)) ? [] : ['--pipe'];
+    return [
+      ['run', ...include, ...pipe],
+      ['--', `./${filename}`, ...command.words],
+    ];
+  }
   return command.run === 'words'
     ? [
         ['run', ...include],

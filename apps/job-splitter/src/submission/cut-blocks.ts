@@ -1,5 +1,5 @@
 import { Fault, type FieldUse, limits } from '@das/contracts';
-import { ExactText, type InputFile, InputSummary, formatExactJson } from '@das/input';
+import { ExactText, type InputFile, InputSummary, describeGrid, formatExactJson, formatGridItems } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import type { CheckedSubmission } from './checked-submission.js';
@@ -9,7 +9,7 @@ import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
 import { createFieldTest } from './input/fields.js';
-import { describeGrid, formatGridItems, parseGrid } from './input/grid.js';
+import { parseGrid } from './input/grid.js';
 import type { InputBlocks } from './input/uploads.js';
 
 /** The input that arrives next to a submission. */

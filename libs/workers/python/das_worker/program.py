@@ -209,12 +209,12 @@ def to_argument(value: object, what: str) -> str:
 
 
 def modify(text: str, modifier: str) -> str:
-    """Applies a modifier such as `/.` to the value of a placeholder."""
-    folder, _, name = text.rpartition('/')
+    """Applies a modifier such as `/.` to the value of a placeholder, as GNU parallel does."""
+    name = text.rpartition('/')[2]
     stem, dot, _ = name.rpartition('.')
-    base = stem if dot and stem else name
+    base = stem if dot else name
     bare = text[: len(text) - len(name)] + base
-    folder = folder or ('/' if text.startswith('/') else '.')
+    folder = text.rstrip('/').rpartition('/')[0].rstrip('/') or ('/' if text.startswith('/') else '.')
     return {'': text, '.': bare, '/': name, '//': folder, '/.': base}[modifier]
 
 

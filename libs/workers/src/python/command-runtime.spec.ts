@@ -197,7 +197,7 @@ describe('a command', () => {
 
   it('can use the parts of a path', async () => {
     const { lines } = await ran(`echo {.} {/} {//} {/.}`, toJsonItems('/a/b.c/d.tar.gz', 'x', 'y/.z'));
-    expect(lines).toEqual(['"/a/b.c/d.tar d.tar.gz /a/b.c d.tar"', '"x x . x"', '"y/.z .z y .z"']);
+    expect(lines).toEqual(['"/a/b.c/d.tar d.tar.gz /a/b.c d.tar"', '"x x . x"', '"y/ .z y "']);
   });
 
   it('fails items that an argument cannot contain, with a message', async () => {

@@ -1,6 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import { type OpenInput, limits } from '@das/contracts';
-import { type FormatOptions, InputError, InputSummary, readItems, standardInputName as name } from '@das/input';
+import {
+  type FormatOptions,
+  InputError,
+  InputSummary,
+  type ReadOptions,
+  readItems,
+  standardInputName,
+} from '@das/input';
 import { isNestedDeeper } from '@das/kernel';
 import { UsageError } from '../../core/parse.js';
 
@@ -15,10 +22,11 @@ const newline = 0x0a;
  */
 export async function* readLiveItems(
   bytes: AsyncIterable<Uint8Array>,
-  format: FormatOptions,
+  format: FormatOptions & Partial<ReadOptions>,
+  name = standardInputName,
 ): AsyncGenerator<string, void> {
   const { itemBytesMax } = limits;
-  const options = { ...format, readsLines: false, itemBytesMax, summary: new InputSummary(), isLive: true };
+  const options = { readsLines: false, itemBytesMax, summary: new InputSummary(), isLive: true, ...format };
   async function* listFiles() {
     yield await Promise.resolve({ name, bytes });
   }
@@ -27,7 +35,7 @@ export async function* readLiveItems(
       let number = 0;
       for await (const lines of cutLines(file.lines))
         for (const line of lines) {
-          const item = toItem(line, file.format === 'lines', ++number);
+          const item = toItem(line, file.format === 'lines', `${name}, line ${++number}`);
           if (item !== undefined) yield item;
         }
     }
@@ -49,8 +57,8 @@ async function* cutLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
 }
 
 /** Returns the JSON text of the item in a line, or undefined for a blank line between JSON values. @throws UsageError. */
-function toItem(line: Buffer, isText: boolean, number: number): string | undefined {
-  const createError = (reason: string, hint: string) => new UsageError(`${name}, line ${number} ${reason}`, { hint });
+function toItem(line: Buffer, isText: boolean, place: string): string | undefined {
+  const createError = (reason: string, hint: string) => new UsageError(`${place} ${reason}`, { hint });
   const text = line.toString().replace(/\r$/, '');
   const item = isText ? JSON.stringify(text) : text;
   if (Buffer.byteLength(item) > limits.itemBytesMax)

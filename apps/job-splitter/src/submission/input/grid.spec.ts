@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { describeGrid, formatGridItems, parseGrid } from './grid.js';
+import { describeGrid, formatGridItems } from '@das/input';
+import { parseGrid } from './grid.js';
 
 const expand = (...grid: Parameters<typeof parseGrid>[0]): string[] => [...formatGridItems(parseGrid(grid))];
 const listValues = (list: string, isCommand = false): string =>

@@ -1,0 +1,98 @@
+/* Finds where the flags of `das run` end. The parser takes flags anywhere, so `--` must protect a command and its items. */
+import { UsageError } from '../parse.js';
+import { checkHabit } from './habits.js';
+import { isSeparator } from './lists.js';
+import { namesItem } from './placeholders.js';
+
+/** Number of values of a flag. */
+export type Arity = 'none' | 'one' | 'optional' | 'many';
+
+/** What the parser and the machine know about words. */
+export interface Vocabulary {
+  /** The short and long flags of `das` and of `das run`. */
+  readonly flags: ReadonlyMap<string, Arity>;
+  /** Returns whether the first argument is a script, which flags may follow. */
+  isScript(word: string): boolean;
+  /** Returns whether a word after the files of `--input` or `--files` begins a command. */
+  endsFiles(word: string): boolean;
+}
+
+/** Results always have the order of the items, so these options of GNU parallel are in effect. */
+const keepOrder = ['-k', '--keep-order'];
+
+const isFlag = (word: string): boolean => /^-(?![\d.]+$)./.test(word) || word === '-0';
+
+/**
+ * Returns the arguments of `das` with `--` before the command or the lists of `das run`. Other command lines stay as they are.
+ * @throws UsageError for an option of GNU parallel, and for a flag in a place where it would become an item or an argument.
+ */
+export function markCommand(args: readonly string[], vocabulary: Vocabulary): readonly string[] {
+  let [isRun, hasCommand] = [false, false];
+  let script: number | undefined;
+  for (let at = 0; at < args.length;) {
+    const word = args[at] ?? '';
+    if (word === '--' || (!isRun && !isFlag(word) && word !== 'run')) break;
+    if (isRun && keepOrder.includes(word) && script === undefined)
+      return markCommand(args.toSpliced(at, 1), vocabulary);
+    if (script !== undefined && namesItem(word) && !vocabulary.flags.has(toFlag(word)))
+      return mark(args, script, vocabulary);
+    if (isFlag(word)) {
+      hasCommand ||= toFlag(word) === '--command';
+      if (isRun && !vocabulary.flags.has(toFlag(word))) {
+        // The option can belong to a program that looks like a script, as in `./fit.py -n {}`.
+        if (script !== undefined && args.slice(at).some(namesItem)) return mark(args, script, vocabulary);
+        checkHabit(toFlag(word));
+        break;
+      }
+      at += 1 + countValues(word, args.slice(at + 1), vocabulary);
+      continue;
+    }
+    if (isSeparator(word)) return mark(args, at, vocabulary);
+    if (isRun && script === undefined && !hasCommand) {
+      if (!vocabulary.isScript(word)) return mark(args, at, vocabulary);
+      script = at;
+    }
+    isRun = true;
+    at += 1;
+  }
+  return args;
+}
+
+/** Returns the name of a flag without an attached value: `--cpus=2`, `-oFILE`. */
+const toFlag = (word: string): string => (word.startsWith('--') ? word.replace(/=.*/s, '') : word.slice(0, 2));
+
+/** Returns how many of the following words belong to a flag. */
+function countValues(word: string, following: readonly string[], vocabulary: Vocabulary): number {
+  const flag = toFlag(word);
+  const arity = vocabulary.flags.get(flag) ?? 'none';
+  if (word === '--header' && following[0] === ':') checkHabit('--colsep');
+  // In a group such as `-qo FILE`, the next letter is a flag.
+  if (word !== flag)
+    return arity === 'none' && !word.startsWith('--') ? countValues(`-${word.slice(2)}`, following, vocabulary) : 0;
+  if (arity === 'optional') return Number(!isFlag(following[0] ?? '--'));
+  if (arity !== 'many') return Number(arity === 'one');
+  const end = following.findIndex(
+    (next, at) => at > 0 && (isFlag(next) || isSeparator(next) || vocabulary.endsFiles(next)),
+  );
+  return end < 0 ? following.length : end;
+}
+
+/** Inserts `--`. A flag that was typed too late must not run a job, least of all `--dry-run`. */
+function mark(args: readonly string[], at: number, vocabulary: Vocabulary): string[] {
+  const rest = args.slice(at);
+  const lists = rest.findIndex(isSeparator);
+  // The arguments of a program can have any name, but a command in quotes is complete.
+  const checked = /\s/.test(rest[0] ?? '') ? rest : lists < 0 ? [] : rest.slice(lists);
+  const late = checked.find(
+    (word) => (word.startsWith('--') || (lists === 0 && isFlag(word))) && vocabulary.flags.has(toFlag(word)),
+  );
+  if (late === undefined) return args.toSpliced(at, 0, '--');
+  throw createLateFlagError(toFlag(late));
+}
+
+/** Returns the error for a flag of `das run` after a command or after `:::`. */
+export const createLateFlagError = (flag: string): UsageError =>
+  new UsageError(`${flag} must come before the command and before :::`, {
+    field: flag,
+    hint: 'move it directly behind das run; if it is meant as an argument or an item, put -- before the command or script',
+  });

@@ -1,0 +1,39 @@
+/* Shows the command of an item for `--dry-run`. The workers never use this text. */
+import { listMembers } from '@das/input';
+import { formatShellWords } from '../format.js';
+import { replaceInShell, replaceInWord } from './placeholders.js';
+
+/** Returns shell text, or a program with its arguments, with the values of an item. `json` is the item, and `number` counts from 1. */
+export function previewCommand(command: string | readonly string[], json: string, number: number): string {
+  let isUsed = false;
+  const fill = (name: string): string | undefined => {
+    const value = name === '#' ? String(number) : findValue(name, json);
+    isUsed ||= value !== undefined;
+    return value;
+  };
+  const quote = (value: string | undefined) => (value === undefined ? undefined : formatShellWords([value]));
+  const text =
+    typeof command === 'string'
+      ? replaceInShell(command, (name) => quote(fill(name)))
+      : formatShellWords(command.map((word) => replaceInWord(word, fill)));
+  return isUsed ? text : `echo ${quote(toText(json))} | ${text}`;
+}
+
+function findValue(name: string, json: string): string | undefined {
+  const [, field = '', modifier = ''] = /^(.*?)(\.|\/\/|\/\.|\/|)$/.exec(name) ?? [];
+  if (field === '') return modify(toText(json), modifier);
+  const members = listMembers(json);
+  const [whole, part] = [members?.get(name), members?.get(field)];
+  if (whole !== undefined) return toFieldText(whole);
+  return part === undefined ? undefined : modify(toFieldText(part), modifier);
+}
+
+const toText = (json: string): string => (json.startsWith('"') ? (JSON.parse(json) as string) : json);
+const toFieldText = (json: string): string => (json === 'null' ? '' : toText(json));
+
+/** Equals `modify` in `program.py`. */
+function modify(text: string, modifier: string): string {
+  if (modifier === '//') return text.replace(/\/*[^/]*\/*$/, '') || (text.startsWith('/') ? '/' : '.');
+  const name = modifier.startsWith('/') ? text.slice(text.lastIndexOf('/') + 1) : text;
+  return modifier.endsWith('.') ? name.replace(/\.[^/.]*$/, '') : name;
+}

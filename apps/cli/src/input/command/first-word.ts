@@ -1,0 +1,96 @@
+/* Decides what the first argument of `das run` is. What the user's shell can run is a command, and any other file is a script. */
+import { type Stats, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { detectLanguage } from '@das/contracts';
+import { isSimilar } from '@das/kernel';
+import { findProgram } from '@das/platform/basics';
+import type { Command } from 'commander';
+import { type Arity, markCommand } from '../../core/command-line/mark-command.js';
+import { UsageError } from '../../core/parse.js';
+import type { ProcessIo } from '../../process-io.js';
+import { isArchive } from '../code.js';
+
+type Place = Pick<ProcessIo, 'cwd' | 'env'>;
+
+/** The keywords and built-in commands of bash with which a command can begin. */
+const ofTheShell = new Set(
+  `. alias builtin case cd command coproc declare echo eval exec exit export false for function getopts hash if kill let mapfile popd printf
+  pushd pwd read readarray readonly select set shift shopt source test time times trap true type typeset ulimit umask unset until wait while`.split(
+    /\s+/,
+  ),
+);
+
+/** Returns the arguments of `das` in the form that its parser needs, see {@link markCommand}. @throws UsageError. */
+export function prepareArguments(program: Command, args: readonly string[], place: Place): readonly string[] {
+  const options = [...program.options, ...(program.commands.find((one) => one.name() === 'run')?.options ?? [])];
+  const flags = options.flatMap(({ short, long, variadic, required, optional }) => {
+    const arity: Arity = variadic ? 'many' : required ? 'one' : optional ? 'optional' : 'none';
+    return [short, long].flatMap((flag) => (flag === undefined ? [] : [[flag, arity] as const]));
+  });
+  return markCommand(args, {
+    flags: new Map(flags),
+    isScript: (word) => isScript(word, place),
+    endsFiles: (word) => examine(word, place) === undefined && canRun(getProgram(word) ?? '', place),
+  });
+}
+
+/** Returns whether a word names a script, a folder or an archive. A missing file counts if its extension is that of a script. */
+export function isScript(word: string, place: Place): boolean {
+  const stats = examine(word, place);
+  const isNamedSo = detectLanguage(word) !== undefined || isArchive(word);
+  if (stats === undefined) return isNamedSo && findMissingProgram(word, place) !== undefined;
+  if (!stats.isDirectory()) return isNamedSo || !canRun(word, place);
+  // A folder for results often has the name of the program that writes them.
+  return word === '.' || !canRun(word, place) || listNames(word, place).some((name) => detectLanguage(name));
+}
+
+/** Returns whether a word is the path of a file that the shell can run. */
+export const isProgramFile = (word: string, place: Place): boolean => word.includes('/') && canRun(word, place);
+
+/** @throws UsageError if shell text begins with a program that does not exist. */
+export function checkFirstProgram(text: string, place: Place): void {
+  const name = findMissingProgram(text, place);
+  if (name === undefined) return;
+  if (examine(name, place) !== undefined)
+    throw new UsageError(`the shell cannot run ${name}`, {
+      hint: `name its interpreter, as in bash ${name}, or make it executable and write ${name.includes('/') ? '' : './'}${name}`,
+    });
+  const similar = listNames(dirname(name), place).find((file) => isSimilar(file, basename(name)));
+  throw new UsageError(`${name} is neither a file nor a program`, {
+    hint:
+      similar === undefined
+        ? `check the name; if only other machines have the program, write --command '${name} {}'`
+        : `did you mean ${join(dirname(name), similar)}?`,
+  });
+}
+
+function findMissingProgram(text: string, place: Place): string | undefined {
+  const name = getProgram(text);
+  return name === undefined || canRun(name, place) ? undefined : name;
+}
+
+/** Returns the first word of shell text, unless only the shell knows its value or it defines a function. */
+const getProgram = (text: string): string | undefined =>
+  /^\s*([\p{L}\p{N}_./+@-]+)(?=$|[\s;&|])(?!\s*\()/u.exec(text)?.[1];
+
+function canRun(name: string, { cwd, env }: Place): boolean {
+  if (name.includes('/')) return findProgram(name, '', [cwd]) !== undefined;
+  const isFunction = env[`BASH_FUNC_${name}%%`] !== undefined;
+  return ofTheShell.has(name) || isFunction || findProgram(name, env['PATH'] ?? '', []) !== undefined;
+}
+
+function examine(word: string, { cwd }: Place): Stats | undefined {
+  try {
+    return statSync(resolve(cwd, word));
+  } catch {
+    return undefined;
+  }
+}
+
+function listNames(folder: string, { cwd }: Place): string[] {
+  try {
+    return readdirSync(resolve(cwd, folder));
+  } catch {
+    return [];
+  }
+}

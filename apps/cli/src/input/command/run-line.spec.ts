@@ -1,0 +1,53 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { StubCluster } from '../../testing/stub-cluster.js';
+
+describe('das run', () => {
+  const stub = StubCluster.forTests();
+  const run = (...words: string[]) =>
+    stub.das(['run', ...words], { DAS_URL: stub.url, DAS_TOKEN: 't', PATH: '/usr/bin:/bin' });
+  beforeEach(() => {
+    writeFileSync(join(stub.cwd, 'panama.py'), '');
+    writeFileSync(join(stub.cwd, 'towns.csv'), 'id,name\n7,a b\n');
+    mkdirSync(join(stub.cwd, 'gzip'));
+  });
+
+  it.each([
+    [['panama.pyy', '--range', '0:3'], /^error: panama.pyy is neither a file nor a program\n.*mean panama.py\?\n$/],
+    [['gzpi -k', ':::', 'a'], /gzpi is neither a file nor a program/],
+    [['echo', '{}', '--range', '0:3'], /--range must come before the command/],
+    [['echo', '{}'], /the command has no items/],
+    [[':::', 'ls'], /no command before :::/],
+    [['--range', '0:3', 'echo', ':::', 'a'], /--range and ::: cannot be combined/],
+    [['job.py', '--pipe', ':::', 'a'], /--pipe can only be used with commands/],
+  ])('refuses %j before it asks the cluster', async (words, reason) => {
+    expect(await run(...words)).toEqual({ code: 2, out: '', err: expect.stringMatching(reason) as string });
+    expect(stub.requests).toEqual([]);
+  });
+
+  it('prints the results and one more line after a short job', async () =>
+    expect(await run('gzip', '-k', ':::', 'a')).toEqual({
+      code: 0,
+      out: '1\n2\n3\n',
+      err: 'job j-1 succeeded in 1.2 s: 3 items\n',
+    }));
+
+  it('says that the shell splits a quoted argument', async () =>
+    expect((await run('grep', 'a b', ':::', 'c')).err).toContain('the shell splits "a b"'));
+
+  it.each([
+    [['gzip', '-k', ':::', 'a b', 'c'], "gzip -k 'a b'\ngzip -k c\n# 2 items\n"],
+    [['--range', '0:5000', 'echo'], 'echo 9\n# 5,000 items; these are the first 10\n'],
+    [['--sample', '1', '--grid', 'a=1..3', 'echo {a}'], 'echo 1\n# 1 item\n'],
+    [['--input', 'towns.csv', 'echo', '{name}'], "echo 'a b'\n# 1 item\n"],
+    [['--files', 'towns.csv', 'wc', '-l'], 'wc -l towns.csv\n# 1 item\n'],
+    [['job.py', ':::', '1', ':::', 'a'], 'job.py: map([1,"a"])\n'],
+  ])('--dry-run %j submits nothing', async (words, text) => {
+    expect(await run('--dry-run', ...words)).toEqual({
+      code: 0,
+      out: expect.stringContaining(text) as string,
+      err: '',
+    });
+    expect(stub.uploads).toEqual([]);
+  });
+});
