@@ -89,7 +89,9 @@ export async function runJob(
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
-    opening = announce(context, job);
+    // The items after `:::` need no description.
+    const input = options.lists === undefined ? job.input : undefined;
+    opening = announce(context, { ...job, input });
     const resume = formatResumeCommand(job.id, options);
     const print = job.open === undefined ? printFollowed : runPipe;
     const following = options.follow === true ? print(context, client, job, signal) : undefined;
@@ -102,7 +104,7 @@ export async function runJob(
     job = ended;
     await context.mode.recordEnd(ended, context.clock.now());
     if (ended.state === 'succeeded') await printRest?.(ended);
-    printOutcome(context, ended, opening);
+    printOutcome(context, ended, opening, input);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
     if (job.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
@@ -120,25 +122,20 @@ export async function runJob(
 /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
 function announce({ io, options, clock }: Context<RunOptions>, job: JobView): Opening {
   const opening = new Opening(clock);
-  const input = describeInput(job, options);
   opening.add('job', () => {
     if (options.json !== true) io.err(`job ${job.id}`);
-    if (input !== undefined) io.err(formatInput(job, options.json === true));
+    if (job.input !== undefined) io.err(formatInput(job, options.json === true));
   });
   if (options.json === true || job.open !== undefined) opening.show();
   return opening;
 }
 
-/** The items after `:::` need no description. */
-const describeInput = ({ input }: JobView, { lists }: RunOptions): string | undefined =>
-  lists === undefined ? input : undefined;
-
 /** After a short job, the only line also says how the input was read. */
-function printOutcome({ io, options }: Context<RunOptions>, job: JobView, opening: Opening): void {
+function printOutcome({ io, options }: Context<RunOptions>, job: JobView, opening: Opening, input?: string): void {
   if (options.json === true) return io.err(JSON.stringify(job));
   if (job.state !== 'succeeded') opening.show('job');
-  const input = opening.isShown ? undefined : describeInput(job, options);
-  for (const [at, line] of formatOutcome(job).entries()) io.err(at === 0 && input ? `${line}: ${input}` : line);
+  const remark = opening.isShown || input === undefined ? '' : `: ${input}`;
+  for (const [at, line] of formatOutcome(job).entries()) io.err(at === 0 ? line + remark : line);
 }
 
 /** Returns what the user must know about a job that was just accepted. */

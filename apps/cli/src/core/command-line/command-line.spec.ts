@@ -15,6 +15,7 @@ describe('the flags of das run', () => {
     markCommand(split(line), {
       flags: new Map(Object.entries(flags)),
       isScript: (word) => word.endsWith('.py'),
+      isProgramFile: (word) => word.startsWith('./'),
       endsFiles: (word) => word === 'gzip',
     });
 
@@ -23,9 +24,9 @@ describe('the flags of das run', () => {
     '--home run run -qo x -ox --param=a=1 | gzip -k',
     'run --input a b | gzip -k',
     'run --input a | ::: x',
-    'run f.py --param a={} --param=b={} -o x | ::: -1 -x',
-    'run | f.py -n {} ::: a',
-    'run | f.py {.} -o x',
+    'run ./f.py --param a={} --param=b={} -o x | ::: -1 -x',
+    'run | ./f.py -n {} ::: a',
+    'run | ./f.py {.} -o x',
     'run --command wc_-l | ::: a',
     'run | echo ::: -o -q',
     'run | echo :::: list',
@@ -33,7 +34,7 @@ describe('the flags of das run', () => {
 
   it.each([
     'exec run -k',
-    'run f.py --json',
+    'run f.py {} --json',
     'run --input a f.py',
     'run --command -- ls -l',
     'run --command',

@@ -13,6 +13,8 @@ export interface Vocabulary {
   readonly flags: ReadonlyMap<string, Arity>;
   /** Returns whether the first argument is a script, which flags may follow. */
   isScript(word: string): boolean;
+  /** Returns whether a word is the path of a file that the shell can run. */
+  isProgramFile(word: string): boolean;
   /** Returns whether a word after the files of `--input` or `--files` begins a command. */
   endsFiles(word: string): boolean;
 }
@@ -27,35 +29,33 @@ const isFlag = (word: string): boolean => /^-(?![\d.]+$)./.test(word) || word ==
  * @throws UsageError for an option of GNU parallel, and for a flag in a place where it would become an item or an argument.
  */
 export function markCommand(args: readonly string[], vocabulary: Vocabulary): readonly string[] {
-  let [isRun, hasCommand] = [false, false];
-  let script: number | undefined;
-  for (let at = 0; at < args.length;) {
-    const word = args[at] ?? '';
-    if (word === '--' || (!isRun && !isFlag(word) && word !== 'run')) break;
-    if (isRun && keepOrder.includes(word) && script === undefined)
-      return markCommand(args.toSpliced(at, 1), vocabulary);
-    if (script !== undefined && namesItem(word) && !vocabulary.flags.has(toFlag(word)))
-      return mark(args, script, vocabulary);
-    if (isFlag(word)) {
-      hasCommand ||= toFlag(word) === '--command';
-      if (isRun && !vocabulary.flags.has(toFlag(word))) {
-        // The option can belong to a program that looks like a script, as in `./fit.py -n {}`.
-        if (script !== undefined && args.slice(at).some(namesItem)) return mark(args, script, vocabulary);
-        checkHabit(toFlag(word));
-        break;
-      }
-      at += 1 + countValues(word, args.slice(at + 1), vocabulary);
-      continue;
-    }
-    if (isSeparator(word)) return mark(args, at, vocabulary);
-    if (isRun && script === undefined && !hasCommand) {
-      if (!vocabulary.isScript(word)) return mark(args, at, vocabulary);
-      script = at;
-    }
-    isRun = true;
-    at += 1;
+  const name = skipFlags(args, 0, vocabulary);
+  if (args[name] !== 'run') return args;
+  const first = skipFlags(args, name + 1, vocabulary);
+  const word = args[first] ?? '--';
+  if (keepOrder.includes(word)) return markCommand(args.toSpliced(first, 1), vocabulary);
+  const hasCommand = args.slice(name, first).some((flag) => toFlag(flag) === '--command');
+  if (!isFlag(word) && !hasCommand && !vocabulary.isScript(word)) return mark(args, first, vocabulary);
+  for (let at = first; at < args.length && args[at] !== '--'; at = skipFlags(args, at + 1, vocabulary)) {
+    const next = args[at] ?? '';
+    if (isSeparator(next)) return mark(args, at, vocabulary);
+    // With a placeholder among its arguments, `./fit.py -n {}` is a program although it is named like a script.
+    const hasItem = (isFlag(next) ? args.slice(at) : [next]).some(namesItem);
+    if (hasItem && vocabulary.isProgramFile(word)) return mark(args, first, vocabulary);
+    if (!isFlag(next)) continue;
+    checkHabit(toFlag(next));
+    // The parser reports the unknown flag.
+    break;
   }
   return args;
+}
+
+/** Returns the position of the next word that is neither a known flag nor its value. */
+function skipFlags(args: readonly string[], from: number, vocabulary: Vocabulary): number {
+  let at = from;
+  for (let word; (word = args[at]) !== undefined && vocabulary.flags.has(toFlag(word));)
+    at += 1 + countValues(word, args.slice(at + 1), vocabulary);
+  return at;
 }
 
 /** Returns the name of a flag without an attached value: `--cpus=2`, `-oFILE`. */

@@ -30,6 +30,7 @@ export function prepareArguments(program: Command, args: readonly string[], plac
   return markCommand(args, {
     flags: new Map(flags),
     isScript: (word) => isScript(word, place),
+    isProgramFile: (word) => isProgramFile(word, place),
     endsFiles: (word) => examine(word, place) === undefined && canRun(getProgram(word) ?? '', place),
   });
 }
