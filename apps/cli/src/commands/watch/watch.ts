@@ -4,7 +4,7 @@ import { UsageError } from '../../core/parse.js';
 import { formatError } from '../../errors.js';
 import { Changes } from '../../input/changes.js';
 import { findCodeFiles } from '../../input/code.js';
-import { separateScript } from '../../input/separate-script.js';
+import { readRunLine } from '../../input/command/run-line.js';
 import { OutputClosedError } from '../../process-io.js';
 import { type RunOptions, run } from '../run.js';
 import { type Round, WatchLoop } from './watch-loop.js';
@@ -16,9 +16,9 @@ export const runOrWatch: Action<RunOptions> = (context, first, typed) =>
 /** Repeats `das run` whenever the files of its script or folder change. */
 async function watch(context: Context<RunOptions>, typed: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
-  const [path] = separateScript(typed, options).words;
+  const path = readRunLine(typed, options, io, () => undefined).options.script;
   if (options.detach === true) throw new UsageError('--detach cannot be used with --watch', { field: '--detach' });
-  if (path === undefined || options.command !== undefined)
+  if (path === undefined)
     throw new UsageError('--watch needs a script or a folder', { hint: 'for example: das run --watch job.py' });
   const changes = new Changes(() => describeFiles(path, options, io), clock);
   // Throws if the path is missing when the command starts. If the path is missing later, the command continues, because the user may be
