@@ -39,7 +39,7 @@ const schemas = [
 /** The heading of each topic. Those that most people need come first. */
 const headings = {
   client: 'Finding the cluster',
-  machine: 'What a machine gives to jobs',
+  machine: 'Resources for jobs',
   sandbox: 'The sandbox',
   storage: 'Database and files',
   watch: 'Logs, metrics and traces',

@@ -2,7 +2,7 @@ import { labelsSetting } from '@das/contracts';
 import { createSettings, integerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
 
-/** Timings that replace those of the profile, as JSON. */
+/** Timings as JSON. They have priority over the profile. */
 const timings = z
   .string()
   .transform((text, context): unknown => {

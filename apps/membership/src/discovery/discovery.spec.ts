@@ -1,8 +1,8 @@
 import { memberPresence } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Memberlist, parseIp } from '@das/memberlist';
+import { Memberlist } from '@das/memberlist';
 import { TypedServiceBus } from '@das/messaging';
-import { FakeClock, createTestLog } from '@das/testing';
+import { FakeClock } from '@das/testing';
 import { membershipLimits } from '../limits.js';
 import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 

@@ -85,7 +85,7 @@ export async function printDetachedCluster(
   );
 }
 
-/** Returns the flags of the background process. It inherits the settings, and this process has added those of the last start. */
+/** Returns the flags of the background process. It inherits the settings. This process has already added the saved values. */
 function createFlags(options: StartOptions): string[] {
   const passed = startFields.filter(
     ({ name, scope }) => (scope === 'run' || scope === 'home') && options[name] !== undefined,
