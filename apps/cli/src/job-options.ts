@@ -2,8 +2,8 @@ import { type OptionField, type OptionGroup, formatOptionUsage, optionFields, op
 import { inputFormats } from '@das/input';
 import { type Command, Option } from 'commander';
 import { suggest } from './completion/command-table.js';
-import { type NamedOption, addNamedOptions } from './help/named-options.js';
 import { parseOptionText } from './core/options.js';
+import { type NamedOption, addNamedOptions } from './help/named-options.js';
 
 /** Collects the values of an option that can be repeated. */
 export const collect = (value: string, before: readonly string[] = []): string[] => [...before, value];
@@ -25,11 +25,10 @@ const parseHeader = (text: string): unknown => parseOptionText({ flag: '--header
 /** Flags of all commands that submit a job. */
 const nodeFlags: Flags = {
   common: {
-    '--sandbox':
-      'run in a sandbox that has only what you send, on any node (default: items run in your folder, with your programs and variables)',
+    '--sandbox': 'give the items only what you send (default: your folder, programs and variables)',
   },
   code: {
-    '--no-sandbox': 'run in your own environment, even if the policy of the cluster is a sandbox',
+    '--no-sandbox': 'run in place, even if the cluster prefers a sandbox',
   },
   scheduling: { '--node <names>': 'nodes that may run the job: names or IDs, separated by commas (default: all)' },
 };
@@ -37,15 +36,13 @@ const nodeFlags: Flags = {
 /** Flags that describe the items of a job. */
 export const inputFlags: Flags = {
   common: {
-    '--input <files...>':
-      'files with the items, quoted patterns, or - for standard input (default: standard input, if the job needs items)',
-    '--files <paths...>':
-      'files of any size, folders or quoted patterns; each file is one item, which is sent only with --sandbox; - reads their names from standard input',
-    '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000; a..b includes b',
+    '--input <files...>': 'files or quoted patterns that contain the items, or - (default: standard input)',
+    '--files <paths...>': 'files, folders or quoted patterns; each file is an item; - reads names from standard input',
+    '--range <a:b>': 'the integers a to b-1 as items; a..b includes b',
   },
   input: {
     '--grid <name=values>': [
-      'values of a field, as a,b,c, 1..3 (with the end), 0:3 (without) or 0:1:0.25; can be repeated; the items are objects with all combinations',
+      'values of a field, as a,b,c or 1..3 or 0:1:0.25; repeat it for all combinations',
       collect,
     ],
     '--format <format>': [
@@ -64,11 +61,11 @@ export const inputFlags: Flags = {
 
 /** Descriptions of flags that `das results` also has. */
 export const outputHelp =
-  'file for the result, created when the result is complete; .csv, .tsv and .parquet get a table of items and results; .gz compresses (default: -, which is standard output)';
+  'file for the complete result; .csv, .tsv and .parquet get a table, .gz compresses (default: -, standard output)';
 export const unorderedHelp =
   'like --follow, but print {"item":…,"value":…} or {"item":…,"error":…} as soon as an item is done';
 export const quietHelp = 'do not show the standard error of the job while it runs';
-export const withItemsHelp = 'write each result as an object with the fields of its item, followed by its own fields';
+export const withItemsHelp = 'write each result with the fields of its item';
 
 /** Flags for the code, the parameters and the result of a job. */
 export const scriptFlags: Flags = {
@@ -79,30 +76,26 @@ export const scriptFlags: Flags = {
   results: {
     '--with-items': withItemsHelp,
     '-f, --follow':
-      'print results in order as soon as they exist; they are provisional until the job succeeds. The lines of a pipe then run while they arrive',
+      'print provisional results in order as soon as they exist, and run the lines of a pipe as they arrive',
     '--unordered': unorderedHelp,
     '-q, --quiet': quietHelp,
-    '--overwrite':
-      'replace files in --output-dir that have other content (default: no file is downloaded if one would be replaced)',
+    '--overwrite': 'replace files in --output-dir that have other content',
   },
   code: {
     '--include <path>': [
-      "with --sandbox, send files of any size to all items, read-only in the working directory (in place, items read your files): a file, a folder or a quoted pattern, below the script's folder, or below the current folder for --command; can be repeated",
+      'file, folder or quoted pattern that other machines may use; a sandbox gets it read-only, from below the folder of the script or command; can be repeated',
       collect,
     ],
-    '--entry <file>':
-      'script to run in a folder or archive (default: main, job, __main__ or index, or the only script at the top level)',
+    '--entry <file>': 'script to run in a folder or archive (default: main, job, __main__, index, or the only one)',
     '--set language=<name>': 'language of the script: python, javascript or wasm (default: by the file extension)',
   },
 };
 
 /** Additions to the help of options that also have an effect on the command line. */
 const additions: Readonly<Record<string, string>> = {
-  '--env':
-    '. NAME alone takes the value from your shell, and keeps it out of process lists; @FILE reads lines NAME=VALUE',
+  '--env': '. NAME alone takes the value from your shell, which is safer; @FILE reads a file',
   '--label': ', as in zone=a,b',
-  '--output-dir':
-    ', and download them to this folder; {#} is replaced by the number of the item, from 1. The result is then printed only if --output is also given',
+  '--output-dir': ', and download them to this folder instead of printing the result; {#} is the number of the item',
 };
 
 /** Adds the options of a job and the given flags to a command. The help shows them in groups. */

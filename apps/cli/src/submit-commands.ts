@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Bind } from './context.js';
 import { execFields } from './core/options.js';
-import { addShortHelp, shortRunHelp } from './help/short-help.js';
+import { addShortHelp } from './help/short-help.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
 
 const exitCodesHelp = `
@@ -34,7 +34,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     '--pipe': 'write the items as lines to the standard input of the command, which prints one line for each',
     '--sample <n>': 'run only the first n items, as a trial that `das jobs` does not list',
   };
-  addJobOptions(addShortHelp(program.command('run [script] [arguments...]'), shortRunHelp), [
+  const run = addJobOptions(program.command('run [script] [arguments...]'), [
     inputFlags,
     { common, input },
     scriptFlags,
@@ -50,6 +50,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     )
     .addHelpText('after', exitCodesHelp)
     .action(bound(async () => (await import('./commands/watch/watch.js')).runOrWatch));
+  addShortHelp(run);
   addRetryCommand(program, bound);
   addExecCommand(program, bound);
 }

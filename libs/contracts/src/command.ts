@@ -21,8 +21,8 @@ export const commandOptionsSchema = z.strictObject({
     flag: '--per-item',
     unit: 'switch',
     group: 'code',
-    help: 'start a separate process for each item instead of writing the items as lines',
-    fallback: 'only if the command contains a placeholder such as {} (the item) or {#} (its number)',
+    help: 'start a process for each item, instead of writing lines to one',
+    fallback: 'if the command has a placeholder such as {}',
     needs: 'command',
   }),
   items: defineOption(lineFormatSchema, {

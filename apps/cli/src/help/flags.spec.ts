@@ -12,6 +12,9 @@ describe('das run --help', () => {
   it('has at most 50 flags; a rare option belongs to --set or --limit', async () =>
     expect(listFlags(await readHelp('run')).length).toBeLessThanOrEqual(50));
 
+  it('begins with the common flags', async () =>
+    expect(/^[\w ]+:$/m.exec(await readHelp('run'))?.[0]).toBe('Common options:'));
+
   it.each(['run', 'retry'])('has every option of the schema, like das %s', async (command) => {
     const help = await readHelp(command);
     for (const field of optionFields)

@@ -1,3 +1,4 @@
+import { optionGroups } from '@das/contracts';
 import { type Command, Option } from 'commander';
 import { suggest } from '../completion/command-table.js';
 import { toOptionKey } from '../core/options.js';
@@ -10,11 +11,14 @@ export interface NamedOption {
   readonly text: string;
 }
 
-const sharedFlags = { '--limit': 'further limit', '--set': 'rare option' };
+const sharedFlags = [
+  ['--limit', 'further limit', optionGroups.limits],
+  ['--set', 'rare option', 'Options'],
+] as const;
 
 /** Adds `--limit` and `--set`, and lists their names in the help. The command gets each name as if it were a flag of its own. */
 export function addNamedOptions(command: Command, all: readonly NamedOption[]): Command {
-  for (const [flag, what] of Object.entries(sharedFlags)) {
+  for (const [flag, what, heading] of sharedFlags) {
     const rows = all.flatMap(({ usage, text }) =>
       usage.startsWith(`${flag} `) ? { term: usage.slice(flag.length + 1), text } : [],
     );
@@ -22,7 +26,7 @@ export function addNamedOptions(command: Command, all: readonly NamedOption[]): 
     const names = rows.map(({ term }) => term.replace(/<.*/, ''));
     const option = new Option(`${flag} <name=value>`, `${what} from the list below; can be repeated`);
     command
-      .addOption(suggest(option, names))
+      .addOption(suggest(option.helpGroup(`${heading}:`), names))
       .on(`option:${option.name()}`, (word: string) =>
         command.setOptionValue(...parseNamed(command, flag, word, names, all)),
       )

@@ -1,7 +1,7 @@
 import { type Command, CommanderError, Option } from 'commander';
 
 /** The text of `das run -h`. It fits on a screen of 24 lines and 80 columns. */
-export const shortRunHelp = `Usage: das run [flags] COMMAND [::: ITEM...]
+const text = `Usage: das run [flags] COMMAND [::: ITEM...]
        das run SCRIPT [flags] [::: ITEM...]
 
   das run gzip -k ::: *.txt                 one process for each item
@@ -26,8 +26,8 @@ export const shortRunHelp = `Usage: das run [flags] COMMAND [::: ITEM...]
 das run --help shows all flags.
 `;
 
-/** Lets `-h` print a short text. `--help` still prints everything. */
-export const addShortHelp = (command: Command, text: string): Command =>
+/** Lets `das run -h` print the short text. `--help` still prints everything. */
+export const addShortHelp = (command: Command): Command =>
   command
     .helpOption('--help', 'show this help; -h shows the common flags')
     .addOption(new Option('-h').hideHelp())
