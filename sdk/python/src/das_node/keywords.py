@@ -24,13 +24,12 @@ class Options(TypedDict, total=False):
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`
             (default: none).
         network: Allow a sandbox job to use the network of the nodes (default: only jobs in place have the network).
-        env: Environment variables of the job; their values are hidden in logs, and stored encrypted for a sandbox
-            job (names with values, or names of variables of this process; default: in place, the variables of your
-            shell).
-        read: Folders or files of the nodes that a sandbox job may read, at the same path (default: none; in place,
-            all that you may read).
-        write: Folders of the nodes that a sandbox job may read and write, at the same path; a missing folder is
-            created (default: none; in place, all that you may write).
+        env: Variables of the job; logs hide their values, and the cluster encrypts them (names with values, or
+            names of variables of this process; default: in place, the variables of your shell).
+        read: Folders or files of the nodes that a sandbox may read (default: none; in place, all that you may
+            read).
+        write: Folders of the nodes that a sandbox may read, write and create (default: none; in place, all that you
+            may write).
         retries: Number of retries of a failed call (0 to 100; default: one retry after a crash or a timeout, and
             none after an exception).
         retry_delay: Pause before the first retry, which doubles with each retry (seconds; 0 to 10m; default: none,
@@ -39,18 +38,18 @@ class Options(TypedDict, total=False):
             to 1d; default: none).
         cpus: Number of slots that each worker occupies, and the value of OMP_NUM_THREADS (1 to 4096; default: 1).
         gpus: Number of GPUs that each worker has for itself (0 to 64; default: 0).
-        labels: Labels that a node must have (DAS_LABELS), each with its permitted values, or with none for any
-            value; every node has the labels name and id (default: all nodes).
+        labels: Labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for
+            any (default: all nodes).
         priority: Weight of the job when jobs share the slots (1 to 1000; default: 100).
-        items_per_slot: Number of calls that each slot runs at the same time, for calls that mostly wait (1 to 200;
-            default: 1).
+        items_per_slot: Items that each worker runs at the same time, if they mostly wait; it multiplies
+            `concurrency` (1 to 200; default: 1).
         rate: Maximum number of calls that start in the whole job, retries included, like 100/s, 20/m or 500/h
             (default: no limit).
         second_attempts: Start an unusually slow call once more if a slot is free; the first result counts (default:
             on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
-        memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
-            its node (bytes, or a size such as '4G'; 32M to 1T; default: the node's limit).
+        memory: Memory of a worker with its child processes; it occupies the same share of the slots (bytes, or a
+            size such as '4G'; 32M to 1T; default: the node's limit).
         cpu_time: CPU time limit for one call or step, rounded to seconds (seconds; 1s to 1d; default: none).
         max_time: Time limit for one call or step (seconds; 100ms to 1d; default: none).
         processes: Maximum number of processes and threads of a worker at the same time (1 to 32768; default: the
