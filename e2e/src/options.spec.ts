@@ -190,6 +190,7 @@ const others = [
   '--follow',
   '--unordered',
   '--quiet',
+  '--watch',
 ];
 
 it('has a case for every option of das run', () => {

@@ -49,6 +49,7 @@ const toSnakeCase = (flag) => getOptionName({ flag }).replaceAll('-', '_');
 const translate = (text) =>
   text
     .replaceAll('--sandbox', 'a sandbox')
+    .replaceAll('--concurrency', '--max-workers')
     .replaceAll(/--[a-z-]+/g, (flag) => `\`${toSnakeCase(flag)}\``)
     .replaceAll(/\bitem(s?)\b/g, 'call$1')
     .replaceAll('an call', 'a call');

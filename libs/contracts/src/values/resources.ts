@@ -17,7 +17,7 @@ export const resourceLimitsSchema = z
       flag: '--memory',
       unit: 'size',
       group: 'common',
-      help: 'memory of a worker with its child processes; it occupies the same share of the slots',
+      help: 'memory limit for a worker and its child processes; the worker occupies the slots for this share of its node',
       fallback: "the node's limit",
     }),
     cpuMs: defineLimit(1_000, 24 * hourMs, {

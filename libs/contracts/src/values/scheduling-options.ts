@@ -49,7 +49,7 @@ export const schedulingOptions = {
     flag: '--items-per-slot',
     unit: 'count',
     group: 'scheduling',
-    help: 'items that each worker runs at the same time, if they mostly wait; it multiplies --concurrency',
+    help: 'number of items that each worker runs at the same time, if they mostly wait; it multiplies --concurrency',
     fallback: '1',
     needs: 'singleItems',
   }),
