@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { replaceFileSync } from '@das/durable';
+import { tryOr } from '@das/kernel';
 import { createUuid } from '@das/platform';
 import { z } from 'zod';
 
@@ -29,11 +30,7 @@ export class NodeRecord {
   }
 
   #read(): Identity | undefined {
-    try {
-      return recordSchema.safeParse(JSON.parse(readFileSync(this.path, 'utf8'))).data;
-    } catch {
-      return undefined;
-    }
+    return tryOr(() => recordSchema.safeParse(JSON.parse(readFileSync(this.path, 'utf8'))).data, undefined);
   }
 
   #write(identity: Identity): void {

@@ -1,15 +1,11 @@
 import { parsePolicyList } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, tryOr } from '@das/kernel';
 import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
 import { databaseUrlForm, parseHosts } from '@das/store/database';
 
 const isDatabaseUrl = (url: string): boolean => {
-  try {
-    return parseHosts(url).length > 0;
-  } catch {
-    return false;
-  }
+  return tryOr(() => parseHosts(url).length > 0, false);
 };
 
 const policyList = z.string().transform((text, context) => {

@@ -1,6 +1,7 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
 import { isDeepStrictEqual } from 'node:util';
 import { listPermissions } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import {
   type Account,
   decode,
@@ -72,12 +73,7 @@ export function signAccount({ nats }: Authority, revocations: Revocations): Prom
 
 /** Returns whether the text of an account is complete and matches its signature. */
 export function isIntactAccount(jwt: string): boolean {
-  try {
-    decode<Account>(jwt);
-    return true;
-  } catch {
-    return false;
-  }
+  return tryOr(() => decode<Account>(jwt), undefined) !== undefined;
 }
 
 /** Returns the revocations of a signed account. @throws Error unless this authority has signed it. */

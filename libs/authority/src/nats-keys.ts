@@ -1,4 +1,5 @@
 import type { SealedCredential } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { createAccount, createCurve, createOperator, createUser, fromPublic, fromSeed } from '@nats-io/nkeys';
 
 const creators = { operator: createOperator, account: createAccount, user: createUser };
@@ -13,11 +14,7 @@ export const toNatsKey = (seed: string): string => toKeyPair(seed).getPublicKey(
 
 /** Returns whether the text is the public NATS key of a node or a client. */
 export function isUserKey(key: string): boolean {
-  try {
-    return /^U[A-Z2-7]{55}$/.test(key) && fromPublic(key).getPublicKey() === key;
-  } catch {
-    return false;
-  }
+  return tryOr(() => /^U[A-Z2-7]{55}$/.test(key) && fromPublic(key).getPublicKey() === key, false);
 }
 
 /** Signs a text with a private NATS key. Returns base64url. */
@@ -26,11 +23,7 @@ export const signText = (seed: string, text: string): string =>
 
 /** Returns whether the owner of a public NATS key has made this signature. */
 export function verifyText(key: string, text: string, signature: string): boolean {
-  try {
-    return fromPublic(key).verify(Buffer.from(text), Buffer.from(signature, 'base64url'));
-  } catch {
-    return false;
-  }
+  return tryOr(() => fromPublic(key).verify(Buffer.from(text), Buffer.from(signature, 'base64url')), false);
 }
 
 /** Encrypts a text for the owner of a key from {@link createReplyKeys}. @throws Error if the key is invalid. */

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerMember, busTlsName } from '@das/contracts';
+import { ignoreMissing } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { isSameAccount, readRevocations, signAccount, signSystem } from './nats-claims.js';
 import { toNatsKey } from './nats-keys.js';
@@ -52,11 +53,8 @@ export const listRevokedKeys = async (authority: Authority, folder: string): Pro
 /** Returns the accounts of this authority that NATS servers have stored in these folders. @throws Error if one is unreadable. */
 export async function readStoredAccounts({ nats }: Authority, folders: readonly string[]): Promise<string[]> {
   const read = (folder: string) =>
-    readFile(join(folder, `${toNatsKey(nats.account)}.jwt`), 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
-      return [];
-    });
-  return (await Promise.all(folders.map(read))).flat();
+    readFile(join(folder, `${toNatsKey(nats.account)}.jwt`), 'utf8').catch(ignoreMissing);
+  return (await Promise.all(folders.map(read))).filter((text) => text !== undefined);
 }
 
 /** Paths as the NATS server sees them. */

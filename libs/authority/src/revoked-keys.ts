@@ -4,16 +4,14 @@ import { mkdir, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { natsKeySchema } from '@das/contracts';
 import { createFileSync } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { isIntactAccount } from './nats-claims.js';
 import { listRevokedKeys } from './nats-server.js';
 
 /** Returns the keys in the durable record of a NATS server. A missing record has none. @throws other file system errors. */
 export async function readRevokedKeys(natsFolder: string): Promise<string[]> {
-  const names = await readdir(join(natsFolder, 'revoked')).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+  const names = (await readdir(join(natsFolder, 'revoked')).catch(ignoreMissing)) ?? [];
   return names.filter((name) => natsKeySchema.safeParse(name).success);
 }
 

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 // oxlint-disable-next-line das/imports -- `webcrypto` only converts keys here.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
+import { toDate } from '@das/kernel';
 import * as x509 from '@peculiar/x509';
 import { createRefusal } from './names.js';
 
@@ -29,8 +30,6 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 /** Certificates are valid before they are issued, because clocks differ (ms). */
 const backdateMs = 3_600_000;
 const caLifetimeMs = 3_653 * 86_400_000;
-// oxlint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
-const toDate = (ms: number): Date => new Date(ms);
 const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
 const usages = { server: [serverAuth], client: [clientAuth], peer: [serverAuth, clientAuth] };
 

@@ -72,7 +72,6 @@ export const errorCodes = {
   GOSSIP_KEY_IN_USE: { status: 409, retryable: false, title: 'The key is still the primary key' },
   BODY_TIMEOUT: { status: 408, retryable: true, title: 'The request body did not arrive in time' },
   PAYLOAD_TOO_LARGE: { status: 413, retryable: false, title: 'Message too large' },
-  ELECTION_STALE_TERM: { status: 409, retryable: false, title: 'The term has ended' },
   STORE_UNAVAILABLE: { status: 503, retryable: true, title: 'Database unavailable' },
   OBJECTS_UNAVAILABLE: { status: 503, retryable: true, title: 'Object storage unavailable' },
   BUS_UNAVAILABLE: { status: 503, retryable: true, title: 'Message bus unavailable' },

@@ -52,3 +52,24 @@ export function getErrorMessage(thrown: unknown): string {
 export function assertNever(value: never, what = 'kind'): never {
   throw new TypeError(`unexpected ${what}: ${JSON.stringify(value)}`);
 }
+
+/** Returns the result of `work`, or `fallback` if it throws. Use it only where every error has the same meaning, as in parsing a text. */
+export function tryOr<T, Fallback>(work: () => T, fallback: Fallback): T | Fallback {
+  try {
+    return work();
+  } catch {
+    return fallback;
+  }
+}
+
+/** Returns whether `work` resolves. Never rejects. */
+export const succeeds = (work: Promise<unknown>): Promise<boolean> =>
+  work.then(
+    () => true,
+    () => false,
+  );
+
+/** An argument for `catch`: returns undefined if a file does not exist. @throws all other errors. */
+export function ignoreMissing(thrown: unknown): undefined {
+  if ((thrown as { code?: string }).code !== 'ENOENT') throw thrown;
+}

@@ -23,4 +23,4 @@ export { isSimilar } from './similar.js';
 export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
-export { DasError, InvalidTransitionError, UsageError, assertNever, getErrorMessage } from './errors.js';
+export { DasError, InvalidTransitionError, UsageError, assertNever, getErrorMessage, ignoreMissing, succeeds, tryOr } from './errors.js';

@@ -13,7 +13,6 @@ const envelopeHeaders = Object.entries({
   epoch: 'das-epoch',
   seq: 'das-seq',
   traceparent: 'traceparent',
-  causedBy: 'das-caused-by',
 } satisfies Record<keyof Envelope, string>) as [keyof Envelope, string][];
 const envelopeFields = new Map(envelopeHeaders.map(([field, name]) => [name, field]));
 

@@ -1,4 +1,4 @@
-export { type NodeLimits, testNodeLimits } from './core/node-limits.js';
+export { type NodeLimits, } from './core/node-limits.js';
 export { type WorkerGpu, listGpuAccess } from './core/gpu-access.js';
 export { type Exit } from './core/exit.js';
 export { InterpreterMissingError, NoSandboxError, NotStartedError } from './launch/errors.js';

@@ -34,4 +34,3 @@ export { collectProgress } from './core/assigner/progress.js';
 export { countWantedSlots } from './core/assigner/capacity/wanted-slots.js';
 export { listWaiting } from './core/assigner/conditions/waiting.js';
 export type { Incident } from './core/assigner/checks/incidents.js';
-export { listInconsistencies } from './core/assigner/checks/self-check.js';

@@ -1,5 +1,6 @@
 import { mkdir, readFile, readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreMissing } from '@das/kernel';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
 import type { Ledger } from './core/allocations.js';
@@ -27,14 +28,10 @@ export type Allocator = z.infer<typeof allocatorSchema>;
 export type SavedLedger = Ledger & Pick<Allocator, 'id' | 'env'> & { readonly problem?: string | undefined };
 
 async function readAll(folder: string): Promise<unknown[]> {
-  const unlessMissing = (thrown: unknown): [] => {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw thrown;
-  };
-  const read = (name: string) =>
-    readFile(join(folder, name), 'utf8').then((text) => [JSON.parse(text) as unknown], unlessMissing);
-  const names = await readdir(folder).catch(unlessMissing);
-  return (await Promise.all(names.filter((name) => name.endsWith('.json')).map(read))).flat();
+  const names = (await readdir(folder).catch(ignoreMissing)) ?? [];
+  const read = (name: string) => readFile(join(folder, name), 'utf8').catch(ignoreMissing);
+  const texts = await Promise.all(names.filter((name) => name.endsWith('.json')).map(read));
+  return texts.filter((text) => text !== undefined).map((text) => JSON.parse(text) as unknown);
 }
 
 /** Writes a file, or deletes it if `value` is undefined. The last file takes its folder with it. */

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { access, link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeIdSchema, localReportSchema } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import { type Clock, tryOr } from '@das/kernel';
 import { StartError, createId, readEnvironment, recordHome } from '@das/platform/basics';
 import { z } from 'zod';
 import { checkHome, createHome, createHomeUnreadableError, isMissing } from './home/home-access.js';
@@ -71,11 +71,7 @@ async function readStoredState(home: string): Promise<z.infer<typeof storedState
     if (isMissing(thrown)) return undefined;
     throw createHomeUnreadableError(getStateFile(home), thrown);
   });
-  try {
-    return storedStateSchema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => storedStateSchema.parse(JSON.parse(text ?? '')), undefined);
 }
 
 /**

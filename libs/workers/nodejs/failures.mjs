@@ -94,4 +94,3 @@ export function describe(thrown, sources, message) {
 
 const readable = (thrown) => (thrown instanceof NotJson ? thrown.message : formatMessage(thrown));
 
-export const isOurs = (thrown) => thrown instanceof NotJson;

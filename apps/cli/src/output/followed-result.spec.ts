@@ -5,14 +5,14 @@ async function follow(pieces: readonly string[]) {
   let written = '';
   const followed = new FollowedResult(async (bytes) => void (written += Buffer.from(bytes).toString()));
   for (const piece of pieces) await followed.take(Buffer.from(piece));
-  return { written, endsInVerdict: followed.endsInVerdict };
+  return written;
 }
 
 describe('a followed result', () => {
   const failureLine = '{"$failed":{"code":"X"}}\n';
 
   it('is passed on line by line as it arrives', async () => {
-    expect(await follow(['1\n', '{"a":', '2}\n3\n'])).toEqual({ written: '1\n{"a":2}\n3\n', endsInVerdict: false });
+    expect(await follow(['1\n', '{"a":', '2}\n3\n'])).toBe('1\n{"a":2}\n3\n');
   });
 
   it('is passed on without a final failure line, however it is divided into chunks', () =>
@@ -21,15 +21,15 @@ describe('a followed result', () => {
         const whole = `1\n{"$fail":2}\n${failureLine}`;
         const places = [0, ...cuts.map((cut) => Math.min(cut, whole.length)).sort((a, b) => a - b), whole.length];
         const pieces = places.slice(1).map((to, i) => whole.slice(places[i], to));
-        expect(await follow(pieces)).toEqual({ written: '1\n{"$fail":2}\n', endsInVerdict: true });
+        expect(await follow(pieces)).toBe('1\n{"$fail":2}\n');
       }),
     ));
 
   it('is passed on with a failure line that is not the last line', async () => {
-    expect(await follow([failureLine, '1\n'])).toEqual({ written: `${failureLine}1\n`, endsInVerdict: false });
+    expect(await follow([failureLine, '1\n'])).toBe(`${failureLine}1\n`);
   });
 
   it('is passed on with a last line that only ends like a failure line', async () => {
-    expect((await follow(['"x', failureLine])).endsInVerdict).toBe(false);
+    expect(await follow(['"x', failureLine])).toBe(`"x${failureLine}`);
   });
 });

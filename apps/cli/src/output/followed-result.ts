@@ -11,11 +11,6 @@ export class FollowedResult {
 
   constructor(private readonly write: (bytes: Uint8Array) => Promise<void>) {}
 
-  /** True if the last line was kept back, because it may be the node's message that the job did not succeed. */
-  get endsInVerdict(): boolean {
-    return this.#kept.length > 0;
-  }
-
   async take(bytes: Uint8Array): Promise<void> {
     const all = Buffer.concat([this.#kept, bytes]);
     const cut = this.#findFailureLine(all);

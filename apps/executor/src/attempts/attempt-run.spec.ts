@@ -1,12 +1,12 @@
 import { StoppedError } from '@das/store-client';
 import { type Assignment, type JobSpec, type PartKind, commitPart, jobDefaults } from '@das/contracts';
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
-import { testNodeLimits } from '@das/sandbox';
 import { parseJobId } from '@das/kernel';
 import { type EventLog } from '@das/messaging';
 import { MemoryEventLog } from '@das/messaging/testing';
 import { FakeClock, flushPromises } from '@das/testing';
 import type { Commit } from '@das/execution';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../variables/secret-mask.js';

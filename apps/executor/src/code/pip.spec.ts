@@ -12,8 +12,8 @@ import {
   findPython,
   getProbeUid,
   openSandbox,
-  testNodeLimits,
 } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { createWheel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

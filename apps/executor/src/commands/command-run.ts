@@ -1,5 +1,5 @@
 import { type Assignment, type RequestOf, appendCommandOutput } from '@das/contracts';
-import type { Clock, NodeId } from '@das/kernel';
+import { type Clock, type NodeId, tryOr } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { PooledWorker } from '@das/workers';
 import { z } from 'zod';
@@ -95,12 +95,8 @@ export class CommandRun {
 
   /** Ensures that the attempt never starts. Returns false if it may have started already. Can be called more than once. */
   preventStart(): boolean {
-    try {
-      return this.context.claims.preventStart(this.assignment);
-    } catch {
       // The disk is full or broken, so this node cannot guarantee that the command never starts.
-      return false;
-    }
+    return tryOr(() => this.context.claims.preventStart(this.assignment), false);
   }
 
   /** Call this when the worker was killed. Resolves when all processes of the command have ended and all output is in the file. */

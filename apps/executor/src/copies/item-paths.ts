@@ -1,13 +1,10 @@
 import { resolve } from 'node:path';
+import { tryOr } from '@das/kernel';
 
 const pathCharsMax = 4_096;
 
 function parseItem(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return line;
-  }
+  return tryOr(() => JSON.parse(line), line);
 }
 
 /** The columns of a table and the axes of a grid are the values of an object. */

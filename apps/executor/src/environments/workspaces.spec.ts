@@ -1,6 +1,6 @@
 import { type JobSpec, commandSchema, jobDefaults } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { testNodeLimits } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { type Proof, readNodePlace } from '@das/workspace';
 import { ProofChecker } from './proof-checker.js';

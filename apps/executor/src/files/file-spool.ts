@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Assignment, Fault } from '@das/contracts';
 import { flushTree } from '@das/durable';
 import { type AttemptKey, type FilledRow, toAttemptKey, toSpoolName } from '@das/execution';
-import { getErrorMessage, formatBytes } from '@das/kernel';
+import { getErrorMessage, formatBytes, ignoreMissing } from '@das/kernel';
 import { type DirectPages, ObjectClient } from '@das/objects';
 import { type Logger, withSpan } from '@das/platform';
 import { StoppedError, type StoreClient, isTransient } from '@das/store-client';
@@ -198,8 +198,4 @@ function failToSpool(error: unknown): never {
   throw new FilesNotSpooledError(`its files cannot be written to the spool: ${getErrorMessage(error)}`, {
     cause: error,
   });
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
 }

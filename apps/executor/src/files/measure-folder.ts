@@ -1,6 +1,7 @@
 import type { Stats } from 'node:fs';
 import { type FileHandle, lstat, opendir, statfs } from 'node:fs/promises';
 import { limits } from '@das/contracts';
+import { ignoreMissing } from '@das/kernel';
 import { outputFolder } from './collect-files.js';
 import { depthMax, openFolder, toHandlePath } from './read-folder.js';
 
@@ -63,17 +64,11 @@ async function visitEntries(
     }
     return isComplete;
   } catch (error) {
-    return isMissing(error);
+    // The script can delete an entry at any time.
+    return (error as NodeJS.ErrnoException).code === 'ENOENT';
   } finally {
     await folder?.close();
   }
-}
-
-/** The script can delete an entry at any time. */
-const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
-
-function ignoreMissing(error: unknown): undefined {
-  if (!isMissing(error)) throw error;
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   outputRowSchema,
 } from '@das/contracts';
 import type { SpoolFile } from '@das/execution';
+import { tryOr } from '@das/kernel';
 import { z } from 'zod';
 
 /** A commit to which the store has not replied. It contains all data that this service needs to repeat the commit after a restart. */
@@ -61,9 +62,5 @@ export function parsePendingCommitHeader(text: string): PendingCommitHeader | un
 }
 
 function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(text), undefined);
 }

@@ -1,6 +1,6 @@
 import { Serves, createHttpCall, readBytes } from '@das/api';
 import { Fault, type RequestOf, api, filePollSchema, fileRelayLimits, parseValid } from '@das/contracts';
-import { type Clock, parseJobId } from '@das/kernel';
+import { type Clock, parseJobId, tryOr } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
@@ -27,11 +27,7 @@ export class FileRelayController {
 
 /** The parser for submissions keeps long numbers, which costs time. The message of a syntax error would quote a file. */
 function parsePoll(body: Buffer) {
-  let value: unknown;
-  try {
-    value = JSON.parse(body.toString());
-  } catch {
-    throw new Fault('REQUEST_INVALID', 'the body is not JSON', { field: 'the body' });
-  }
+  const value = tryOr((): unknown => JSON.parse(body.toString()), undefined);
+  if (value === undefined) throw new Fault('REQUEST_INVALID', 'the body is not JSON', { field: 'the body' });
   return parseValid(filePollSchema, value, 'the body');
 }

@@ -1,4 +1,5 @@
 import { type Labels, type NodeRole, nodeRoleSchema } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 
 /** The attributes that a node of this product publishes about itself in its gossip metadata. */
 export interface MemberFacts {
@@ -73,12 +74,8 @@ export function decodeMeta(bytes: Uint8Array): MemberFacts | undefined {
 }
 
 function parseObject(bytes: Uint8Array): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+  const value = tryOr((): unknown => JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), null);
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function parseLabelValues(value: unknown): Labels {

@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import { InvalidRequestError, toStoreFault } from '@das/store';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, succeeds } from '@das/kernel';
 import pLimit from 'p-limit';
 import process from 'node:process';
 import { sleep } from '@das/platform';
@@ -245,10 +245,7 @@ async function queryRows<Row extends QueryResultRow>(client: ClientBase, stateme
 }
 
 const tryRollback = (client: PoolClient): Promise<boolean> =>
-  client.query('rollback').then(
-    () => true,
-    () => false,
-  );
+  succeeds(client.query('rollback'));
 
 /** Returns the SQLSTATE or the code of a system error, or an empty text. */
 export const getErrorCode = (thrown: unknown): string =>

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { tryOr } from '@das/kernel';
 import { Header } from 'tar';
 import { decodeFileName } from '../file-name.js';
 
@@ -71,12 +72,8 @@ function* walkEntries(): Generator<Step, never, Buffer> {
 
 /** Returns undefined at the end of the archive, and for a damaged header. */
 function readHeader(block: Buffer): Header | undefined {
-  try {
-    const header = new Header(block);
-    return header.cksumValid ? header : undefined;
-  } catch {
-    return undefined;
-  }
+  const header = tryOr(() => new Header(block), undefined);
+  return header?.cksumValid ? header : undefined;
 }
 
 function readNames(block: Buffer): Overrides {

@@ -28,4 +28,3 @@ export const workspaceSchema = z.object({
     .optional()
     .describe('other machines may run the job on a copy, because its owner may use their network'),
 });
-export type WorkspaceRef = z.infer<typeof workspaceSchema>;

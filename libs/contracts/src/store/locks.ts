@@ -12,8 +12,6 @@ export const lockLimits = {
   ttlMsDefault: 30_000,
   ttlMsMin: 100,
   ttlMsMax: 3_600_000,
-  /** Default time for which a script waits for a lock (ms). */
-  waitMsDefault: 60_000,
   waitMsMax: 3_600_000,
   /** Maximum time for which a client's request waits (ms). After that, the client can repeat the request with the same token. */
   clientWaitMsMax: 30_000,

@@ -79,7 +79,6 @@ export const retireNodes = defineOperation(
 
 /** The roles of nodes that join. */
 export const invitedRoleSchema = nodeRoleSchema.exclude(['authority']);
-export type InvitedRole = z.infer<typeof invitedRoleSchema>;
 
 /** Checks an invitation, counts its use, and records the node. @throws Fault INVITATION_INVALID, NODE_REMOVED, NODE_NAME_TAKEN. */
 export const admitNode = defineOperation(

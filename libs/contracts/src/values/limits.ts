@@ -16,8 +16,6 @@ export const limits = {
   filesPerItemMax: 10_000,
   /** Default limit for the total size of the files that one item returns (bytes). */
   filesPerItemBytes: 10 * 2 ** 30,
-  /** Maximum size of the input of one part (bytes). */
-  partBytesMax: 512 * 1024,
   itemsPerPartMax: 1_000_000,
   /** Maximum size of a script's text (bytes). */
   codeBytesMax: 512 * 1024,

@@ -16,7 +16,6 @@ const waitingCodes = [
   'leader',
   'store',
 ] as const;
-export type WaitingCode = (typeof waitingCodes)[number];
 
 export const waitingSchema = z
   .object({

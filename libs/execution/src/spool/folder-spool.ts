@@ -1,7 +1,7 @@
 import { type FileHandle, chmod, mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '@das/durable';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, ignoreMissing } from '@das/kernel';
 import { type FoundFile, type SpoolFile, type TornFile, spoolNamePattern } from './spool-files.js';
 import {
   decodeHeader,
@@ -77,10 +77,7 @@ export class FolderSpool {
    */
   async read(name: string): Promise<{ head: string; raw: Uint8Array } | TornFile> {
     const path = this.#getPath(name);
-    const bytes = await readFile(path).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    });
+    const bytes = await readFile(path).catch(ignoreMissing);
     if (bytes === undefined) return { name, reason: 'the file is missing' };
     const header = decodeHeader(bytes);
     const rawAt = headerBytes + (header?.headBytes ?? 0);

@@ -6,27 +6,11 @@ export function isPresent(member: Member): boolean {
   return member.state === 'alive' || member.state === 'suspect';
 }
 
-/**
- * Maps the name of a member to its position in the table. Usually this is a `Map`. In simulations with thousands of nodes, the tables share
- * one copy of the names to save memory.
- */
-export interface PositionIndex {
-  get(name: string): number | undefined;
-  set(name: string, position: number): void;
-  clear(): void;
-}
-
 /** All members that a node knows, in the order in which it probes them. Dead and left members stay in the table for some time. */
 export class MemberTable {
-  #list: Member[];
-  readonly #index: PositionIndex;
-
-  /** `members`: initial members, in probe order. */
-  constructor(members: Iterable<Member> = [], index: PositionIndex = new Map<string, number>()) {
-    this.#list = Array.from(members);
-    this.#index = index;
-    this.#list.forEach(({ name }, i) => this.#index.set(name, i));
-  }
+  #list: Member[] = [];
+  /** The position of each name in the list. */
+  readonly #index = new Map<string, number>();
 
   /** Number of known members, including dead and left ones. In the formulas of the protocol, this number is called n. */
   get size(): number {

@@ -92,11 +92,9 @@ export interface StepContext {
   readonly effects: Effect[];
 }
 
-/**
- * Creates a node that has not started. The configuration must be valid (see `findConfigProblems`).
- * @param table initial members; only simulations set it
- */
-export function createNode(config: Config, hooks: Hooks = {}, table = new MemberTable()): Node {
+/** Creates a node that has not started. The configuration must be valid (see `findConfigProblems`). */
+export function createNode(config: Config, hooks: Hooks = {}): Node {
+  const table = new MemberTable();
   return {
     config,
     hooks,

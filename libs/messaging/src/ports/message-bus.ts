@@ -14,7 +14,6 @@ export interface Envelope {
   /** Number of the announcement. The numbers start at 1 for each sender, epoch and subject. */
   readonly seq?: number;
   readonly traceparent?: string;
-  readonly causedBy?: string;
 }
 
 /**

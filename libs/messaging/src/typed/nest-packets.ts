@@ -1,3 +1,4 @@
+import { tryOr } from '@das/kernel';
 import { decodeJson, encodeJson } from '../codec.js';
 import { refuseTooLarge } from '../headers.js';
 import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
@@ -34,12 +35,8 @@ const patternKey = Buffer.from('"pattern"');
 function parseNestPacket({ envelope, payload, subject }: BusMessage): NestPacket | undefined {
   if (envelope.id !== undefined) return undefined;
   if (!Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).includes(patternKey)) return undefined;
-  try {
-    const packet = decodeJson(payload) as Partial<NestPacket> | null;
+  const packet = tryOr(() => decodeJson(payload) as Partial<NestPacket> | null, null);
     return packet?.pattern === subject && typeof packet.id === 'string' ? (packet as NestPacket) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 async function replyToNest(id: string, subject: string, handle: () => Promise<Reply | undefined>): Promise<Reply> {

@@ -3,6 +3,7 @@ import { link, lstat, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type CacheOptions, FolderCache, type MakeFolder, hashFile } from '@das/bundles';
 import { Fault, type StoredObject } from '@das/contracts';
+import { succeeds } from '@das/kernel';
 import type { ObjectClient } from '../client/object-client.js';
 import { createObjectNotFoundFault } from '../client/object-client.js';
 import { takeFreshDigest } from '../memory/fresh-copies.js';
@@ -128,10 +129,7 @@ export class ObjectCache {
   async #linkFromStorage(key: string, path: string): Promise<boolean> {
     const { storage } = this.options;
     if (storage === undefined) return false;
-    return link(join(storage, key), path).then(
-      () => true,
-      () => false,
-    );
+    return succeeds(link(join(storage, key), path));
   }
 }
 

@@ -1,5 +1,5 @@
 import { X509Certificate, createHash } from 'node:crypto';
-import { DasError } from '@das/kernel';
+import { DasError, tryOr } from '@das/kernel';
 import { requestHttp } from './request-http.js';
 
 /** The certificate of a CA has less than 1 KB. The server is not verified yet, so it gets little memory and time. */
@@ -44,11 +44,7 @@ export const computePin = (ca: string): string =>
     .digest('base64url');
 
 function parseCertificate(text: string): X509Certificate | undefined {
-  try {
-    return new X509Certificate(text);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => new X509Certificate(text), undefined);
 }
 
 /** Returns the time at which a certificate (PEM) expires (ms since 1970). */

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { tryOr } from '@das/kernel';
 
 /** Returns the number of cores that this process can keep busy. Node.js 20 ignores the CPU quota of a container or a service. */
 export const countCores = (): number => Math.min(availableParallelism(), Math.ceil(readCpuQuota(readOrEmpty)));
@@ -22,9 +23,5 @@ const listAncestors = (group: string | undefined): string[] =>
   group?.split('/').map((_, depth, names) => names.slice(0, depth + 1).join('/')) ?? [];
 
 function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+  return tryOr(() => readFileSync(path, 'utf8'), '');
 }

@@ -1,5 +1,6 @@
 import { accessSync, constants, lstatSync, statSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
+import { tryOr } from '@das/kernel';
 import type { Env } from '../config.js';
 import { getUserFolder } from './private-places.js';
 import { condaPrefix, getPostgresPrefix, programs } from './programs.js';
@@ -20,11 +21,7 @@ export function listBrewFolders(env: Env, usual = '/home/linuxbrew/.linuxbrew', 
 }
 
 function isOwnedBy(path: string, uid: number | undefined): boolean {
-  try {
-    return lstatSync(path).uid === uid;
-  } catch {
-    return false;
-  }
+  return tryOr(() => lstatSync(path).uid === uid, false);
 }
 
 /** Returns the folder in which the command of `suggestPostgresInstall` puts the programs, unless the user has no home folder. */
@@ -32,12 +29,8 @@ export const listPostgresFolders = (version: number, env: Env = process.env): st
   listCondaFolders(env, getPostgresPrefix(version));
 
 function listCondaFolders(env: Env, prefix: string): string[] {
-  try {
-    return [join(getUserFolder(env), prefix, 'bin')];
-  } catch {
     // The user of a container may have no home folder.
-    return [];
-  }
+  return tryOr(() => [join(getUserFolder(env), prefix, 'bin')], []);
 }
 
 /**

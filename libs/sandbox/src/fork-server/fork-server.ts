@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { basename, isAbsolute, relative } from 'node:path';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
-import type { Clock } from '@das/kernel';
+import { type Clock, tryOr } from '@das/kernel';
 import { z } from 'zod';
 import type { NodeLimits } from '../core/node-limits.js';
 import type { Exit } from '../core/exit.js';
@@ -243,11 +243,7 @@ const describeSandbox = ({ network, users, proc, shared }: ForkServerSandbox): o
 });
 
 function parseNotice(line: string): z.output<typeof noticeSchema> | undefined {
-  try {
-    return noticeSchema.parse(JSON.parse(line));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => noticeSchema.parse(JSON.parse(line)), undefined);
 }
 
 function getSignalName(signal: number | null): string | null {

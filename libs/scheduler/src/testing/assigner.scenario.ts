@@ -9,7 +9,7 @@ import {
   formatPartId,
 } from '@das/contracts';
 import { parseJobId, parseNodeId, type NodeId } from '@das/kernel';
-import { listInconsistencies } from '../core/assigner/checks/self-check.js';
+import { listInconsistencies } from './self-check.js';
 import { apply } from '../core/assigner/events.js';
 import { plan, type Plan } from '../core/assigner/plan.js';
 import { defaultAssignerConfig, type AssignerConfig } from '../core/assigner/config.js';

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { softwareVersion } from '@das/contracts';
 import { moveIntoPlace } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
 import { BackupError, type Entry, packEntries, splitStream } from './archive.js';
@@ -77,9 +78,4 @@ async function* listEntries(
     if (handle) yield* splitStream(`objects/${key}`, handle.createReadStream());
     counts[handle ? 'included' : isWanted ? 'missing' : 'omitted'] += 1;
   }
-}
-
-/** The retention can delete an object after the snapshot. */
-function ignoreMissing(thrown: NodeJS.ErrnoException): undefined {
-  if (thrown.code !== 'ENOENT') throw thrown;
 }

@@ -1,6 +1,6 @@
 import { Agent } from 'node:http';
 import { type Socket, type TcpNetConnectOpts, connect } from 'node:net';
-import type { Cancel } from '@das/kernel';
+import { type Cancel, tryOr } from '@das/kernel';
 
 /** The process ID of each running node, by its address. */
 type Processes = Readonly<Record<string, number>>;
@@ -57,9 +57,5 @@ export class LocalNodes {
 
 /** The process of another user does not count. */
 function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
+  return tryOr(() => process.kill(pid, 0), false);
 }

@@ -1,3 +1,5 @@
+import { tryOr } from '@das/kernel';
+
 /** The names of the relays from one relay to the broker: the relay itself first, and the relay that connects to the broker last. */
 export type Route = readonly string[];
 
@@ -16,12 +18,8 @@ export const isRoute = (value: unknown): value is Route =>
 
 /** Parses a line of the route protocol. Returns null if the neighbour has no route, and undefined if the line is invalid. */
 export function parseRouteLine(line: string): Route | null | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
+  const value = tryOr((): unknown => JSON.parse(line), 'invalid');
     return value === null || isRoute(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns true if the relay `self` can put its name before these relays, without a cycle or too many hops. */

@@ -1,5 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreMissing } from '@das/kernel';
 import { createRandomKey, replaceFile } from '@das/platform/basics';
 
 const keyBytes = 32;
@@ -48,13 +49,8 @@ const writeRing = (path: string, ring: StoredKeyring): Promise<void> =>
  * keyring.
  */
 async function readRing(path: string): Promise<StoredKeyring | undefined> {
-  let text: string;
-  try {
-    text = await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = await readFile(path, 'utf8').catch(ignoreMissing);
+  if (text === undefined) return undefined;
   const ring = parseRing(text);
   // The message must not contain the content of the file, because the content is secret.
   if (ring === undefined)

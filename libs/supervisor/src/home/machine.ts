@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { tryOr } from '@das/kernel';
 import { z } from 'zod';
 
 /** Where a process runs. Several machines can share a home, for example over NFS, and several containers can share a volume. */
@@ -21,13 +22,7 @@ export function identifyMachine(): Machine {
   return { host: hostname(), boot, container: namespace === firstNamespace ? undefined : namespace };
 }
 
-function tryRead(read: () => string): string | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
+const tryRead = (read: () => string): string | undefined => tryOr(read, undefined);
 
 /** Returns true if both run on the same kernel, and no reboot lies between them. */
 export const isSameBoot = (one: Machine, other: Machine): boolean =>

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
-import { type Cancel, getErrorMessage } from '@das/kernel';
+import { type Cancel, getErrorMessage, tryOr } from '@das/kernel';
 import { CredentialError, replaceFile } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
 import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '../home/home-record.js';
@@ -113,11 +113,7 @@ export class JoinedNode {
 
   /** The node itself reports a damaged file. */
   #readCredential(): NodeCredential | undefined {
-    try {
-      return nodeCredentialSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')));
-    } catch {
-      return undefined;
-    }
+    return tryOr(() => nodeCredentialSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8'))), undefined);
   }
 
   #request(current: NodeCredential, certificateRequest?: string): Promise<Renewed> {

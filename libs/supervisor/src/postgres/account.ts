@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
+import { succeeds } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 
 const run = promisify(execFile);
@@ -83,10 +84,7 @@ async function canRun(account: PostgresAccount, program: string, folders: readon
   const script = '"$1" --version && shift && for folder; do test -x "$folder" || exit; done';
   const { file, args, uid, gid } = account.createCommand('/bin/sh', ['-c', script, 'sh', program, ...folders]);
   const as = uid === undefined ? {} : { uid, gid: gid ?? uid };
-  return run(file, args, { ...as, cwd: '/', timeout: probeMs }).then(
-    () => true,
-    () => false,
-  );
+  return succeeds(run(file, args, { ...as, cwd: '/', timeout: probeMs }));
 }
 
 async function findUnprivilegedUser(): Promise<{ uid: number; gid: number }> {

@@ -1,4 +1,5 @@
 import type { ServerRecord } from '@das/contracts';
+import { succeeds } from '@das/kernel';
 import { listAddresses, listServerFiles } from '../server-record.js';
 import { ServerClient } from './server-client.js';
 
@@ -9,10 +10,7 @@ export async function checkServers(
 ): Promise<{ hasMajority: boolean; primary: string | undefined }> {
   const client = await ServerClient.open(listServerFiles(home));
   const reads = listAddresses(record).map((address) => client.readEtcd([address]));
-  const majority = Promise.any(reads).then(
-    () => true,
-    () => false,
-  );
+  const majority = succeeds(Promise.any(reads));
   const isPrimary = await Promise.all(record.members.map(({ address }) => client.check(address, 'primary')));
   return { hasMajority: await majority, primary: record.members[isPrimary.indexOf(true)]?.name };
 }

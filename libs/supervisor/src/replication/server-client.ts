@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { ServerMember } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, succeeds } from '@das/kernel';
 import { startHttpRequest } from '@das/platform/basics';
 import { z } from 'zod';
 import type { DatabaseMember, EtcdMember } from '../core/server-plan.js';
@@ -84,10 +84,7 @@ export class ServerClient {
 
   /** Returns whether the database of a machine is the primary, or whether its Patroni runs at all. Never throws. */
   check(address: string, state: 'primary' | 'liveness'): Promise<boolean> {
-    return this.#askPatroni(address, 'GET', state).then(
-      () => true,
-      () => false,
-    );
+    return succeeds(this.#askPatroni(address, 'GET', state));
   }
 
   /** Returns whether one of these machines has the primary. Never throws. */

@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from .state import State
 
 MODULE = 'das_job'
-LAZY_ITERATORS = (types.GeneratorType, types.AsyncGeneratorType)
 
 
 class Script:

@@ -1,5 +1,5 @@
+import { testNodeLimits } from '@das/sandbox/testing';
 import { combineLimits } from './effective-limits.js';
-import { testNodeLimits } from '@das/sandbox';
 
 const mib = 1024 * 1024;
 

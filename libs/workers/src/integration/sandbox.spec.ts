@@ -9,7 +9,6 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SystemClock, createId } from '@das/platform';
 import {
-  testNodeLimits,
   WorkerReaper,
   Scratch,
   type Launcher,
@@ -19,6 +18,7 @@ import {
   type SandboxChoice,
   openSandbox,
 } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { probeWorker } from '../pool/probe-worker.js';
 import { type StartOptions, startWorker } from '../pool/start-worker.js';
 import { PythonRuntime } from '../python/python-runtime.js';

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import type { Clock } from '@das/kernel';
+import { type Clock, tryOr } from '@das/kernel';
 import { z } from 'zod';
 import type { Mailbox } from '../ports/runtime.js';
 
@@ -109,12 +109,8 @@ export class WorkerQuestions {
 }
 
 function parseReply(line: string): WorkerReply | undefined {
-  try {
-    return replySchema.parse(JSON.parse(line));
-  } catch {
     // The script has written the line.
-    return undefined;
-  }
+  return tryOr(() => replySchema.parse(JSON.parse(line)), undefined);
 }
 
 /** Converts the output of Python's faulthandler: puts the most recent call last, and removes the worker's own frames. */

@@ -1,7 +1,7 @@
 import type { ScriptJob } from '../ports/runtime.js';
 import type { CommandSpec, ResourceLimits } from '@das/contracts';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { combineLimits } from '../core/effective-limits.js';
-import { testNodeLimits } from '@das/sandbox';
 import type { PooledWorker } from '../pool/pooled-worker.js';
 import { type ReceivedOutput, mapRange, runPart } from './runtime-parts.js';
 import { type LaunchMode, workerBench } from './worker-bench.js';

@@ -6,7 +6,6 @@ import type { Clock } from '@das/kernel';
 import { SystemClock, createId } from '@das/platform';
 import {
   type NodeLimits,
-  testNodeLimits,
   DirectLauncher,
   WorkerReaper,
   getProbeUid,
@@ -19,6 +18,7 @@ import {
   type Launcher,
   type WorkerGpu,
 } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox/testing';
 import { needs } from '@das/testing/run';
 import type { Runtime } from '../ports/runtime.js';
 import { GpuAllocator } from '../pool/gpu-allocator.js';

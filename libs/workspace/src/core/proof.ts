@@ -1,4 +1,5 @@
 import type { CommandSpec, JobSpec, Language, Variables } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import type { Place } from './places.js';
 
 /** The code that a person has submitted. */
@@ -93,11 +94,7 @@ export function describeCode({ language, filename, digest, command }: ProvenCode
 }
 
 function parseParams(text: string): JobNote['params'] | undefined {
-  try {
-    return { ...(JSON.parse(text) as object) };
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => ({ ...(JSON.parse(text) as object) }), undefined);
 }
 
 /** The constant PARAMS of a script can add defaults and change the type of a value. A command has no such declaration. */

@@ -4,6 +4,7 @@ import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createFile, replaceFile } from '@das/durable';
+import { tryOr } from '@das/kernel';
 import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
@@ -147,9 +148,5 @@ export class ProofFolder {
 
 /** The message of a syntax error would quote the text, which contains secrets. */
 function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(text), undefined);
 }

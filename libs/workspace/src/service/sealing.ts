@@ -1,6 +1,7 @@
 /* The settings of a copy contain variables, so they are encrypted from the file service to the node. The relay and the bus cannot read them. */
 import { type KeyObject, createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
 import { type CopySettings, type FileReply, copySettingsSchema } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { SecretBox } from '@das/platform/basics';
 import { RefusalError } from './refusal.js';
 
@@ -56,9 +57,5 @@ export function createSettingsKey(): SettingsKey {
 
 /** The message of an error could quote the text, which contains secrets. */
 function parseSettings(text: string): CopySettings | undefined {
-  try {
-    return copySettingsSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => copySettingsSchema.parse(JSON.parse(text)), undefined);
 }

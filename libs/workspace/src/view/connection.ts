@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
+import { tryOr } from '@das/kernel';
 import { ViewEndedError } from './errors.js';
 import type { Notice, Reply, Request, ViewPlan } from './messages.js';
 
@@ -50,10 +51,6 @@ export class Connection {
 }
 
 function parseLine(line: string): Reply | Notice | undefined {
-  try {
-    return JSON.parse(line) as Reply | Notice;
-  } catch {
     // The process was killed while it wrote this line.
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(line) as Reply | Notice, undefined);
 }

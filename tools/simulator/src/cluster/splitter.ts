@@ -10,13 +10,13 @@ import {
   createScheduler,
   pollMs,
   collectProgress,
-  listInconsistencies,
   onTermEnded,
   onTermRead,
   splitterHeartbeatMs,
   tickMs,
 } from '@das/scheduler';
 import { assertNever, toEpochMs } from '@das/kernel';
+import { listInconsistencies } from '@das/scheduler/testing';
 import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 import { SchedulerRunner } from './scheduler-runner.js';

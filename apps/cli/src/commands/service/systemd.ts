@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, succeeds } from '@das/kernel';
 import { UsageError, createValueError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 
@@ -64,10 +64,7 @@ export class SystemdService {
 
   /** Lets the services of the user run without a login. Returns false if the machine does not permit this. */
   enableLingering(user: string): Promise<boolean> {
-    return this.#run('loginctl', ['--no-ask-password', 'enable-linger', user]).then(
-      () => true,
-      () => false,
-    );
+    return succeeds(this.#run('loginctl', ['--no-ask-password', 'enable-linger', user]));
   }
 
   async #run(program: string, args: readonly string[]): Promise<string> {

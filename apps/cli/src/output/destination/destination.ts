@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { finished, pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { flushFolder } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
 import { parseOutputName } from '../../core/output-name.js';
 import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
@@ -115,10 +116,6 @@ async function followLinks(path: string): Promise<string> {
     path = resolve(await realpath(dirname(path)), target);
   }
   throw Object.assign(new Error(), { code: 'ELOOP' });
-}
-
-function ignoreMissing(thrown: NodeJS.ErrnoException): undefined {
-  if (thrown.code !== 'ENOENT') throw thrown;
 }
 
 async function append(handle: FileHandle, bytes: Uint8Array, name: string): Promise<void> {

@@ -15,7 +15,6 @@ export function deliveryContract(bench: Bench): void {
       epoch: 'e',
       seq: 7,
       traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01',
-      causedBy: 'i-0',
     };
     const sent = {
       subject: 't.all',

@@ -36,10 +36,10 @@ export function payloadsContract(bench: Bench): void {
     const [caller, responder] = [await bench().connect(), await bench().connect()];
     const hostile = 'a\r\nb\u0000c\u001bd\u0085e\uffff€';
     await responder.subscribe('r.control', {}, async ({ envelope, headers }) => ({
-      payload: Buffer.from(`${envelope.causedBy}|${headers?.['x-note']}`),
+      payload: Buffer.from(`${envelope.epoch}|${headers?.['x-note']}`),
       headers: { 'x-note': hostile },
     }));
-    const sent = { ...message('r.control', '', { causedBy: hostile }), headers: { 'x-note': hostile } };
+    const sent = { ...message('r.control', '', { epoch: hostile }), headers: { 'x-note': hostile } };
     const reply = await caller.request(sent, { timeoutMs: 5_000 });
     expect([decodePayload(reply), reply.headers]).toEqual(['a b c d e €|a b c d e €', { 'x-note': 'a b c d e €' }]);
   });

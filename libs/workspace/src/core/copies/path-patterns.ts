@@ -1,3 +1,5 @@
+import { tryOr } from '@das/kernel';
+
 /** Matches one element of a pattern: a wildcard, a set, a list of alternatives, or any other character. */
 const element = /\/\*\*(?=\/|$)|\*+|\[[^/[\]]+\]|\{[^{},]*,[^{}]*\}|./gsu;
 
@@ -5,12 +7,8 @@ const escapeText = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/g,
 
 function translateSet(set: string): string {
   const source = `(?!/)[${set.replace(/^!/, '^').replaceAll('\\', '\\\\')}]`;
-  try {
-    return new RegExp(source, 'u').source;
-  } catch {
     // As in a shell, a reversed range matches nothing.
-    return '(?!)';
-  }
+  return tryOr(() => new RegExp(source, 'u').source, '(?!)');
 }
 
 const translate = (pattern: string): string =>

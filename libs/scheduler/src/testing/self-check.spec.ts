@@ -1,5 +1,5 @@
-import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
-import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import { Scenario, createJobRecord } from './assigner.scenario.js';
+import type { AssignerState, TrackedJob, TrackedNode } from '../core/assigner/state.js';
 import { listInconsistencies } from './self-check.js';
 
 type Damage = (of: { state: AssignerState; job: TrackedJob; node: TrackedNode }) => unknown;
