@@ -51,7 +51,7 @@ export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './val
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';
-export { describePart, formatPartId, parsePartId, type PartName } from './part-id.js';
+export { describePart, formatPartId, parsePartId } from './part-id.js';
 export * from './api/index.js';
 export * from './api/join-messages.js';
 export * from './access/servers.js';

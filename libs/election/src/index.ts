@@ -9,19 +9,10 @@ export {
   toCoordinatorBody,
   toCoordinatorMessage,
 } from './core/messages.js';
-export { outranks } from './core/rank.js';
 export { type Timings, checkTimings, defaultTimings, createRaftTimings } from './core/timings.js';
-export type {
-  AddressedMessage,
-  CoordinatorMessage,
-  ElectionEffect,
-  ElectionEvent,
-  ElectionMessage,
-  StepDownReason,
-} from './core/types.js';
+export type { AddressedMessage, ElectionEffect, ElectionEvent, ElectionMessage } from './core/types.js';
 export type { ElectionConfig, ElectorState, StrategyName, TimerKind } from './core/state.js';
-export type { BullyMessage } from './core/bully/types.js';
 export type { RaftMessage, Vote } from './core/raft/types.js';
-export { FileVoteStore, VoteStoreError } from './adapters/file-vote-store.js';
+export { FileVoteStore } from './adapters/file-vote-store.js';
 export type { ElectionStrategy } from './core/election-strategy.js';
 export type { VoteStore } from './ports/vote-store.js';

@@ -1,4 +1,4 @@
-export { type Attempt, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './core/attempt.js';
+export { type Attempt, type AttemptKey, toAttemptKey } from './core/attempt.js';
 export {
   type ExecutorEffect,
   type ExecutorEvent,
@@ -28,7 +28,7 @@ export {
   toJobEndedEvent,
   toNodeAttempt,
 } from './core/messages.js';
-export { type PendingOutputStats, describePendingOutput } from './core/pending-output.js';
+export { describePendingOutput } from './core/pending-output.js';
 export {
   type PartOutcome,
   retryOnlyCrash,
@@ -56,6 +56,6 @@ export {
 } from './core/spool.js';
 export { type AttemptPhase, PhaseTimer } from './core/phase-timer.js';
 export { countFittingRows, rowsPerMessageMax } from './core/row-messages.js';
-export { type FoundFile, type SpoolFile, type TornFile, toSpoolName } from './spool/spool-files.js';
+export { type FoundFile, type SpoolFile, toSpoolName } from './spool/spool-files.js';
 export { FolderSpool } from './spool/folder-spool.js';
 export { decideRetirement } from './core/retirement.js';

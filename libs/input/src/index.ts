@@ -10,7 +10,7 @@ export { ExactText, withExactItems, withTypedParams } from './exact-items.js';
 export { toFileAttributes } from './file-attributes.js';
 export { type Axis, type Grid, describeGrid, formatGridItems, parseGrid } from './grid.js';
 export { InputError } from './input-error.js';
-export { type Peeked, peek } from './peek.js';
+export { peek } from './peek.js';
 export { type InputFile, type ItemLines, type ReadOptions, readItems } from './read-items.js';
 export { standardInputName } from './open-input.js';
 export { readParquet } from './read-parquet.js';

@@ -1,4 +1,4 @@
-export { type Brand, type JobId, type NodeId, type PartId, parseJobId, parseNodeId } from './ids.js';
+export { type JobId, type NodeId, type PartId, parseJobId, parseNodeId } from './ids.js';
 export {
   type Cancel,
   type Clock,
@@ -23,4 +23,13 @@ export { isSimilar } from './similar.js';
 export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
-export { DasError, InvalidTransitionError, UsageError, assertNever, getErrorMessage, ignoreMissing, succeeds, tryOr } from './errors.js';
+export {
+  DasError,
+  InvalidTransitionError,
+  UsageError,
+  assertNever,
+  getErrorMessage,
+  ignoreMissing,
+  succeeds,
+  tryOr,
+} from './errors.js';

@@ -1,4 +1,4 @@
-export type { BusHandler, BusMessage, Envelope, MessageBus, Reply, Subscription } from './ports/message-bus.js';
+export type { MessageBus, Reply } from './ports/message-bus.js';
 export type { TypedReply, CallContext, ServiceBus } from './ports/service-bus.js';
 export type { EventLog, EventQuery, LoggedEvent } from './ports/event-log.js';
 export type { BusLog } from './log.js';
@@ -12,8 +12,8 @@ export { requestPages } from './typed/request-pages.js';
 export { SharedSubscriptions, listen } from './typed/subscriptions.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
 export { createPriorityBus } from './priority-bus.js';
-export { type BusIdentity, TypedServiceBus, callTimeoutMs, callTryMs } from './typed/typed-service-bus.js';
+export { TypedServiceBus, callTryMs } from './typed/typed-service-bus.js';
 export { continueTrace, getTraceparent, runInSpan, toLinkedContext, toRemoteContext } from './typed/tracing.js';
-export { errorHeader, parseProblem, toProblem, toFault } from './rpc.js';
+export { toProblem } from './rpc.js';
 export { HandlesRequest, HandlesAnnouncement, RequestPattern } from './nest/decorators.js';
 export { BusStrategy } from './nest/bus-strategy.js';

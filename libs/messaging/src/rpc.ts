@@ -4,7 +4,7 @@ import { decodeJson, encodeJson } from './codec.js';
 import type { BusMessage, Reply } from './ports/message-bus.js';
 
 /** Header of an error reply. It contains the code of the fault. The payload is a problem document, which any NATS client can read. */
-export const errorHeader = 'das-error';
+const errorHeader = 'das-error';
 
 /**
  * Converts any thrown value to a Fault. A Fault is returned unchanged. Another error of this product keeps its code if the code is in

@@ -2,7 +2,7 @@
  * The functions of this library for programs that are not services. They have their own entry point (`@das/platform/basics`), because the
  * main entry point also loads Nest and OpenTelemetry. That takes half a second of CPU time, which is too long for short commands.
  */
-export { type Actor, type AuditEntry, writeAudit } from './access/audit.js';
+export { type AuditEntry, writeAudit } from './access/audit.js';
 export { SecretBox, deriveVariablesKey } from './secret-box.js';
 export { generateToken, hashToken, isSignedToken } from './access/token-text.js';
 export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.js';

@@ -1,5 +1,5 @@
 export * from './basics.js';
-export { type NodeAttributes, attributesEveryMs } from './service/attributes.js';
+export { attributesEveryMs } from './service/attributes.js';
 export { CredentialFile, getCredentialPath, readCredential, writeCredential } from './credentials/credential-file.js';
 export {
   type CommonConfig,
@@ -10,13 +10,12 @@ export {
   loadTokens,
 } from './common-config.js';
 export { keepRenewed } from './credentials/keep-renewed.js';
-export { type LogFields, type LogLevel, type Logger, type LoggerOptions, createLogger } from './logging.js';
+export { type LogFields, type Logger, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
-export { NestLogger } from './service/nest-logger.js';
 export { isExported, loadSdk } from './telemetry/exporters.js';
 export type { Export, SpanExport } from './telemetry/sdk.js';
-export { type Tracing, getTraceparent, startTracing } from './telemetry/tracing.js';
-export { type SpanOptions, beginJobTrace, withSpan } from './telemetry/spans.js';
+export { getTraceparent } from './telemetry/tracing.js';
+export { beginJobTrace, withSpan } from './telemetry/spans.js';
 export {
   findTraceId,
   toAttemptSpanId,
@@ -39,7 +38,7 @@ export { CommonSettings, createSettings } from './service/settings.js';
 export { SecretBox } from './secret-box.js';
 export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
-export { type Health, checkHealth, createListenError, getBaseUrl } from './service/health.js';
+export { createListenError } from './service/health.js';
 export { type StartOptions, startService } from './service/start-service.js';
 export { limitHeapGrowth } from './service/heap-growth.js';
 export { exitCodes, runMain, describeStartFailure } from './service/run-main.js';

@@ -1,9 +1,9 @@
-export { type NodeLimits, } from './core/node-limits.js';
+export { type NodeLimits } from './core/node-limits.js';
 export { type WorkerGpu, listGpuAccess } from './core/gpu-access.js';
 export { type Exit } from './core/exit.js';
 export { InterpreterMissingError, NoSandboxError, NotStartedError } from './launch/errors.js';
 export type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from './launch/launcher.js';
-export { type Sandbox, type SandboxChoice, type SandboxOptions, openSandbox } from './modes/sandbox.js';
+export { type Sandbox, type SandboxChoice, openSandbox } from './modes/sandbox.js';
 export { drainEventLoop } from './launch/drain-event-loop.js';
 export { WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
 export { type FoundPython, findPython } from './modes/find-python.js';

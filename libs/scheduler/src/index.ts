@@ -1,6 +1,6 @@
 export { hopelessFailures } from './core/assigner/failed-items.js';
-export { apply, type AssignerEvent } from './core/assigner/events.js';
-export { mustSave, plan, type Advance, type Plan, type Send } from './core/assigner/plan.js';
+export { apply } from './core/assigner/events.js';
+export { plan } from './core/assigner/plan.js';
 export { defaultAssignerConfig, type AssignerConfig } from './core/assigner/config.js';
 export { toRefusal } from './core/assigner/conditions/store-errors.js';
 export {

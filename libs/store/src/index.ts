@@ -9,16 +9,9 @@ export {
   storeOperationNames,
   storeOperations,
 } from './ports/result-store.js';
-export {
-  decideCommit,
-  isSameCommit,
-  type RepeatedCommit,
-  type CommitDecision,
-  type Committed,
-  type ErrorLine,
-} from './core/commit.js';
+export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
 export { type NodeWork, addNodeWork, listParticipants } from './ports/participants.js';
-export { checkRows, isRowInside } from './core/commit-check.js';
+export { checkRows } from './core/commit-check.js';
 export {
   createPart,
   toOpenPart,
@@ -58,7 +51,7 @@ export {
 } from './core/locks.js';
 export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } from './core/pages.js';
 export { toCommandRun } from './core/command-run.js';
-export { compareKey, type StoredKey, type KeyQuery } from './core/submission-key.js';
+export { compareKey, type KeyQuery } from './core/submission-key.js';
 export { toJobGroup } from './core/job-groups.js';
 export { getDefinedHooks } from './core/outcome.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';

@@ -1,5 +1,5 @@
-export { type PostgresOptions, type PostgresServer, startPostgres } from './postgres/postgres.js';
-export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats/nats.js';
+export { type PostgresServer, startPostgres } from './postgres/postgres.js';
+export { type NatsServer, startNatsServer } from './nats/nats.js';
 export { getKeyringFile } from './home/gossip-keyring.js';
 export { getAuthorityFile } from './home/secured-home.js';
 export { replaceHomeSecrets } from './replace-secrets.js';
@@ -14,7 +14,6 @@ export { type ClusterOptions, isMqttUrl } from './cluster-options.js';
 export {
   type ClusterState,
   checkHomeIsFree,
-  checkNotElsewhere,
   findSupervisor,
   readState,
   removeState,
@@ -22,22 +21,21 @@ export {
   getTokenFile,
   listRunningProcesses,
 } from './cluster-state.js';
-export { HomeAccessError, checkHome, createHome, isOwnHome } from './home/home-access.js';
+export { HomeAccessError, checkHome, createHome } from './home/home-access.js';
 export { getJoinHome, identifyMachine } from './home/machine.js';
 export { waitUntil } from './wait-until.js';
 export { ServerReaper, type ReapedServer } from './server-reaper.js';
 export { readLastLine, openLog } from './processes/log-file.js';
 export { findServerPrograms } from './replication/programs.js';
 export { findPostgres } from './postgres/binaries.js';
-export { type NodeHandle, type NodeState } from './node-process.js';
-export { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
+export { type NodeHandle } from './node-process.js';
+export { identify, isAlive, signalProcess } from './processes/process-identity.js';
 export { type Server } from './server-watch.js';
 export { isHomeLocked } from './home/home-lock.js';
 export { hasStaleLock } from './postgres/lock.js';
 export { useHomeDatabase } from './home-database.js';
 export { convertPostgres, findHomePostgres, planPostgresConversion } from './postgres-conversion.js';
 export { hasPostgresData } from './postgres/data-folder.js';
-export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './home/disk-space.js';
 export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';
 export {

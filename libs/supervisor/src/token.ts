@@ -8,7 +8,7 @@ const tokenPattern = /^[A-Za-z0-9_-]{16,200}$/;
 export const createToken = (): string => `${createId()}${createId()}`;
 
 /** Returns the token if it is valid. @throws Error with the expected format if it is invalid. */
-export function checkToken(token: string): string {
+function checkToken(token: string): string {
   if (!tokenPattern.test(token))
     throw new Error('the token is invalid; it must have 16 to 200 characters from A-Z, a-z, 0-9, _ and -');
   return token;

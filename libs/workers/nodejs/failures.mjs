@@ -93,4 +93,3 @@ export function describe(thrown, sources, message) {
 }
 
 const readable = (thrown) => (thrown instanceof NotJson ? thrown.message : formatMessage(thrown));
-

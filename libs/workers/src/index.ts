@@ -18,10 +18,8 @@ export {
   formatDroppedNotice,
   newLogBudget,
 } from './core/log-lines.js';
-export { logLimits } from './core/log-limits.js';
 export { NodeIncompatibleError, WorkerExitedError } from './ports/errors.js';
 export type {
-  WorkerStateFile,
   Inspection,
   ScriptLockReply,
   ScriptLockRequest,
@@ -31,16 +29,12 @@ export type {
   Page,
   Pages,
   RunResult,
-  Runtime,
   RuntimeWorker,
   ScriptJob,
   ScriptText,
-  ScriptSyntaxError,
   StartPermit,
   Work,
   WorkSink,
-  WorkerPosition,
-  WorkerWorkspace,
 } from './ports/runtime.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
@@ -50,18 +44,12 @@ export { findNode } from './nodejs/find-nodejs.js';
 export { NodeRuntime } from './nodejs/nodejs-runtime.js';
 export { PythonRuntime } from './python/python-runtime.js';
 export { type StartFailures } from './pool/fresh-workers.js';
-export {
-  type ExceededLimit,
-  type LogListener,
-  type LogStream,
-  PooledWorker,
-  cancelGraceMs,
-} from './pool/pooled-worker.js';
-export { type Binding, WorkerPool } from './pool/worker-pool.js';
+export { type ExceededLimit, type LogListener, type LogStream, PooledWorker } from './pool/pooled-worker.js';
+export { WorkerPool } from './pool/worker-pool.js';
 export { InPlaceRuntimes, type OwnInterpreter } from './in-place/runtimes.js';
 export { InPlacePool } from './pool/in-place-pool.js';
-export { VenvPools, type VenvPoolsOptions } from './pool/venv-pools.js';
-export { type RuntimePool, type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
+export { VenvPools } from './pool/venv-pools.js';
+export { type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules } from './python/worker-files.js';
 export { GpuAllocator } from './pool/gpu-allocator.js';

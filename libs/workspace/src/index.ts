@@ -2,23 +2,14 @@ export { toStamp, toTypedPath } from './core/paths.js';
 export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/copies/packs.js';
 export { shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
-export {
-  type JobNote,
-  type ProcessLimits,
-  type Proof,
-  type ProvenCode,
-  type ProvenJob,
-  findForgery,
-} from './core/proof.js';
+export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits } from './core/process-limits.js';
 export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
 export {
-  type Change,
   type Snapshot,
-  type Stamps,
   describeVariables,
   findChange,
   findEarlierJob,
@@ -27,8 +18,8 @@ export {
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
-export type { Block, Listing, PartWrites, View, ViewChange, ViewSource } from './view/ports.js';
+export type { Block, Listing, View, ViewChange, ViewSource } from './view/ports.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';
 export { listFileGrants } from './machine/file-grants.js';
-export { type FileCall, FileService, type FileServiceEvent } from './service/file-service.js';
-export { type SettingsKey, createSettingsKey } from './service/sealing.js';
+export { FileService } from './service/file-service.js';
+export { createSettingsKey } from './service/sealing.js';

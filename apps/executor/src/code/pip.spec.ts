@@ -5,14 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { SystemClock, createId } from '@das/platform/basics';
-import {
-  type Sandbox,
-  Scratch,
-  WorkerReaper,
-  findPython,
-  getProbeUid,
-  openSandbox,
-} from '@das/sandbox';
+import { type Sandbox, Scratch, WorkerReaper, findPython, getProbeUid, openSandbox } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createWheel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';

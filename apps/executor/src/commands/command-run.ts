@@ -95,7 +95,7 @@ export class CommandRun {
 
   /** Ensures that the attempt never starts. Returns false if it may have started already. Can be called more than once. */
   preventStart(): boolean {
-      // The disk is full or broken, so this node cannot guarantee that the command never starts.
+    // With a full or broken disk, this node cannot guarantee that the command never starts.
     return tryOr(() => this.context.claims.preventStart(this.assignment), false);
   }
 

@@ -75,7 +75,7 @@ export function decodeMeta(bytes: Uint8Array): MemberFacts | undefined {
 
 function parseObject(bytes: Uint8Array): Record<string, unknown> | undefined {
   const value = tryOr((): unknown => JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), null);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
 }
 
 function parseLabelValues(value: unknown): Labels {

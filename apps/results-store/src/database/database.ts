@@ -244,8 +244,7 @@ async function queryRows<Row extends QueryResultRow>(client: ClientBase, stateme
   return (await client.query<Row>(toPrepared(statement))).rows;
 }
 
-const tryRollback = (client: PoolClient): Promise<boolean> =>
-  succeeds(client.query('rollback'));
+const tryRollback = (client: PoolClient): Promise<boolean> => succeeds(client.query('rollback'));
 
 /** Returns the SQLSTATE or the code of a system error, or an empty text. */
 export const getErrorCode = (thrown: unknown): string =>

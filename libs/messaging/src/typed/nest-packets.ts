@@ -36,7 +36,7 @@ function parseNestPacket({ envelope, payload, subject }: BusMessage): NestPacket
   if (envelope.id !== undefined) return undefined;
   if (!Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).includes(patternKey)) return undefined;
   const packet = tryOr(() => decodeJson(payload) as Partial<NestPacket> | null, null);
-    return packet?.pattern === subject && typeof packet.id === 'string' ? (packet as NestPacket) : undefined;
+  return packet?.pattern === subject && typeof packet.id === 'string' ? (packet as NestPacket) : undefined;
 }
 
 async function replyToNest(id: string, subject: string, handle: () => Promise<Reply | undefined>): Promise<Reply> {

@@ -34,7 +34,7 @@ export interface BusIdentity {
 }
 
 /** Default timeout of a request, including all tries (ms). */
-export const callTimeoutMs = 5_000;
+const callTimeoutMs = 5_000;
 /** Default timeout of one try (ms). */
 export const callTryMs = 2_000;
 

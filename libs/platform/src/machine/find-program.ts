@@ -29,7 +29,7 @@ export const listPostgresFolders = (version: number, env: Env = process.env): st
   listCondaFolders(env, getPostgresPrefix(version));
 
 function listCondaFolders(env: Env, prefix: string): string[] {
-    // The user of a container may have no home folder.
+  // The user of a container may have no home folder.
   return tryOr(() => [join(getUserFolder(env), prefix, 'bin')], []);
 }
 

@@ -1,6 +1,12 @@
 import { countUsableSlots } from '../core/assigner/conditions/usable-slots.js';
 import { countOpen } from '../core/assigner/queues/tracked-node.js';
-import { type AssignerState, type LiveAttempt, type TrackedJob, countSlots, toAttemptKey } from '../core/assigner/state.js';
+import {
+  type AssignerState,
+  type LiveAttempt,
+  type TrackedJob,
+  countSlots,
+  toAttemptKey,
+} from '../core/assigner/state.js';
 
 /** The name of a derived value, the value that the state keeps, and the value that follows from the parts and nodes. */
 type Comparison = readonly [name: string, kept: number, computed: number];

@@ -19,7 +19,7 @@ export const isRoute = (value: unknown): value is Route =>
 /** Parses a line of the route protocol. Returns null if the neighbour has no route, and undefined if the line is invalid. */
 export function parseRouteLine(line: string): Route | null | undefined {
   const value = tryOr((): unknown => JSON.parse(line), 'invalid');
-    return value === null || isRoute(value) ? value : undefined;
+  return value === null || isRoute(value) ? value : undefined;
 }
 
 /** Returns true if the relay `self` can put its name before these relays, without a cycle or too many hops. */

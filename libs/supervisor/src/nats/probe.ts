@@ -40,7 +40,7 @@ export function readNatsInfo(host: string, port: number, clock: Clock): Promise<
 /** Parses the first line that a server has sent. Returns `{}` if the line is not a valid INFO message. */
 function parseInfo(text: string): NatsInfo {
   const line = text.slice(0, text.indexOf('\r\n'));
-  return tryOr(() => line.startsWith('INFO ') ? (JSON.parse(line.slice('INFO '.length)) as NatsInfo) : {}, {});
+  return tryOr(() => (line.startsWith('INFO ') ? (JSON.parse(line.slice('INFO '.length)) as NatsInfo) : {}), {});
 }
 
 /**
@@ -60,8 +60,7 @@ export async function findStablePort(host = '127.0.0.1'): Promise<number> {
 }
 
 /** Resolves to true if a server can listen on this port now. */
-export const isPortFree = (port: number, host = '127.0.0.1'): Promise<boolean> =>
-  succeeds(listenOnce(port, host));
+export const isPortFree = (port: number, host = '127.0.0.1'): Promise<boolean> => succeeds(listenOnce(port, host));
 
 /** Returns a port that is free at the moment. */
 export const freePort = (host = '127.0.0.1'): Promise<number> => listenOnce(0, host);

@@ -3,8 +3,7 @@ import { ignoreMissing } from '@das/kernel';
 import { replaceFile } from '@das/platform/basics';
 
 /** Returns the text of a file, or undefined if it does not exist. Throws other errors, so that an unreadable secret is never replaced. */
-export const readIfPresent = (file: string): Promise<string | undefined> =>
-  readFile(file, 'utf8').catch(ignoreMissing);
+export const readIfPresent = (file: string): Promise<string | undefined> => readFile(file, 'utf8').catch(ignoreMissing);
 
 /** Writes the lines to a file (0600), unless it already has them. */
 export async function updateFile(file: string, lines: readonly string[]): Promise<void> {

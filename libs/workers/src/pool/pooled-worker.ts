@@ -11,7 +11,7 @@ export type LogStream = 'stdout' | 'stderr';
 export type LogListener = (stream: LogStream, text: string) => void;
 
 /** Time that a script has to stop after SIGTERM, before it is killed (ms). */
-export const cancelGraceMs = 500;
+const cancelGraceMs = 500;
 
 /** The limits that the executor sets for a worker when its job is known. The worker itself cannot change them. */
 export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;

@@ -109,7 +109,7 @@ export class WorkerQuestions {
 }
 
 function parseReply(line: string): WorkerReply | undefined {
-    // The script has written the line.
+  // The script itself may have written the line.
   return tryOr(() => replySchema.parse(JSON.parse(line)), undefined);
 }
 

@@ -139,14 +139,11 @@ export class ProofFolder {
     try {
       const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(shelf))]);
       if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
-      return schema.safeParse(parseJson(await file.readFile('utf8'))).data;
+      const text = await file.readFile('utf8');
+      // The message of a syntax error would quote the text, which contains secrets.
+      return tryOr(() => schema.parse(JSON.parse(text)), undefined);
     } finally {
       await file.close();
     }
   }
-}
-
-/** The message of a syntax error would quote the text, which contains secrets. */
-function parseJson(text: string): unknown {
-  return tryOr(() => JSON.parse(text), undefined);
 }

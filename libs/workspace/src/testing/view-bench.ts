@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import type { CopySettings, Zone } from '@das/contracts';
-import { type Command, type LaunchContext, isInsideFolder, } from '@das/sandbox';
+import { type Command, type LaunchContext, isInsideFolder } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ViewLauncher, type ViewLauncherOptions, type ViewProcess } from '../view/view-launcher.js';

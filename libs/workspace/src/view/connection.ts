@@ -19,7 +19,8 @@ export class Connection {
     socket.on('error', () => undefined);
     const lines = createInterface({ input: socket }).on('error', () => undefined);
     lines.on('line', (line) => {
-      const message = parseLine(line);
+      // The process may be killed while it writes a line.
+      const message = tryOr(() => JSON.parse(line) as Reply | Notice, undefined);
       if (message === undefined) return;
       if ('reply' in message) this.#waiting.get(message.reply)?.(message);
       else onNotice(message);
@@ -48,9 +49,4 @@ export class Connection {
   end(): void {
     this.socket.end();
   }
-}
-
-function parseLine(line: string): Reply | Notice | undefined {
-    // The process was killed while it wrote this line.
-  return tryOr(() => JSON.parse(line) as Reply | Notice, undefined);
 }

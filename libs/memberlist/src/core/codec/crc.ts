@@ -16,7 +16,7 @@ export function crc32(bytes: Uint8Array): number {
 }
 
 /** Size of the checksum header, in bytes. */
-export const crcOverhead = 5;
+const crcOverhead = 5;
 
 /** Adds a checksum header. Only receivers with protocol 5 or later support it. */
 export function addCrc(bytes: Uint8Array): Uint8Array {

@@ -7,7 +7,7 @@ const escapeText = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/g,
 
 function translateSet(set: string): string {
   const source = `(?!/)[${set.replace(/^!/, '^').replaceAll('\\', '\\\\')}]`;
-    // As in a shell, a reversed range matches nothing.
+  // As in a shell, a reversed range matches nothing.
   return tryOr(() => new RegExp(source, 'u').source, '(?!)');
 }
 
