@@ -29,7 +29,7 @@ export default {
     '^fast-check$': `${root}/tools/test/fast-check.cjs`,
     '^@das/reliability$': `${root}/tools/reliability/src/index.ts`,
     '^@das/([a-z-]+)$': `${root}/libs/$1/src/index.ts`,
-    '^@das/([a-z-]+)/([a-z-]+)$': [`${root}/libs/$1/src/$2.ts`, `${root}/libs/$1/src/$2/index.ts`],
+    '^@das/([a-z-]+)/([a-z/-]+)$': [`${root}/libs/$1/src/$2.ts`, `${root}/libs/$1/src/$2/index.ts`],
   },
   transform: {
     '\\.ts$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'typescript', decorators: true })],

@@ -5,7 +5,7 @@ import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock, flushPromises, isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
-import { testNodeLimits } from '../testing/node-limits.js';
+import { testNodeLimits } from '../testing/index.js';
 import { NotStartedError } from '../launch/errors.js';
 import { compileModules, readSandboxModules } from '../launch/program-files.js';
 import type { LaunchedProcess } from '../launch/launcher.js';

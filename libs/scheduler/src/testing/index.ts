@@ -1,0 +1,1 @@
+export { listInconsistencies } from './self-check.js';
