@@ -76,7 +76,7 @@ describe('the notes of a report', () => {
     expect(toShares(won)).toEqual({ code: 2_000, duplicate: 12_000, idle: 10_000 });
     const first = ran('node-1', 0, 0, 12_000);
     expect(toTexts(createJobReport(12_000, [first, ran('node-2', 0, 10_000, 12_000, spare)])).join()).toMatch(
-      /first: 0. --no-second/,
+      /first: 0. --set second-attempts=off/,
     );
     const returned = [ran('node-1', 0, 0, 100, spare), ran('node-2', 0, 100, 900, { item: 0 })];
     expect(toTexts(createJobReport(900, returned)).join()).not.toMatch(/second attempt/);
