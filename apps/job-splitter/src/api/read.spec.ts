@@ -215,7 +215,7 @@ describe('reading a job', () => {
       const decision = { id: `${getJobId(job)}-succeeded`, outcome: 'succeeded' as const, decidedAt: 1 };
       Object.assign(job, { state: 'finalizing', decision });
       const path = `/v1/jobs/${getJobId(job)}`;
-      const { body } = await api.rest.delete(path);
+      const { body } = await api.rest.post(`${path}/cancel`);
       expect(body).toMatchObject({
         status: 409,
         code: 'JOB_FINALIZING',

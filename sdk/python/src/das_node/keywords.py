@@ -41,15 +41,15 @@ class Options(TypedDict, total=False):
         labels: Labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for
             any (default: all nodes).
         priority: Weight of the job when jobs share the slots (1 to 1000; default: 100).
-        items_per_slot: Items that each worker runs at the same time, if they mostly wait; it multiplies
-            `concurrency` (1 to 200; default: 1).
+        items_per_slot: Number of calls that each worker runs at the same time, if they mostly wait; it multiplies
+            `max_workers` (1 to 200; default: 1).
         rate: Maximum number of calls that start in the whole job, retries included, like 100/s, 20/m or 500/h
             (default: no limit).
         second_attempts: Start an unusually slow call once more if a slot is free; the first result counts (default:
             on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
-        memory: Memory of a worker with its child processes; it occupies the same share of the slots (bytes, or a
-            size such as '4G'; 32M to 1T; default: the node's limit).
+        memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
+            its node (bytes, or a size such as '4G'; 32M to 1T; default: the node's limit).
         cpu_time: CPU time limit for one call or step, rounded to seconds (seconds; 1s to 1d; default: none).
         max_time: Time limit for one call or step (seconds; 100ms to 1d; default: none).
         processes: Maximum number of processes and threads of a worker at the same time (1 to 32768; default: the
