@@ -3,6 +3,7 @@ import { Fault, type Problem } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import type { Request, Response } from 'express';
+import { type Observable, throwError } from 'rxjs';
 import { apiLimits } from './shared/config.js';
 import { LockHeldFault } from './locks/locks.js';
 import { createInternalFault, toProblemDocument } from './jobs/problem.js';
@@ -16,8 +17,9 @@ export class ProblemFilter implements ExceptionFilter {
     @Inject(NEW_ID) private readonly createId: () => string,
   ) {}
 
-  catch(thrown: unknown, host: ArgumentsHost): void {
-    if (host.getType() !== 'http') throw thrown;
+  catch(thrown: unknown, host: ArgumentsHost): Observable<never> | void {
+    // If a filter throws, Nest replaces the error by "Internal server error".
+    if (host.getType() !== 'http') return throwError(() => thrown);
     const http = host.switchToHttp();
     this.answer(thrown, http.getRequest<Request>(), http.getResponse<Response>());
   }

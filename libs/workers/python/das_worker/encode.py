@@ -87,9 +87,7 @@ def report_replaced() -> None:
     if count:
         import sys
 
-        words = (
-            'warning: %d NaN or infinite number%s in the results became null; use --set strict-json to reject such results'
-        )
+        words = 'warning: %d NaN or infinite number%s in the results became null; use --set strict-json to reject such results'
         print(words % (count, '' if count == 1 else 's'), file=sys.stderr)
 
 
