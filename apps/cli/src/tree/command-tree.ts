@@ -37,8 +37,8 @@ const joinNames = (group: Command): string =>
     .join('|');
 
 /**
- * Returns the commands that a person may mean by an unknown first word: all with that name or a similar one, also in groups. If there are
- * none, it returns the first command or flag whose description has the word.
+ * Returns the commands that a person may mean by an unknown first word: all with that name or a similar one, also in groups. Otherwise
+ * it returns the first command or flag whose description has the word.
  */
 export function suggestCommands(program: Command, word: string): string[] {
   const commands = listBelow(program);
