@@ -305,6 +305,7 @@ export const folders = {
     output: ['core', 'client'],
     download: ['core'],
     completion: ['tree'],
+    help: ['core', 'completion'],
     modes: ['core', 'client', 'input', 'output'],
     commands: ['core', 'client', 'download', 'input', 'modes', 'output'],
   },
