@@ -51,7 +51,6 @@ RUN "awk '{print \$1 + 1}'" ::: a.txt b.txt
 RUN 'for n in 1 2; do echo {}$n; done' ::: a b
 RUN 'mkdir -p out/{} && cd out/{} && echo {#} > n' ::: a b
 export WORD=kept; RUN 'echo $WORD' ::: a
-twice() { echo $1$1; }; export -f twice; RUN twice ::: a b
 RUN WORD={} printenv WORD ::: a b
 RUN 'echo {} >&2' ::: a b
 RUN 'sleep 0.{}; echo {}' ::: 3 0 1

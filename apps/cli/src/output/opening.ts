@@ -23,7 +23,7 @@ export class Opening {
     else this.#waiting.set(kind, print);
   }
 
-  /** Prints the waiting lines, or only those of one kind. */
+  /** Prints the waiting lines, or only one kind of them. */
   show(only?: string): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;

@@ -8,7 +8,7 @@ const inheritSettings: Task = {
   profile: `PATH=~/das:$PATH; umask 027; ulimit -n 321; ulimit -S -f 5000
 report() { mkdir $1; echo $1 > $1/file; echo $1 $(umask) $(ulimit -n) $(ulimit -S -f); }; export -f report`,
   serial: 'for n in 1 2; do report $n; done',
-  das: `das run --range 1..2 --command 'report {}'`,
+  das: 'das run report ::: 1 2',
   prints: /^1 0027 321 5000\n2 /,
 };
 

@@ -7,7 +7,7 @@ import { namesItem } from './placeholders.js';
 /** Number of values of a flag. */
 export type Arity = 'none' | 'one' | 'optional' | 'many';
 
-/** What the parser and the machine know about words. */
+/** The knowledge of the parser and the machine about words. */
 export interface Vocabulary {
   /** The short and long flags of `das` and of `das run`. */
   readonly flags: ReadonlyMap<string, Arity>;

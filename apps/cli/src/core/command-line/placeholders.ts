@@ -1,5 +1,5 @@
 /*
- * Translates the placeholders of GNU parallel into those of the workers. No value of an item is involved, so a mistake about quotes here
+ * Translates the placeholders of GNU parallel into the placeholders of the workers. No value of an item is involved, so a mistake about quotes here
  * cannot turn an item into shell text (ADR 29).
  */
 import { formatCount } from '../format.js';
@@ -55,7 +55,7 @@ export function placeItemsInShell(given: string, use: ItemUse): string {
   const found: string[] = [];
   const text = replaceInShell(given, collect(found, use, ' '), (name) => checkQuoted(name, use));
   if (!needsItem(found, use)) return text;
-  const trimmed = text.replace(/\n\s*$/, '');
+  const trimmed = text.trimEnd();
   const last = trimmed.match(segmentPattern)?.at(-1) ?? '';
   if (/^#|(?<!\\)[;&|(]\s*$/.test(last))
     throw new UsageError('the item cannot be appended, because the command ends in an operator or a comment', {

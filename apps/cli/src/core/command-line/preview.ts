@@ -1,5 +1,6 @@
 /* Shows the command of an item for `--dry-run`. The workers never use this text. */
 import { listMembers } from '@das/input';
+import { trimTrailingSlashes } from '@das/kernel';
 import { formatShellWords } from '../format.js';
 import { replaceInShell, replaceInWord } from './placeholders.js';
 
@@ -33,7 +34,9 @@ const toFieldText = (json: string): string => (json === 'null' ? '' : toText(jso
 
 /** Equals `modify` in `program.py`. */
 function modify(text: string, modifier: string): string {
-  if (modifier === '//') return text.replace(/\/*[^/]*\/*$/, '') || (text.startsWith('/') ? '/' : '.');
+  const dropName = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1);
+  if (modifier === '//')
+    return trimTrailingSlashes(dropName(trimTrailingSlashes(text))) || (text.startsWith('/') ? '/' : '.');
   const name = modifier.startsWith('/') ? text.slice(text.lastIndexOf('/') + 1) : text;
   return modifier.endsWith('.') ? name.replace(/\.[^/.]*$/, '') : name;
 }

@@ -1,4 +1,4 @@
-/* Decides what the first argument of `das run` is. What the user's shell can run is a command, and any other file is a script. */
+/* Classifies the first argument of `das run`. It is a command if the user's shell can run it. Any other file is a script. */
 import { type Stats, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { detectLanguage } from '@das/contracts';
@@ -10,7 +10,7 @@ import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 import { isArchive } from '../code.js';
 
-type Place = Pick<ProcessIo, 'cwd' | 'env'>;
+type Place = Pick<ProcessIo, 'cwd' | 'env' | 'callerVariables'>;
 
 /** The keywords and built-in commands of bash with which a command can begin. */
 const ofTheShell = new Set(
@@ -35,7 +35,7 @@ export function prepareArguments(program: Command, args: readonly string[], plac
   });
 }
 
-/** Returns whether a word names a script, a folder or an archive. A missing file counts if its extension is that of a script. */
+/** Returns whether a word names a script, a folder or an archive. A missing file counts if it has the extension of a script. */
 export function isScript(word: string, place: Place): boolean {
   const stats = examine(word, place);
   const isNamedSo = detectLanguage(word) !== undefined || isArchive(word);
@@ -74,9 +74,11 @@ function findMissingProgram(text: string, place: Place): string | undefined {
 const getProgram = (text: string): string | undefined =>
   /^\s*([\p{L}\p{N}_./+@-]+)(?=$|[\s;&|])(?!\s*\()/u.exec(text)?.[1];
 
-function canRun(name: string, { cwd, env }: Place): boolean {
+function canRun(name: string, { cwd, env, callerVariables }: Place): boolean {
   if (name.includes('/')) return findProgram(name, '', [cwd]) !== undefined;
-  const isFunction = env[`BASH_FUNC_${name}%%`] !== undefined;
+  // The shell of the launcher drops exported functions from `env`.
+  const variable = `BASH_FUNC_${name}%%`;
+  const isFunction = env[variable] !== undefined || callerVariables?.includes(`${variable}=`) === true;
   return ofTheShell.has(name) || isFunction || findProgram(name, env['PATH'] ?? '', []) !== undefined;
 }
 

@@ -70,7 +70,7 @@ export function readRunLine(
     return { words, options: { ...ofCommand, script: first } };
   const text = words.join(' ');
   checkFirstProgram(text, io);
-  const split = more.find((word) => /^[^'"|&;<>]*\w\s+[^'"|&;<>]*$/.test(word));
+  const split = more.find((word) => /\S\s/.test(word) && !/['"|&;<>]/.test(word));
   if (split !== undefined)
     note(
       `the shell splits ${JSON.stringify(split)}, as with GNU parallel; to keep it as one word, put the whole command in quotes`,
