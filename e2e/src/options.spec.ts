@@ -240,7 +240,9 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
     it('gets or refuses --set language', async () => {
       const { code: exitCode, err } = await run('--detach', '--set', 'language=javascript');
       // The code is no JavaScript, so the cluster refuses it if the option arrives.
-      const reason = { script: /line 1/, bundle: /\.js/, program: /line 1/, command: /--set language cannot/ }[kind];
+      const reason = { script: /line 1/, bundle: /\.js/, program: /--pipe can only/, command: /--set language cannot/ }[
+        kind
+      ];
       expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
     });
   });

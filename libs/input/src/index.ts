@@ -8,7 +8,7 @@ export type { FormatOptions } from './core/table-dialect.js';
 export { formatExactJson, hasExactNumber, parseExactJson, parseTypedValue, toPlainJson } from './exact-json.js';
 export { ExactText, withExactItems, withTypedParams } from './exact-items.js';
 export { toFileAttributes } from './file-attributes.js';
-export { type Axis, type Grid, describeGrid, formatGridItems, parseGrid } from './grid.js';
+export { type Axis, type Grid, describeGrid, formatGridItems, parseGrid } from './grid/grid.js';
 export { InputError } from './input-error.js';
 export { peek } from './peek.js';
 export { type InputFile, type ItemLines, type ReadOptions, readItems } from './read-items.js';

@@ -1,4 +1,4 @@
-import { formatDecimal } from './core/decimal.js';
+import { formatDecimal } from '../core/decimal.js';
 
 /** Values of a grid that are created on demand: a range, or a single value. */
 export interface Sequence {

@@ -1,7 +1,7 @@
-import { getJsonType } from './core/json-type.js';
-import { formatExactJson, parseTypedValue } from './exact-json.js';
+import { getJsonType } from '../core/json-type.js';
+import { formatExactJson, parseTypedValue } from '../exact-json.js';
 import { type Sequence, looksLikeRange, parseRange } from './grid-range.js';
-import { InputError } from './input-error.js';
+import { InputError } from '../input-error.js';
 
 /** The names of a grid with their values, each as `NAME=VALUES` or as an object. */
 export type Grid = readonly (string | { readonly name: string; readonly values: readonly unknown[] })[];
