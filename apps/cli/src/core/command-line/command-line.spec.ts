@@ -34,6 +34,7 @@ describe('the flags of das run', () => {
 
   it.each([
     'exec run -k',
+    'run',
     'run f.py {} --json',
     'run --input a f.py',
     'run --command -- ls -l',
@@ -105,6 +106,8 @@ describe('the placeholders of a command', () => {
     expect(placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--per-item' })).toBe('cat {}');
     expect(() => placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--pipe' })).toThrow('cannot use {}');
   });
+
+  it('name only lists that exist', () => expect(() => placeItemsInShell('echo {2}', { lists: 0 })).toThrow('one list'));
 
   it('are found outside of quotes', () => expect(['a {.}', "a '{}' {b,c}"].map(hasPlaceholder)).toEqual([true, false]));
 
