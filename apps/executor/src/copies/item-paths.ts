@@ -4,7 +4,7 @@ import { tryOr } from '@das/kernel';
 const pathCharsMax = 4_096;
 
 function parseItem(line: string): unknown {
-  return tryOr(() => JSON.parse(line), line);
+  return tryOr((): unknown => JSON.parse(line), line);
 }
 
 /** The columns of a table and the axes of a grid are the values of an object. */

@@ -55,7 +55,7 @@ export function encodePendingCommit({ raw, ...head }: PendingCommit): SpoolFile 
 
 /** Parses the header of a file in the spool. Returns undefined if another version of this service or another program wrote the file. */
 export function parsePendingCommitHeader(text: string): PendingCommitHeader | undefined {
-  const { success, data } = headSchema.safeParse(tryOr(() => JSON.parse(text), undefined));
+  const { success, data } = headSchema.safeParse(tryOr((): unknown => JSON.parse(text), undefined));
   if (!success) return undefined;
   const { version: _, ...head } = data;
   return head;
