@@ -1,7 +1,6 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { yesOption } from '../safety/confirm-loss.js';
 import type { Bind } from '../../context.js';
-import { addSetupCommand } from '../../setup-commands.js';
 
 /** Defines the group `das cluster`. */
 export function addMaintenanceCommands(program: Command, bound: Bind): void {
@@ -29,6 +28,32 @@ export function addMaintenanceCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('./backup.js')).restore));
   addSetupCommand(cluster, bound);
   addKeyCommands(cluster.command('rotate-keys').description('replace all secrets, or only the keys of gossip'), bound);
+}
+
+function addSetupCommand(cluster: Command, bound: Bind): void {
+  cluster
+    .command('setup')
+    .summary('create the secrets and settings for servers and nodes that you start yourself')
+    .description(
+      'Create the secrets and settings for servers and nodes that you start yourself, for example in containers. A repetition keeps all secrets. See docs/guides/cluster/containers.md and docs/guides/cluster/kubernetes.md.',
+    )
+    .option('--out <dir>', 'folder for the files (default with --nats: nats-server in the home)')
+    .option('--control <hosts>', 'host names of the control nodes, separated by commas')
+    .option('--bus <hosts>', 'host names of the NATS servers, separated by commas (default: bus)')
+    .option('--database <hosts>', 'host names of Postgres and its standbys, separated by commas (default: db)')
+    .addOption(
+      new Option(
+        '--nats',
+        'only print the configuration for a NATS server of your own, with the authority of the home',
+      ).conflicts(['control', 'bus', 'database']),
+    )
+    .addOption(
+      new Option(
+        '--kubernetes <release>',
+        'print the Secrets for this release of the Helm chart, for `kubectl apply --server-side -f -`',
+      ).conflicts(['control', 'bus', 'database', 'nats']),
+    )
+    .action(bound(async () => (await import('../access/setup.js')).setUp));
 }
 
 function addKeyCommands(rotate: Command, bound: Bind): void {
