@@ -186,7 +186,7 @@ export const folders = {
     service: ['credentials', 'http', 'telemetry'],
     telemetry: [],
   },
-  'libs/input': { core: [] },
+  'libs/input': { core: [], grid: ['core'] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {
     ports: [],
