@@ -1,7 +1,7 @@
 // @tier slice
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { dasProgram, until } from '../../harness.js';
+import { until } from '../../harness.js';
 import { faults } from './faults.js';
 import { createCheck, expectNoLoss, runStatement } from './outage.js';
 import { client, listOthers } from './servers.js';
@@ -44,14 +44,7 @@ describe('no acknowledged job is lost', () => {
       await servers.eraseDisk('node-3');
       small.contacts = listOthers('node-3');
       await small.waitForNext();
-      const printed = await servers.site.run('node-2', [
-        process.execPath,
-        dasProgram,
-        'server',
-        'replace',
-        'node-3',
-        '--yes',
-      ]);
+      const printed = await servers.site.dasOn('node-2', 'node', 'replace', 'node-3', '--yes');
       const [, invitation = '', url = ''] = /echo (\S+) \| .*das join (\S+) - --server/.exec(printed) ?? [];
       await servers.site.network.heal();
       await servers.join('node-3', url, invitation);
