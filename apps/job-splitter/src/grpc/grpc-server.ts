@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { type Cancel, getErrorMessage } from '@das/kernel';
 import { type ServiceContext, StartError } from '@das/platform';
-import * as grpc from '@grpc/grpc-js';
+import type * as grpc from '@grpc/grpc-js';
 import * as protoLoader from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { ServerGrpc } from '@nestjs/microservices';
@@ -68,9 +68,9 @@ export class GrpcServer extends ServerGrpc {
     return super.close();
   }
 
-  /** Nest would `require` these two libraries from node_modules, which the package does not have. */
-  protected override loadPackageSynchronously<Library>(name: string): Library {
-    return (name === '@grpc/grpc-js' ? grpc : protoLoader) as Library;
+  /** Nest would `require` the loader from node_modules, which the package does not have. */
+  protected override loadPackageSynchronously<Library>(): Library {
+    return protoLoader as Library;
   }
 
   async #updateHealth(): Promise<void> {

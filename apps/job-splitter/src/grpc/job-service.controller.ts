@@ -59,7 +59,7 @@ export class JobServiceController {
     return toJob(await this.jobs.read(parseValid(jobRef, request, 'the request').id));
   }
 
-  /** Writes to the call as fast as the client reads. Nest would buffer the values of an Observable without limit. */
+  /** Writes to the call as fast as the client reads. With an Observable, Nest would fail the call of a slow client. */
   @ServesGrpc('JobService', 'Stream', api.getOutput)
   async stream(request: unknown, _: unknown, call: Writable): Promise<Observable<never>> {
     const { id, offset: from } = parseValid(streamRequest, request, 'the request');
