@@ -78,7 +78,7 @@ export const executorConfig = z.object({
   ).meta({ topic: 'sandbox' }),
   DAS_SCRIPT_UID_BASE: integerSetting(
     { min: 1_000, max: 2 ** 31 - 2_000, default: 64_000 },
-    'First of 1,000 user IDs for workers. If the node runs as root, each worker gets its own user ID from this range. No other account may use these IDs.',
+    'First of 1,001 user IDs for workers. If the node runs as root, each worker gets its own user ID from this range. No other account may use these IDs.',
   ).meta({ topic: 'sandbox' }),
   DAS_SCRIPT_WRITE_PATHS: folders(
     'Directories of this node that all scripts may read and write without --write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
