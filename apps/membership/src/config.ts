@@ -1,18 +1,12 @@
 import { labelsSetting } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { createSettings, integerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
 
 /** Timings as JSON. They have priority over the profile. */
 const timings = z
   .string()
-  .transform((text, context): unknown => {
-    try {
-      return JSON.parse(text);
-    } catch {
-      context.addIssue({ code: 'custom', message: 'expected JSON' });
-      return z.NEVER;
-    }
-  })
+  .transform((text) => tryOr((): unknown => JSON.parse(text), text))
   .pipe(
     z.partialRecord(z.enum(['probeIntervalMs', 'probePeriodMs', 'probeTimeoutMs', 'suspicionMult']), z.int().min(1)),
   );
@@ -56,7 +50,7 @@ export const membershipConfig = z
       .default('')
       .describe('Label that separates clusters on the same network. Nodes reject messages with another label.'),
     DAS_GOSSIP_KEYRING_FILE: textSetting(
-      'File with the gossip keys (mode 0600): a JSON list of base64 keys, the primary key first, or {"edition", "keys"}. Keys of other nodes never replace it. Default: gossip/<node>.keyring in DAS_HOME, created if missing.',
+      'File with the gossip keys (mode 0600): {"edition": 1, "keys": […]}, with base64 keys, the primary key first. Keys of other nodes never replace it. Default: gossip/<node>.keyring in DAS_HOME, created if missing.',
     ),
     DAS_GOSSIP_TIMINGS: timings.optional().describe('Timings for tests, in which a busy machine can stall a node.'),
     DAS_ROUTE_FILE: textSetting(

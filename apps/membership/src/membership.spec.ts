@@ -213,7 +213,7 @@ describe('the membership service', () => {
   });
 
   it.each([
-    [{ DAS_GOSSIP_TIMINGS: 'slow' }, 'expected JSON'],
+    [{ DAS_GOSSIP_TIMINGS: 'slow' }, 'DAS_GOSSIP_TIMINGS'],
     [{ DAS_GOSSIP_TIMINGS: '{"suspicion":8}' }, 'DAS_GOSSIP_TIMINGS'],
     [{ DAS_GOSSIP_PROFILE: 'moon' }, 'DAS_GOSSIP_PROFILE'],
     [{ DAS_GOSSIP_LABEL: 'Größe' }, 'expected plain ASCII'],

@@ -3,8 +3,7 @@ export interface KeyRing {
   /**
    * Version of the keys. It increases whenever a key is removed or another key becomes the primary key. So the keyring with the higher
    * edition is the newer one.
-   * The first keyring that `das up` creates has edition 1. Edition 0 means that the keys have no version. Such keys come from the cluster
-   * token, or from a plain list that an operator or `serf` wrote.
+   * The first keyring that `das up` creates has edition 1. A key that is derived from the cluster token has edition 0.
    */
   readonly edition: number;
   /** Base64. The first key is the primary key. An empty list disables encryption. */

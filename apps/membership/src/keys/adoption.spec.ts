@@ -100,7 +100,7 @@ describe('newer gossip keys', () => {
     const file = await cluster.keyring('by hand', old.keys);
     await cluster.start(b, { DAS_GOSSIP_KEYRING_FILE: file });
     await cluster.pass(12_000);
-    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual(old.keys);
+    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({ edition: 0, keys: old.keys });
     expect(await cluster.states(b)).toEqual({ [b]: 'alive' });
     expect(cluster.lines).toContainEqual(expect.stringMatching(/^node-b: node node-a has newer gossip keys .*by hand/));
     await allHave(fresh, a);

@@ -1,7 +1,7 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { keyEditionMax } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, tryOr } from '@das/kernel';
 import { ConfigError, replaceFile } from '@das/platform';
 import { z } from 'zod';
 import { membershipLimits } from '../limits.js';
@@ -19,7 +19,6 @@ const ringSchema = z.strictObject({ edition: z.number().int().min(0).max(keyEdit
 /**
  * The file with the gossip keys. Only its owner can read it. It contains `{"edition": 3, "keys": [...]}`, with the keys in base64 and the
  * primary key first.
- * A plain list, the format of `serf`, is read as edition 0.
  */
 export class KeyringFile {
   /**
@@ -61,18 +60,14 @@ export class KeyringFile {
   }
 
   #parse(text: string): KeyRing {
-    let value: unknown;
-    try {
-      value = JSON.parse(text);
-    } catch {
-      throw this.#createError('is not JSON; expected a list of base64 keys');
-    }
-    const ring = ringSchema.safeParse(Array.isArray(value) ? { edition: 0, keys: value } : value);
+    const value = tryOr((): unknown => JSON.parse(text), undefined);
+    if (value === undefined) throw this.#createError('is not JSON');
+    const ring = ringSchema.safeParse(value);
     if (ring.success) return ring.data;
     const [issue] = ring.error.issues;
     const at = issue?.path[0] === 'keys' ? issue.path[1] : undefined;
     const position = at === undefined ? '' : `key ${Number(at) + 1}: `;
-    throw this.#createError(`is invalid: ${position}${issue?.message ?? 'expected a list of base64 keys'}`);
+    throw this.#createError(`is invalid: ${position}${issue?.message}`);
   }
 
   /** Returns an error about the file. Its message never contains the content of the file. */

@@ -20,6 +20,7 @@ describe('the gossip keys', () => {
   const startWith = async (node: typeof a, keys: readonly string[]): Promise<void> => {
     await cluster.start(node, { DAS_GOSSIP_KEYRING_FILE: await cluster.keyring(`${node}.keyring`, keys) });
   };
+  const formatRing = (...keys: string[]): string => JSON.stringify({ edition: 0, keys });
   const readKeyring = async (file: string): Promise<unknown> => JSON.parse(await readFile(file, 'utf8')) as unknown;
   const meet = (one: typeof a, other: typeof a, withinMs = 3_000) =>
     cluster.until(async () => (await cluster.states(one))[other] === 'alive', withinMs);
@@ -47,7 +48,7 @@ describe('the gossip keys', () => {
   it('are read from an existing keyring file', async () => {
     const home = join(cluster.home(a), 'gossip');
     await mkdir(home, { recursive: true });
-    await writeFile(join(home, `${a}.keyring`), JSON.stringify([first]), { mode: 0o600 });
+    await writeFile(join(home, `${a}.keyring`), formatRing(first), { mode: 0o600 });
     await cluster.start(a);
     expect((await cluster.keys(a, 'list')).keys).toEqual([
       { fingerprint: toKeyFingerprint(first), bytes: 32, primary: true },
@@ -75,15 +76,10 @@ describe('the gossip keys', () => {
   });
 
   it.each([
-    ['other users can read the file', 0o644, JSON.stringify([first]), 'can be read by other users (mode 644)'],
+    ['other users can read the file', 0o644, formatRing(first), 'can be read by other users (mode 644)'],
     ['the file is not JSON', 0o600, 'secret', 'is not JSON'],
-    ['the file contains no key', 0o600, '[]', 'is invalid'],
-    [
-      'a key has an invalid size',
-      0o600,
-      JSON.stringify([first, 'c2hvcnQ=']),
-      'key 2: expected base64 of 16, 24 or 32 bytes',
-    ],
+    ['the file contains no key', 0o600, formatRing(), 'is invalid'],
+    ['a key has an invalid size', 0o600, formatRing(first, 'c2hvcnQ='), 'key 2: expected base64 of 16, 24 or 32 bytes'],
     ['the file has no edition', 0o600, JSON.stringify({ keys: [first] }), 'is invalid'],
     ['the file is too large', 0o600, ' '.repeat(20_000), 'is larger than'],
   ])('are rejected if %s, and do not appear in the error', async (_reason, mode, content, words) => {
@@ -131,7 +127,7 @@ describe('the gossip keys', () => {
       outcome: 'refused',
       reason: expect.stringContaining('not a key'),
     });
-    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual([first]);
+    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ edition: 0, keys: [first] });
   });
 
   it('are not changed in memory if the file cannot be written', async () => {

@@ -36,16 +36,16 @@ describe('ensureKeyrings', () => {
 
   it('keeps existing keyrings, and copies the newest one for an additional node', async () => {
     await ensureKeyrings(home, ['a']);
-    const [listed, old, newest] = [[key(1)], { edition: 2, keys: [key(2)] }, { edition: 5, keys: [key(3)] }];
-    for (const [node, ring] of Object.entries({ a: listed, b: old, c: newest })) keep(node, ring);
+    const [derived, old, newest] = [0, 2, 5].map((edition) => ({ edition, keys: [key(edition)] }));
+    for (const [node, ring] of Object.entries({ a: derived, b: old, c: newest })) keep(node, ring);
     await ensureKeyrings(home, ['a', 'b', 'c', 'd']);
-    expect(['a', 'b', 'c', 'd'].map(readKeyring)).toEqual([listed, old, newest, newest]);
+    expect(['a', 'b', 'c', 'd'].map(readKeyring)).toEqual([derived, old, newest, newest]);
   });
 
   it.each([
     '',
-    '["rotated"]',
-    '[]',
+    '{"edition":1,"keys":["c2hvcnQ="]}',
+    '{"edition":1,"keys":[]}',
     'null',
     '{"edition":1}',
     '{"edition":"1","keys":["AQEBAQEBAQEBAQEBAQEBAQ=="]}',

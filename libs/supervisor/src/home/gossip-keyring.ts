@@ -1,17 +1,17 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreMissing } from '@das/kernel';
+import { ignoreMissing, tryOr } from '@das/kernel';
 import { createRandomKey, replaceFile } from '@das/platform/basics';
+import { z } from 'zod';
 
 const keyBytes = 32;
 
 /** Default path of a node's gossip keyring. */
 export const getKeyringFile = (home: string, node: string): string => join(home, 'gossip', `${node}.keyring`);
 
-interface StoredKeyring {
-  readonly edition: number;
-  readonly keys: readonly string[];
-}
+const keySchema = z.base64().refine((key) => [16, 24, 32].includes(Buffer.byteLength(key, 'base64')));
+const ringSchema = z.object({ edition: z.int(), keys: z.array(keySchema).min(1).readonly() });
+type StoredKeyring = z.infer<typeof ringSchema>;
 
 /**
  * Creates the missing keyrings of the nodes, `<home>/gossip/<node>.keyring` (0600). If a keyring already exists, the new ones are copies of
@@ -51,28 +51,9 @@ const writeRing = (path: string, ring: StoredKeyring): Promise<void> =>
 async function readRing(path: string): Promise<StoredKeyring | undefined> {
   const text = await readFile(path, 'utf8').catch(ignoreMissing);
   if (text === undefined) return undefined;
-  const ring = parseRing(text);
+  const ring = tryOr(() => ringSchema.parse(JSON.parse(text)), undefined);
   // The message must not contain the content of the file, because the content is secret.
   if (ring === undefined)
     throw new Error(`${path} is not a valid keyring; restore it, or delete it to copy the keys of the other nodes`);
   return ring;
 }
-
-/** Parses a keyring. Also accepts a plain list of keys, which is the format of `serf`. Such a keyring has edition 0. */
-function parseRing(text: string): StoredKeyring | undefined {
-  try {
-    const value = JSON.parse(text) as Partial<StoredKeyring> | readonly string[] | null;
-    const { edition, keys } = Array.isArray(value)
-      ? { edition: 0, keys: value }
-      : ((value ?? {}) as Partial<StoredKeyring>);
-    const isValid = Number.isSafeInteger(edition) && Array.isArray(keys) && keys.length > 0 && keys.every(isKey);
-    return isValid ? { edition: edition ?? 0, keys } : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-const isKey = (key: unknown): boolean => {
-  const bytes = typeof key === 'string' ? Buffer.from(key, 'base64') : undefined;
-  return bytes !== undefined && [16, 24, 32].includes(bytes.length) && bytes.toString('base64') === key;
-};
