@@ -14,7 +14,8 @@ import { cancelJob, claimTerm, createJob, jobDefaults, loadParts, savePlan } fro
 import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
 import { formatPartId } from '../libs/contracts/dist/index.js';
 import { parseJobId, parseNodeId } from '../libs/kernel/dist/index.js';
-import { MemoryEventLog, TypedServiceBus, connectNats } from '../libs/messaging/dist/index.js';
+import { TypedServiceBus, connectNats } from '../libs/messaging/dist/index.js';
+import { MemoryEventLog } from '../libs/messaging/dist/testing/index.js';
 import { SystemClock, createId, startService } from '../libs/platform/dist/index.js';
 import { ServerReaper, startNatsServer, startPostgres } from '../libs/supervisor/dist/index.js';
 import { median } from './lib/cluster.mjs';

@@ -15,6 +15,9 @@ const job = {
 } as unknown as JobView;
 
 describe('das job', () => {
+  it('does not claim that a retry ran all items', () =>
+    expect(formatOutcome({ ...job, state: 'succeeded', retryOf: job.id })[0]).toMatch(/did not have to run$/));
+
   it('prints the limits that the user set, with the names of the options', () => {
     const limits = { memoryBytes: 512 * 2 ** 20, cpuMs: 60_000, processes: 64 };
     expect(formatJob({ ...job, limits })).toContain('limits      memory 512 MiB, cpu-time 1 min 00 s, processes 64');

@@ -27,7 +27,8 @@ export function formatOutcome(job: JobView): string[] {
       ...formatSandboxWarning(job),
     ];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
-  const items = hasItems(job) ? `: ${formatCount(committed, 'item')}${lost}` : '';
+  const kept = job.retryOf === undefined ? '' : ', including any that the retry did not have to run';
+  const items = hasItems(job) ? `: ${formatCount(committed, 'item')}${lost}${kept}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatHookFailure(job), ...formatSandboxWarning(job)];
 }
 

@@ -12,10 +12,11 @@ const foldersShownMax = 3;
 
 /** Returns the notes about the folders that a node can reach, and the variables that it lacks. */
 export function listCopyNotes({ node, workFolders, secretVariables }: CopyStart, home: string): string[] {
-  const folders = workFolders.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
-  const more = workFolders.length > foldersShownMax ? ` and ${workFolders.length - foldersShownMax} more` : '';
+  const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
+  const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
+  const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
   const writes = folders.length === 0 ? '' : `, and read and write ${folders.join(', ')}${more}`;
-  const start = `${node} runs items on a copy. It can read your software${writes}.`;
+  const start = `${node} runs items on a copy: it fetches the files that they read, and returns those that they write. It can read your software${writes}.`;
   const [secret] = secretVariables;
   if (secret === undefined) return [start];
   const names = secretVariables.join(', ');
