@@ -7,14 +7,14 @@ import { clusterForTests, shared, writeFiles } from './harness.js';
 
 /** Valid command lines. Each has its expected output, and a text that its progress messages must contain. */
 const accepted = [
-  ['das run up.sh --pipe --input g*.txt', 'ONE\nTWO\nTHREE\n', '3 items: lines of 3 files'],
+  ['das run up.sh --line-by-line --input g*.txt', 'ONE\nTWO\nTHREE\n', '3 items: lines of 3 files'],
   ['das run echo.py --input g*.txt', '"one"\n"two"\n"three"\n', '3 items: lines of 3 files'],
   [`das run --input 'g*.txt' echo.js`, '"one"\n"two"\n"three"\n', '3 items: lines of 3 files'],
   [`printf 'a\\nb\\n' | das run --command 'tr a-z A-Z'`, 'A\nB\n', '2 items: lines of standard input'],
   [`das run --command "echo '{}' {}" --range 0:1`, '{} 0\n', 'note: {} in line 1 is not replaced'],
   ['das run echo.py --range 0:1 --node node-1,node-9', '0\n', 'note: skipped: no node has name=node-9'],
   ['das exec --node node-1,node-9 -- echo {}', '{}\n', 'note: skipped: no node has name=node-9'],
-  ['das run up.sh --pipe --json --input g1.txt', '"ONE"\n', '"input":"lines of g1.txt"'],
+  ['das run up.sh --line-by-line --json --input g1.txt', '"ONE"\n', '"input":"lines of g1.txt"'],
   ['seq 3 | das run echo.py', '1\n2\n3\n', '3 items: JSON lines of standard input'],
   ['das run echo.py --input records', '{"n":1}\n{"n":9007199254740993}\n', '2 items: JSON lines of records'],
   ['das run echo.js --input records.gz', '{"n":1}\n{"n":"9007199254740993"}\n', 'JSON lines of records.gz'],
@@ -31,7 +31,7 @@ const accepted = [
     'lines of g1.txt',
   ],
   [`echo '101;5.5' | das run echo.py --header off --delimiter ';'`, '["101","5.5"]\n', 'rows of standard input'],
-  [`printf 'abc\\n' | das run filter.py --pipe`, 'cba\n', '1 item'],
+  [`printf 'abc\\n' | das run filter.py --line-by-line`, 'cba\n', '1 item'],
   ['das run argument.py ::: a b', 'a\nb\n', 'runs as a program'],
 ] as const;
 

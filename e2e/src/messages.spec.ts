@@ -74,7 +74,7 @@ it('shows a limited part of much standard error, and none of the standard output
   for (const hidden of ['plain', '\u001b']) expect(stderr).not.toContain(hidden);
 });
 
-it.each(['double.R {}', 'double.pl --pipe', 'double.awk --pipe'])(
+it.each(['double.R {}', 'double.pl --line-by-line', 'double.awk --line-by-line'])(
   'runs a program without #! in its interpreter: %s',
   async (words) =>
     expect(await das('run', ...words.split(' '), '--range', '1:3')).toMatchObject({ code: 0, stdout: '2\n4\n' }),

@@ -43,7 +43,7 @@ const shellText = 'echo new > made.txt; cat';
 const kinds = {
   script: ['job.py'],
   bundle: ['folder'],
-  program: ['program.sh', '--pipe'],
+  program: ['program.sh', '--line-by-line'],
   command: ['--command', shellText],
 };
 type Kind = keyof typeof kinds;
@@ -181,7 +181,7 @@ const others = [
   '--command',
   '--set language',
   '--dry-run',
-  '--pipe',
+  '--line-by-line',
   '--sample',
   '--detach',
   '--output',
@@ -240,9 +240,12 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
     it('gets or refuses --set language', async () => {
       const { code: exitCode, err } = await run('--detach', '--set', 'language=javascript');
       // The code is no JavaScript, so the cluster refuses it if the option arrives.
-      const reason = { script: /line 1/, bundle: /\.js/, program: /--pipe can only/, command: /--set language cannot/ }[
-        kind
-      ];
+      const reason = {
+        script: /line 1/,
+        bundle: /\.js/,
+        program: /--line-by-line can only/,
+        command: /--set language cannot/,
+      }[kind];
       expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
     });
   });

@@ -74,6 +74,7 @@ const habits = [
   ['-0 cat < <(find in -type f -print0)', '--files - --', '--files - -- cat < <(find in -type f -print0)'],
   [`"sh -c 'echo {}'" ::: a`, `sh -c 'echo "$1"' sh {}`, String.raw`"sh -c 'echo \"\$1\"' sh {}" ::: a`],
   ["--quote echo 'a  b' ::: c", '--command -- PROGRAM', "--command -- echo 'a  b' ::: c"],
+  ['--pipe tr 1 x < a.txt', 'use --line-by-line', '--line-by-line tr 1 x < a.txt'],
   ['echo ::: --json', 'put -- before the command', '-- echo ::: --json'],
 ] as const;
 
@@ -160,7 +161,7 @@ describe('no item is run as shell text', () => {
 describe('das run', () => {
   it.each([
     ["das run 'echo hi; ls in; cat'", 'hi\nx.csv\n'],
-    ['seq 8 11 | das run --pipe tr 0-9 a-j', 'i\nj\nba\nbb\n'],
+    ['seq 8 11 | das run --line-by-line tr 0-9 a-j', 'i\nj\nba\nbb\n'],
     ['das run --sample 2 echo ::: a b c', 'a\nb\n'],
     ["echo 'def map(x): return x' > f.py; das run f.py ::: 1 2.5 ::: 1.10", '[1,"1.10"]\n[2.5,"1.10"]\n'],
     ['das run --dry-run touch ::: new; ls new', /^touch new\n# 1 item\n# nodes: node-1 \(4 slots\), node-2 /],

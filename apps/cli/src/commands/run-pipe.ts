@@ -12,6 +12,8 @@ type PipeContext = Context<FormatFlags & ResultsOptions> & { readonly mode: Pick
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
+/** Maximum length of an item in the report of its failure. */
+const shownCharsMax = 200;
 
 /**
  * Feeds an open job from standard input, and prints its results while they arrive. Resolves when the job has ended, like
@@ -125,7 +127,7 @@ class Pipe {
     io.err(
       options.json === true
         ? JSON.stringify({ event: 'failure', item, error })
-        : `item ${item} failed: ${error?.message}`,
+        : `item ${item} failed: ${error?.message}\n  item: ${this.#window.getItem(item).slice(0, shownCharsMax)}`,
     );
   }
 }

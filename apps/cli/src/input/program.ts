@@ -35,7 +35,7 @@ export interface CommandOptions extends CodeOptions, PlacementOptions {
   /** The value of `--command`: a shell command, or true if the other arguments are a program and its arguments. */
   readonly command?: string | true;
   readonly language?: string;
-  readonly pipe?: boolean;
+  readonly lineByLine?: boolean;
 }
 
 /**
@@ -180,7 +180,9 @@ export function checkScriptArguments(script: string, more: readonly string[], op
 
 /** Returns the name of the first given option that is valid only for commands. */
 const findCommandOption = (options: CommandOptions): string | undefined =>
-  options.pipe === true ? '--pipe' : commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
+  options.lineByLine === true
+    ? '--line-by-line'
+    : commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
 
 const hasShebang = (bytes: Buffer): boolean => bytes.toString('latin1', 0, 2) === '#!';
 

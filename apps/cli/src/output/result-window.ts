@@ -46,6 +46,11 @@ export class ResultWindow {
     this.#chars += item.length;
   }
 
+  /** Returns the JSON text of an item whose result is not printed yet. */
+  getItem(item: number): string {
+    return this.#items.get(item) ?? '';
+  }
+
   /** Records the outcome that `line` describes, and returns the text that can be printed now. */
   take(line: string, { item, result }: Outcome): string {
     if (this.form === 'labelled') return (this.#remove(this.#items, item), `${line}\n`);

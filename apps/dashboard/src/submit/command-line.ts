@@ -31,9 +31,9 @@ function toRunWords(draft: Draft, hasNewFiles: boolean): [string[], string[]] {
   const rest = command.words.length === 0 ? [] : ['--', ...command.words];
   if (command.run === 'file') {
     // `das run` appends the item to the arguments of a program, unless they have a placeholder.
-    const pipe = command.words.some((word) => /\{[^{}]*\}/.test(word)) ? [] : ['--pipe'];
+    const stdin = command.words.some((word) => /\{[^{}]*\}/.test(word)) ? [] : ['--line-by-line'];
     return [
-      ['run', ...include, ...pipe],
+      ['run', ...include, ...stdin],
       ['--', `./${filename}`, ...command.words],
     ];
   }

@@ -94,6 +94,7 @@ export class AttemptRun {
       hideSecrets: (failure) => this.#environment.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
+      findItemText: (item) => (spec.command === undefined || this.#hasFiles ? undefined : this.#pages?.findText(item)),
       readLimitHits: () => this.#stopper.readLimitHits(),
       readFetchedBytes: () => this.#environment.copy?.fetchedBytes,
       onLimitReached: (limit) => this.#stopper.stop(limit),

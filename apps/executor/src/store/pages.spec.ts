@@ -21,3 +21,9 @@ describe('the items of a part', () => {
     await expect(pages.next()).rejects.toThrow('asked without need');
   });
 });
+
+it('the pages of a part know the text of an item, also after the worker has read it', async () => {
+  const pages = new ItemPages(away, { ...part, lines: '"a\\nb"\n{"1":"c"}\n' }, new AbortController().signal);
+  expect([(await pages.next())?.count, await pages.next()]).toEqual([2, undefined]);
+  expect([2, 3, 4, 5].map((item) => pages.findText(item))).toEqual([undefined, 'a\nb', '{"1":"c"}', undefined]);
+});

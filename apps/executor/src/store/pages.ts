@@ -1,11 +1,17 @@
 import type { StoreClient } from '@das/store-client';
 import { type Assignment, Fault, type OutputKind, type OutputRow, readItems, readOutput } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import type { Page, Pages } from '@das/workers';
+
+/** Number of pages whose items {@link ItemPages.findText} knows. A worker reads only a little ahead. */
+const recentPagesMax = 3;
+const textBytesMax = 200;
 
 /** The items of a map part, page by page. The first page can be fetched in advance. */
 export class ItemPages {
   #at: number;
   #first: Promise<Page | undefined> | undefined;
+  #recent: Array<Page & { readonly from: number }> = [];
 
   constructor(
     private readonly store: StoreClient,
@@ -14,8 +20,7 @@ export class ItemPages {
   ) {
     this.#at = part.from;
     if (part.lines === undefined) return;
-    this.#first = Promise.resolve({ count: part.to - part.from, source: 0, raw: Buffer.from(part.lines) });
-    this.#at = part.to;
+    this.#first = Promise.resolve(this.#advance(part.to, Buffer.from(part.lines)));
   }
 
   /** Fetches the first page in advance. If that fails, {@link next} throws the error. */
@@ -49,8 +54,22 @@ export class ItemPages {
     if (from >= to) return undefined;
     const { body, raw } = await this.store.askUntilReply(readItems, { job, generation, from, to }, this.signal);
     if (body.to <= from) throw new Fault('NOT_FOUND', `items ${from} to ${to - 1} are not stored`);
-    this.#at = body.to;
-    return { count: body.to - from, source: 0, raw };
+    return this.#advance(body.to, raw);
+  }
+
+  #advance(to: number, raw: Uint8Array): Page {
+    const page = { count: to - this.#at, source: 0, raw };
+    this.#recent = [...this.#recent, { ...page, from: this.#at }].slice(-recentPagesMax);
+    this.#at = to;
+    return page;
+  }
+
+  /** Returns the beginning of a recent item, as a command gets it. A worker that was killed cannot report it. */
+  findText(item: number): string | undefined {
+    const page = this.#recent.find(({ from, count }) => item >= from && item < from + count);
+    const json = page && new TextDecoder().decode(page.raw).split('\n')[item - page.from];
+    const text = json?.startsWith('"') ? tryOr(() => JSON.parse(json) as string, json) : json;
+    return text && Buffer.from(text).toString('utf8', 0, textBytesMax);
   }
 }
 

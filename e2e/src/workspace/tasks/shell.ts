@@ -46,7 +46,7 @@ const runCompiledProgram: Task = {
   title: 'a compiled program is the script, and reads the items as lines',
   setup: 'cp /usr/bin/tr translate',
   serial: 'seq 8 11 | ./translate 0-9 a-j',
-  das: 'das run --pipe --range 8..11 ./translate 0-9 a-j',
+  das: 'das run --line-by-line --range 8..11 ./translate 0-9 a-j',
   prints: /^i\nj\nba\nbb\n$/,
 };
 

@@ -5,7 +5,11 @@ import { findProgram, listBrewFolders, listProgramFolders } from './find-program
 import { type System, formatInstallCommand } from './programs.js';
 
 const debian = 'ID=debian\nVERSION_CODENAME=bookworm';
-const conda = '-y -p ~/.local/share/das/programs --override-channels -c conda-forge nats-server postgresql';
+const bin = '~/.local/share/das/programs/bin';
+const postgres = `-y -p ~/.local/share/das/programs --override-channels -c conda-forge postgresql && mkdir -p ${bin}`;
+const unpack = `(cd "$(mktemp -d)" && apt-get download nats-server && dpkg -x ./*.deb . && cp usr/sbin/nats-server ${bin})`;
+const conda = `${postgres} && ${unpack}`;
+const byHand = `micromamba create ${postgres}  # then copy nats-server from https://github.com/nats-io/nats-server/releases to ${bin}`;
 const user: System = { release: debian, isRoot: false, installers: ['sudo'], hasCondaPrefix: false };
 
 describe('formatInstallCommand', () => {
@@ -17,11 +21,14 @@ describe('formatInstallCommand', () => {
     [{ installers: ['conda', 'sudo'] }, `conda create ${conda}`],
     [{ installers: ['mamba'], hasCondaPrefix: true }, `mamba install ${conda}`],
     [{ installers: [] }, `micromamba create ${conda}`],
-    [{ release: 'ID=linuxmint\nID_LIKE="ubuntu debian"\nUBUNTU_CODENAME=jammy' }, `micromamba create ${conda}`],
-    [{ release: 'ID="rocky"\nID_LIKE="rhel centos fedora"' }, `micromamba create ${conda}`],
+    [{ release: 'ID=linuxmint\nID_LIKE="ubuntu debian"\nUBUNTU_CODENAME=jammy' }, byHand],
+    [{ release: 'ID="rocky"\nID_LIKE="rhel centos fedora"' }, byHand],
   ])('installs the servers on %j', (system, command) => {
     expect(formatInstallCommand(['nats-server', 'Postgres'], { ...user, ...system })).toBe(command);
   });
+
+  it('needs no conda for nats-server alone', () =>
+    expect(formatInstallCommand(['nats-server'], { ...user, installers: [] })).toBe(`mkdir -p ${bin} && ${unpack}`));
 
   it('uses the packages of an old Ubuntu if nats-server is not needed', () => {
     const release = 'ID=ubuntu\nVERSION_CODENAME=jammy';

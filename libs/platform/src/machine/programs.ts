@@ -1,6 +1,6 @@
-/** The programs that a node uses, with the name of their package for each package manager. */
+/** The programs that a node uses, with the name of their package for each package manager. Not every copy of conda-forge has nats-server. */
 export const programs = {
-  'nats-server': { apt: 'nats-server', dnf: 'nats-server', brew: 'nats-server', conda: 'nats-server' },
+  'nats-server': { apt: 'nats-server', dnf: 'nats-server', brew: 'nats-server', conda: '' },
   Postgres: { apt: 'postgresql', dnf: 'postgresql-server', brew: 'postgresql@17', conda: 'postgresql' },
   Python: { apt: 'python3', dnf: 'python3', brew: 'python3', conda: 'python' },
   bubblewrap: { apt: 'bubblewrap', dnf: 'bubblewrap', brew: 'bubblewrap', conda: 'bubblewrap' },
@@ -37,20 +37,28 @@ const withoutNats = /^\w+_CODENAME="?(?:buster|bullseye|bionic|focal|jammy)\b/m;
  */
 export function formatInstallCommand(missing: readonly Program[], system: System): string {
   const list = (manager: keyof (typeof programs)[Program]): string =>
-    missing.map((name) => programs[name][manager]).join(' ');
+    missing.flatMap((name) => programs[name][manager] || []).join(' ');
+  const isDebian = /^ID(?:_LIKE)?=.*\b(?:debian|ubuntu)\b/m.test(system.release);
+  const hasAptPackages = isDebian && !(missing.includes('nats-server') && withoutNats.test(system.release));
   const conda = findConda(system);
   if (!system.isRoot && conda === undefined && system.installers.includes('brew'))
     return `brew install ${list('brew')}`;
   if (system.isRoot || (conda === undefined && system.installers.includes('sudo'))) {
     const sudo = system.isRoot ? '' : 'sudo ';
-    const isTooOld = missing.includes('nats-server') && withoutNats.test(system.release);
-    if (/^ID(?:_LIKE)?=.*\b(?:debian|ubuntu)\b/m.test(system.release) && !isTooOld)
-      return `${sudo}apt-get update && ${sudo}apt-get install -y ${list('apt')}`;
+    if (hasAptPackages) return `${sudo}apt-get update && ${sudo}apt-get install -y ${list('apt')}`;
     if (/^ID="?fedora\b/m.test(system.release)) return `${sudo}dnf install -y ${list('dnf')}`;
   }
   // `create` would delete the programs of an earlier command.
   const verb = system.hasCondaPrefix ? 'install' : 'create';
-  return formatCondaCommand(system, verb, condaPrefix, list('conda'));
+  const command = formatCondaCommand(system, verb, condaPrefix, list('conda'));
+  if (!missing.includes('nats-server')) return command;
+  const bin = `~/${condaPrefix}/bin`;
+  const nats = hasAptPackages
+    ? ` && (cd "$(mktemp -d)" && apt-get download nats-server && dpkg -x ./*.deb . && cp usr/sbin/nats-server ${bin})`
+    : `  # then copy nats-server from https://github.com/nats-io/nats-server/releases to ${bin}`;
+  // If the environment is needed later, conda refuses a folder that it has not created.
+  const needsConda = missing.length > 1 || (conda !== undefined && !system.hasCondaPrefix);
+  return `${needsConda ? `${command.trim()} && ` : ''}mkdir -p ${bin}${nats}`;
 }
 
 /** Returns the shell command that installs one major version of Postgres. Unlike most systems, conda-forge keeps all versions. */

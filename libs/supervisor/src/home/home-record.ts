@@ -1,9 +1,9 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { invitedRoleSchema, savedOptionsSchema } from '@das/contracts';
 import { type CredentialError, replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
-import { HomeAccessError } from './home-access.js';
+import { HomeAccessError, isMissing, isOwnHome } from './home-access.js';
 
 const portSchema = z.number().int().min(1).max(65_535);
 
@@ -48,8 +48,8 @@ const getRecordFile = (home: string): string => join(home, 'home.json');
 const accessibleByOthers = 0o077;
 
 /**
- * Reads the settings in `<home>/home.json`. Returns an empty record if the file is missing or damaged.
- * @throws HomeAccessError if the file has saved settings, and permissions that {@link updateHomeRecord} never gives it. It may then come
+ * Reads the settings in `<home>/home.json`. Returns an empty record if the file is missing.
+ * @throws HomeAccessError if the file is damaged. Also if it has saved settings, and permissions that {@link updateHomeRecord} never gives it. It may then come
  * from a cloned repository, and settings can name programs or disable the sandbox.
  */
 export async function readHomeRecord(home: string): Promise<HomeRecord> {
@@ -65,8 +65,12 @@ export async function readHomeRecord(home: string): Promise<HomeRecord> {
 async function parseRecord(file: string): Promise<HomeRecord> {
   try {
     return homeRecordSchema.parse(JSON.parse(await readFile(file, 'utf8')));
-  } catch {
-    return { restPorts: {} };
+  } catch (thrown) {
+    if (isMissing(thrown) || !isOwnHome(dirname(file))) return { restPorts: {} };
+    // Without its settings, a cluster could start with another database, or with a weaker sandbox. A parser's message can quote a password.
+    throw new HomeAccessError(`${file} is damaged or cannot be read`, {
+      hint: 'correct it; or delete the file, which forgets the saved settings, the ports and a joined cluster',
+    });
   }
 }
 

@@ -11,6 +11,7 @@ import {
 } from '@das/supervisor';
 import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
+import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
 import { warnOfNoexec } from '../../output/cluster/noexec-warning.js';
 import { warnOfWeakSandboxes } from '../../output/cluster/sandbox-warnings.js';
@@ -64,6 +65,8 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
 async function ensureCluster(context: Context, home: string): Promise<void> {
   if (await waitForRunningCluster(context, home)) return;
   const saved = await withSavedSettings(context);
+  // The background process writes its warnings only to its log.
+  for (const warning of describeUnknownSettings(saved.io.env)) context.note(warning);
   await prepareMachine(saved.io, 'up');
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;

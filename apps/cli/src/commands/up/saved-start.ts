@@ -36,7 +36,8 @@ export async function recallStart<Options extends StartOptions>(
   if (options.reset === true && options.supervised !== true && command === 'up') await confirmReset(context, home);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
   const ignored = describeIgnoredBind(io.env, options.bind ?? saved?.options.bind);
-  for (const warning of [...describeUnknownSettings(io.env), ...ignored]) io.err(`warning: ${warning}`);
+  for (const warning of [...describeUnknownSettings({ ...saved?.settings, ...io.env }), ...ignored])
+    io.err(`warning: ${warning}`);
   if (saved === undefined) return context;
   const recalled = listRecalled(saved, { options, settings: io.env });
   if (recalled.length > 0)

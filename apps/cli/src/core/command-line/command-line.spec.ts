@@ -30,6 +30,7 @@ describe('the flags of das run', () => {
     'run --command wc_-l | ::: a',
     'run | echo ::: -o -q',
     'run | echo :::: list',
+    'run -q | a;b {} ::: c;d',
   ])('end at the bar: %s', (line) => expect(mark(line.replace('| ', ''))).toEqual(split(line.replace('|', '--'))));
 
   it.each([
@@ -49,8 +50,9 @@ describe('the flags of das run', () => {
     ['run rm ::: a --dry-run', '--dry-run must come before'],
     ['run rm_{} --dry-run', '--dry-run must come before'],
     ['run f.py ::: a -o x', '-o must come before'],
+    ['run -q perl -e print_1; ::: a', '-q means --quiet'],
     ['run --header : echo', '--colsep is an option of GNU parallel'],
-    ...'--colsep=, -X -n3 -j4 --joblog --bar -S -I -a -0 --tag --plus'
+    ...'--colsep=, -X -n3 -j4 --joblog --bar -S -I -a -0 --tag --plus --pipe'
       .split(' ')
       .map((flag) => [`run ${flag} echo ::: a`, 'is an option of GNU parallel']),
   ])('are refused: %s', (line, reason) => expect(() => mark(line)).toThrow(reason));
@@ -96,15 +98,24 @@ describe('the placeholders of a command', () => {
     expect(placeItemsInShell(text, { lists })).toBe(placed),
   );
 
+  it.each(['', ' ', 'A=1', 'cd x; A="a b" B=2', 'rm \\\n', "cat <<'END'\na\nEND\n"])('are not appended to %j', (text) =>
+    expect(() => placeItemsInShell(text, { lists: 1 })).toThrow('cannot be appended'),
+  );
+
+  it.each(['A=1 dd b=2', "awk 'a;b=1'", 'echo $(a; b=1)', "# it's\nwc <", 'echo \\\\', 'cat <<END\nEND\nwc'])(
+    'are appended to %j',
+    (text) => expect(placeItemsInShell(text, { lists: 1 })).toBe(`${text} {}`),
+  );
+
   it('become one argument for each list', () => {
     expect(placeItemsInWords(['-o', 'x{}y'], { lists: 2 })).toEqual(['-o', 'x{1}', '{2}y']);
     expect(placeItemsInWords(['-o'], { lists: 2 })).toEqual(['-o', '{1}', '{2}']);
   });
 
   it('are not needed if the items go to standard input', () => {
-    expect(placeItemsInShell('cat', { lists: 0, stdinFlag: '--pipe' })).toBe('cat');
+    expect(placeItemsInShell('cat', { lists: 0, stdinFlag: '--line-by-line' })).toBe('cat');
     expect(placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--per-item' })).toBe('cat {}');
-    expect(() => placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--pipe' })).toThrow('cannot use {}');
+    expect(() => placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--line-by-line' })).toThrow('cannot use {}');
   });
 
   it('name only lists that exist', () => expect(() => placeItemsInShell('echo {2}', { lists: 0 })).toThrow('one list'));
@@ -135,4 +146,5 @@ it.each([
   ['echo {a//} {b} {c} {d}', '{"a":"x","b":1.50,"c":null}', "echo . 1.50 '' {d}"],
   [['tool', 'x{}'], '"a b"', "tool 'xa b'"],
   ['wc', '3', 'echo 3 | wc'],
+  ['cd a; wc', '3', 'echo 3 | (cd a; wc)'],
 ])('a preview shows %j for the item %s', (command, item, text) => expect(previewCommand(command, item, 7)).toBe(text));

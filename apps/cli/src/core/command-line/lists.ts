@@ -33,7 +33,9 @@ export function splitLists(typed: readonly string[]): { words: string[]; lists: 
 function checkWord(word: string, isItem: boolean): void {
   if (isSeparator(word) && word !== ':::')
     throw new UsageError(`das run has no ${word}`, {
-      hint: word.endsWith('+') ? linkHint : 'put --input FILE before the command, or write ::: $(cat FILE)',
+      hint: word.endsWith('+')
+        ? linkHint
+        : 'put --input FILE before the command; for several lists without spaces, write ::: $(cat FILE)',
     });
   // Node.js has replaced the bytes already, so the item would name another file.
   if (isItem && word.includes('\uFFFD'))

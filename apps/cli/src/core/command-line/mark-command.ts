@@ -1,8 +1,8 @@
 /* Finds where the flags of `das run` end. The parser takes flags anywhere, so `--` must protect a command and its items. */
 import { UsageError } from '../parse.js';
-import { checkHabit } from './habits.js';
+import { checkHabit, quoteHint } from './habits.js';
 import { isSeparator } from './lists.js';
-import { namesItem } from './placeholders.js';
+import { isPlain, namesItem } from './placeholders.js';
 
 /** Number of values of a flag. */
 export type Arity = 'none' | 'one' | 'optional' | 'many';
@@ -35,7 +35,10 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): re
   const word = args[first] ?? '--';
   if (keepOrder.includes(word)) return markCommand(args.toSpliced(first, 1), vocabulary);
   const hasCommand = args.slice(name, first).some((flag) => toFlag(flag) === '--command');
-  if (!isFlag(word) && !hasCommand && !vocabulary.isScript(word)) return mark(args, first, vocabulary);
+  if (!isFlag(word) && !hasCommand && !vocabulary.isScript(word)) {
+    if (args.slice(name, first).includes('-q')) checkQuiet(args.slice(first));
+    return mark(args, first, vocabulary);
+  }
   for (let at = first; at < args.length && args[at] !== '--'; at = skipFlags(args, at + 1, vocabulary)) {
     const next = args[at] ?? '';
     if (isSeparator(next)) return mark(args, at, vocabulary);
@@ -48,6 +51,15 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): re
     break;
   }
   return args;
+}
+
+/** In GNU parallel, `-q` protects the arguments from the shell. @throws UsageError if that would make a difference. */
+function checkQuiet(words: readonly string[]): void {
+  const end = words.findIndex(isSeparator);
+  if (!words.slice(1, end < 0 ? undefined : end).every(isPlain))
+    throw new UsageError('-q means --quiet, and does not quote the command as in GNU parallel', {
+      hint: `write --quiet; or, ${quoteHint}`,
+    });
 }
 
 /** Returns the position of the next word that is neither a known flag nor its value. */

@@ -10,7 +10,7 @@ export interface ItemUse {
   /** Number of lists after `:::`. Other sources have none, and only their items can have named fields. */
   readonly lists: number;
   /** The flag that sends the items to standard input. Nothing is appended then. */
-  readonly stdinFlag?: '--pipe' | '--per-item' | undefined;
+  readonly stdinFlag?: '--line-by-line' | '--per-item' | undefined;
 }
 
 /** Matches a text in single quotes, a comment, or the shell text between them. */
@@ -23,6 +23,9 @@ const itemPattern = /^(-?\d{1,2})?(\.|\/\/|\/\.|\/|)$/;
 const plusPattern = /^(?!.*,)(?:-?\d*(?:[%#+^].*|\/?\.{2,3}|\/.+)|:[-\d].*)$/;
 /** Matches texts in braces that name no field: `{a,b}`, `{1..3}`, JSON and programs. */
 const codePattern = /^\s|\.\.|[,:;$"=]/;
+
+/** Returns whether a word has no meaning for the shell. */
+export const isPlain = (word: string): boolean => /^(?:\{#\}|[\p{L}\p{N}_@%+=:,./{}-])+$/u.test(word);
 
 /** Returns whether a word contains the item or a part of it. */
 export const namesItem = (word: string): boolean =>
@@ -56,12 +59,21 @@ export function placeItemsInShell(given: string, use: ItemUse): string {
   const text = replaceInShell(given, collect(found, use, ' '), (name) => checkQuoted(name, use));
   if (!needsItem(found, use)) return text;
   const trimmed = text.trimEnd();
-  const last = trimmed.match(segmentPattern)?.at(-1) ?? '';
-  if (/^#|(?<!\\)[;&|(]\s*$/.test(last))
-    throw new UsageError('the item cannot be appended, because the command ends in an operator or a comment', {
+  if (!takesArgument(trimmed))
+    throw new UsageError('the item cannot be appended, because it would not be an argument of a program', {
       hint: 'write {} where the item belongs',
     });
   return `${trimmed} ${translate('', use.lists, ' ')}`;
+}
+
+/** Returns false if a further word would be run as a program, as after an empty `"$TOOL"`, or would be lost or changed. */
+function takesArgument(text: string): boolean {
+  const bare = text.replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|(?<!\S)#[^\n]*/gs, (part) =>
+    part.startsWith('#') ? ';' : '_',
+  );
+  const lacksProgram = /(?:^|[;&|(\n])(?:\s*\w+=[^\s)]*(?!\S))*$/.test(bare);
+  const endsHereDocument = /<<-?\s*['"\\]?(\w+).*\n\t*\1$/s.test(text);
+  return !lacksProgram && !endsHereDocument && !bare.endsWith('\\');
 }
 
 /** Like {@link placeItemsInShell}, for the arguments of a program. @throws UsageError. */
@@ -83,10 +95,13 @@ const collect =
   };
 
 function needsItem([first]: readonly string[], { stdinFlag }: ItemUse): boolean {
-  if (first === undefined || stdinFlag !== '--pipe') return first === undefined && stdinFlag === undefined;
-  throw new UsageError(`with --pipe, the command reads the items from standard input, so it cannot use {${first}}`, {
-    hint: 'omit --pipe',
-  });
+  if (first === undefined || stdinFlag !== '--line-by-line') return first === undefined && stdinFlag === undefined;
+  throw new UsageError(
+    `with --line-by-line, the command reads the items from standard input, so it cannot use {${first}}`,
+    {
+      hint: 'omit --line-by-line',
+    },
+  );
 }
 
 /** Returns a placeholder as the workers know it, or undefined for other text in braces. */

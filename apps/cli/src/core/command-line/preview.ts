@@ -12,12 +12,32 @@ export function previewCommand(command: string | readonly string[], json: string
     isUsed ||= value !== undefined;
     return value;
   };
-  const quote = (value: string | undefined) => (value === undefined ? undefined : formatShellWords([value]));
   const text =
     typeof command === 'string'
-      ? replaceInShell(command, (name) => quote(fill(name)))
-      : formatShellWords(command.map((word) => replaceInWord(word, fill)));
-  return isUsed ? text : `echo ${quote(toText(json))} | ${text}`;
+      ? fillShell(command, fill)
+      : command.map((word) => quote(replaceInWord(word, fill))).join(' ');
+  return isUsed ? text : `echo ${quote(toText(json))} | ${/[;&|\n]/.test(text) ? `(${text})` : text}`;
+}
+
+/** Single quotes protect nothing in double quotes, backticks or a here-document. Such a text gets variables, as it does in a worker. */
+function fillShell(command: string, fill: (name: string) => string | undefined): string {
+  const assignments: string[] = [];
+  const text = replaceInShell(command, (name) => {
+    const value = fill(name);
+    if (value === undefined || quote(value) === value) return value;
+    if (!/["`]|<</.test(command)) return quote(value);
+    const variable = `item${assignments.length + 1}`;
+    assignments.push(`${variable}=${quote(value)}; `);
+    return `\${${variable}+"$${variable}"}`;
+  });
+  return assignments.join('') + text;
+}
+
+/** Returns one word of bash on one line. A terminal would obey or hide control characters, so their bytes are written as numbers. */
+function quote(value: string): string {
+  if (!/[\p{Cc}\p{Bidi_C}]/u.test(value)) return formatShellWords([value]);
+  const toBytes = (sign: string): string => Buffer.from(sign).toString('hex').replaceAll(/../g, '\\x$&');
+  return `$'${value.replaceAll(/[\p{Cc}\p{Bidi_C}'\\]/gu, toBytes)}'`;
 }
 
 function findValue(name: string, json: string): string | undefined {

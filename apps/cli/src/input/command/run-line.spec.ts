@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StubCluster } from '../../testing/stub-cluster.js';
@@ -19,7 +20,7 @@ describe('das run', () => {
     [['echo', '{}'], /the command has no items/],
     [[':::', 'ls'], /no command before :::/],
     [['--range', '0:3', 'echo', ':::', 'a'], /--range and ::: cannot be combined/],
-    [['job.py', '--pipe', ':::', 'a'], /--pipe can only be used with commands/],
+    [['job.py', '--line-by-line', ':::', 'a'], /--line-by-line can only be used with commands/],
   ])('refuses %j before it asks the cluster', async (words, reason) => {
     expect(await run(...words)).toEqual({ code: 2, out: '', err: expect.stringMatching(reason) as string });
     expect(stub.requests).toEqual([]);
@@ -31,6 +32,15 @@ describe('das run', () => {
       out: '1\n2\n3\n',
       err: 'job j-1 succeeded in 1.2 s: 3 items\n',
     }));
+
+  it.each(['printf %s. {}', 'printf %s "{}."', 'x=`printf %s. {}`; printf %s "$x"', 'head -c -1 <<END\n{}.\nEND'])(
+    '--dry-run prints a text that gives bash the unchanged item: %j',
+    async (command) => {
+      const item = 'a  $(echo b) `echo c` \'"\\ \u001b[2J\u202e\n';
+      const { out } = await run('--dry-run', command, ':::', item);
+      expect([out.includes('\u001b'), execFileSync('bash', ['-c', out]).toString()]).toEqual([false, `${item}.`]);
+    },
+  );
 
   it('says that the shell splits a quoted argument', async () =>
     expect((await run('grep', 'a b', ':::', 'c')).err).toContain('the shell splits "a b"'));

@@ -5,6 +5,7 @@ import { createLateFlagError } from '../../core/command-line/mark-command.js';
 import {
   type ItemUse,
   hasPlaceholder,
+  isPlain,
   placeItemsInShell,
   placeItemsInWords,
 } from '../../core/command-line/placeholders.js';
@@ -51,7 +52,7 @@ export function readRunLine(
   const { words, ...paths } = separateScript(before, given);
   const { command } = given;
   if (command !== undefined && lists === undefined) return { words, options: paths };
-  const stdinFlag = given.pipe === true ? '--pipe' : given.perItem === true ? '--per-item' : undefined;
+  const stdinFlag = given.lineByLine === true ? '--line-by-line' : given.perItem === true ? '--per-item' : undefined;
   const itemUse = { lists: lists?.length ?? 0, stdinFlag } as const;
   const options = { ...paths, lists, itemUse };
   if (typeof command === 'string')
@@ -80,9 +81,6 @@ export function readRunLine(
   // With a placeholder, the command gets an empty standard input instead of its only item.
   return { words: [], options: { ...ofCommand, range: '0:1', command: `: {#}; ${text}` } };
 }
-
-/** Returns whether a word has no meaning for the shell. */
-const isPlain = (word: string): boolean => /^(?:\{#\}|[\p{L}\p{N}_@%+=:,./{}-])+$/u.test(word);
 
 /** A command without items runs once, unless it shows that the user has meant to give some. */
 function checkSingleRun(words: readonly string[], { stdinFlag }: ItemUse): void {

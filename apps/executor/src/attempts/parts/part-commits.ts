@@ -188,7 +188,11 @@ export abstract class PartCommits {
   }
 
   #explainExit(item: number, exit: Exit, cause: ExitCause): Failure {
-    const failure = createExitFailure(toPartLabel(this.part), item, exit, cause, this.context.bounds.words);
+    const itemText = this.context.findItemText?.(item);
+    const failure = {
+      ...createExitFailure(toPartLabel(this.part), item, exit, cause, this.context.bounds.words),
+      ...(itemText !== undefined && { itemText }),
+    };
     // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
     return this.withMemoryRetry(failure, cause.ended === undefined && (cause.memory || exit.signal === 'SIGKILL'));
   }

@@ -39,6 +39,8 @@ export interface PartContext {
   readonly onFinished: (item: number) => void;
   /** Returns the name of an item if the items are files. */
   readonly findFileName: (item: number) => string | undefined;
+  /** Returns the beginning of an item of a command. */
+  readonly findItemText?: (item: number) => string | undefined;
   readonly signal: AbortSignal;
   /** Set if the part is a command that runs once. */
   readonly command: CommandRun | undefined;
