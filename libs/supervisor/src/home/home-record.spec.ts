@@ -14,7 +14,7 @@ it('saved settings are refused if their file is not private, as after `git clone
   await expect(updateHomeRecord(home, { natsPort: 1 })).rejects.toThrow('is not private');
 });
 
-it.each(['', '{"up":', '{"up":{"options":{"slots":[]},"settings":{}}}'])(
+it.each(['', '{"up":', '{"up":{"options":{"nodes":[]},"settings":{}}}'])(
   'a damaged file is neither ignored nor replaced: %j',
   async (text) => {
     const home = createTestFolder();
