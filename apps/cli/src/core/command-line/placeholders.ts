@@ -71,8 +71,10 @@ function takesArgument(text: string): boolean {
   const bare = text.replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|(?<!\S)#[^\n]*/gs, (part) =>
     part.startsWith('#') ? ';' : '_',
   );
-  const lacksProgram = /(?:^|[;&|(\n])(?:\s*\w+=[^\s)]*(?!\S))*$/.test(bare);
-  const endsHereDocument = /<<-?\s*['"\\]?(\w+).*\n\t*\1$/s.test(text);
+  const lastWords = (bare.split(/[;&|(\n]/).at(-1) ?? '').split(/\s/);
+  const lacksProgram = lastWords.every((word) => /^(?:\w+=[^)]*)?$/.test(word));
+  const lastLine = text.slice(text.lastIndexOf('\n') + 1).trim();
+  const endsHereDocument = [...text.matchAll(/<<-?\s*['"\\]?(\w+)/g)].some(([, end]) => end === lastLine);
   return !lacksProgram && !endsHereDocument && !bare.endsWith('\\');
 }
 
