@@ -23,7 +23,7 @@ def map(item):
   profile: `export CONDA_PREFIX=${conda}; PATH=$CONDA_PREFIX/bin:$PATH`,
   serial: mapInPython,
   das: 'das run job.py --range 0:3',
-  prints: /^(?:\[\[3,14\],.*"np\.float64\(.*\n){3}$/,
+  prints: new RegExp(String.raw`^(?:.*"${conda}","np\.float64\(.*\n){3}$`),
 };
 
 const useEditablePackage: Task = {
