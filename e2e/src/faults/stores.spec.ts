@@ -21,6 +21,11 @@ it('only five nodes connect to the database, and a job survives the loss of all 
 
   await kill(3, 4, 5, 6);
   await until('the node without a store leads', async () => (await rest.leader()).leader === 'node-1');
+  // Otherwise, the first parts could go to a killed node, and then find all slots held at the gate.
+  await until('the killed nodes are dead', async () => {
+    const { members: all } = await rest.call(api.listMembers, {});
+    return all.filter(({ state }) => state === 'dead').length === 4;
+  });
   // The leader reads the sizes of stored items, which the store refuses to a node that has not registered.
   using gate = new Gate();
   const work = {
