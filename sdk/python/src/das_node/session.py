@@ -126,11 +126,11 @@ class Session:
         return before != self._count
 
     def _end_job(self) -> None:
-        action = 'cancel' if self.has_orphans else f'seal?items={self._count}'
+        path = f'/v1/jobs/{self.job}/cancel' if self.has_orphans else f'/v1/jobs/{self.job}/seal?items={self._count}'
         key = self._proof.headers if self._proof else {}
         with suppress(DasError):
             self._connection.repeat(
-                lambda url: self._connection.request_once(url, 'POST', f'/v1/jobs/{self.job}/{action}', (), key),
+                lambda url: self._connection.request_once(url, 'POST', path, (), key),
                 patience=CLOSE_PATIENCE,
                 may_start=False,
             )
