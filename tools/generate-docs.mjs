@@ -7,12 +7,14 @@ import { formatRest, updateNats } from './reference/api.mjs';
 import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
+import { updateHabits } from './reference/habits.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 
 const root = join(import.meta.dirname, '..');
+const parallelPage = 'docs/coming-from/gnu-parallel.md';
 const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` generates this page. -->\n\n${page}`;
 
 let outdated = 0;
@@ -24,6 +26,7 @@ for (const [path, generate] of [
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
+  [parallelPage, () => updateHabits(readFileSync(join(root, parallelPage), 'utf8'))],
   ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
   ['sdk/python/src/das_node/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.

@@ -30,7 +30,7 @@ const accepted = [
     '["str",12345678901234567891,"3.10"]\n',
     'lines of g1.txt',
   ],
-  [`echo '101;5.5' | das run echo.py --header off --delimiter ';'`, '["101","5.5"]\n', 'rows of standard input'],
+  [`echo '101;5.5' | das run echo.py --header off --colsep ';'`, '["101","5.5"]\n', 'rows of standard input'],
   [`printf 'abc\\n' | das run filter.py --line-by-line`, 'cba\n', '1 item'],
   ['das run argument.py ::: a b', 'a\nb\n', 'runs as a program'],
 ] as const;

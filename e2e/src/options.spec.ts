@@ -156,7 +156,7 @@ const cases: Record<string, Case> = {
   '--range': hasItems('4\n5\n', '--range', '4:6'),
   '--grid': hasItems('{"a":"x","b":0}\n{"a":"x","b":1}\n', '--grid', 'a=x', '--grid', 'b=0:2'),
   '--format': hasItems('"1"\n', '--input', 'items.txt', '--format', 'lines'),
-  '--delimiter': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--delimiter', '|'),
+  '--colsep': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--colsep', '|'),
   '--header on': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header', 'on'),
   '--header off': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--header', 'off'),
   '--include': {

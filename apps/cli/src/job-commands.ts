@@ -39,7 +39,7 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .option('--with-items', withItemsHelp)
     .option('--output-dir <dir>', folderHelp)
     .option('--overwrite', overwriteHelp)
-    .option('-q, --quiet', quietHelp)
+    .option('--quiet', quietHelp)
     .action(bound(async () => (await import('./commands/results.js')).printResults));
   program
     .command('files <id>')

@@ -50,7 +50,7 @@ export const inputFlags: Flags = {
       undefined,
       inputFormats,
     ],
-    '--delimiter <char>': 'character between the fields of a table, or tab (default: detected)',
+    '--colsep <char>': 'character between the fields of a table, or tab (default: detected)',
     '--header <on|off>': [
       'whether the first row of a table names the columns; with off, each item is a list (default: detected)',
       parseHeader,
@@ -78,7 +78,7 @@ export const scriptFlags: Flags = {
     '-f, --follow':
       'print provisional results in order as soon as they exist, and run the lines of a pipe as they arrive',
     '--unordered': unorderedHelp,
-    '-q, --quiet': quietHelp,
+    '--quiet': quietHelp,
     '--overwrite': 'replace files in --output-dir that have other content',
   },
   code: {

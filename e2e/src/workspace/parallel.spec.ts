@@ -70,8 +70,6 @@ const habits = [
   ['echo :::: list', '--input FILE', '--input list echo'],
   ['echo ::: a b :::+ 1 2', '--input pairs.csv echo {a} {b}', '--input pairs.csv echo {a} {b}'],
   ["echo '{= s/[.].*// =}' ::: a.b.c", 'f={}; echo ${f%%.*}', "'f={}; echo ${f%%.*}' ::: a.b.c"],
-  ['-n 3 echo ::: 1 2 3 4', 'xargs -n 3', "'echo {} | xargs echo' < <(seq 4 | xargs -n 3)"],
-  ['-0 cat < <(find in -type f -print0)', '--files - --', '--files - -- cat < <(find in -type f -print0)'],
   [`"sh -c 'echo {}'" ::: a`, `sh -c 'echo "$1"' sh {}`, String.raw`"sh -c 'echo \"\$1\"' sh {}" ::: a`],
   ["--quote echo 'a  b' ::: c", '--command -- PROGRAM', "--command -- echo 'a  b' ::: c"],
   ['--pipe tr 1 x < a.txt', 'use --line-by-line', '--line-by-line tr 1 x < a.txt'],

@@ -113,7 +113,7 @@ function hasBrokenQuote({ record, raw }: RawRecord): boolean {
 }
 
 function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string): InputError {
-  const dialect = hasQuotes ? 'name the --delimiter' : 'use --format csv --delimiter tab if fields are quoted';
+  const dialect = hasQuotes ? 'name the --colsep' : 'use --format csv --colsep tab if fields are quoted';
   const title = line === 2 && reason === otherLength ? 'if line 1 is a title, remove it; otherwise ' : '';
   return new InputError(`${name}, line ${line} ${reason}`, {
     line,

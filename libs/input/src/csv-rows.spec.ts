@@ -120,7 +120,7 @@ describe('the rows of a table', () => {
     ['101,5.5\n102,6.5\n', 'looks like data: 101', '--header off'],
     ['ann,2020-01-31,NA\nbob,2020-02-01,3\n', 'looks like data: 2020-01-31', '--header on'],
     ['ann@example.org\n', 'looks like data', '--header off'],
-    ['a;b,c\n1;2,3\n', 'can be divided at "," or at ";"', '--delimiter'],
+    ['a;b,c\n1;2,3\n', 'can be divided at "," or at ";"', '--colsep'],
   ])('are rejected with the reason and the option that helps (%#)', async (text, reason, option) => {
     for (const chunkBytes of [3, 10_000])
       await expect(read(text, { format: 'csv', chunkBytes })).rejects.toMatchObject({

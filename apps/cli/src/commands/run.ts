@@ -5,6 +5,7 @@ import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
 import { formatCount, formatShellWords } from '../core/format.js';
+import type { HabitOptions } from '../core/habits/habit.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseInteger, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
@@ -31,7 +32,9 @@ import { runPipe } from './run-pipe.js';
 import { type InputOptions, checkFormatFlags, openNamedInput, submitRun } from './submit-run.js';
 import { watchJob } from './watch-job.js';
 
-export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions {
+export interface RunOptions
+  extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions, HabitOptions {
+  readonly habitNotes?: readonly string[];
   readonly param?: readonly string[];
   readonly venv?: string;
   readonly detach?: boolean;
@@ -46,6 +49,7 @@ export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions,
 
 /** `das run`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
+  for (const note of given.options.habitNotes ?? []) given.note(note);
   const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
   const options = { ...given.options, ...implied, ...checkUnordered(given.options) };
   const { script } = options;

@@ -46,12 +46,12 @@ interface Run {
 
 /** Checks that the options of the format have an input to which they apply. @throws UsageError. */
 export function checkFormatFlags(
-  { input, files, range, grid, lists, format, delimiter, header }: InputOptions,
+  { input, files, range, grid, lists, format, colsep, header }: InputOptions,
   isPiped: boolean,
 ): void {
   const flags = {
     '--format': format,
-    '--delimiter': delimiter,
+    '--colsep': colsep,
     '--header': header,
   };
   const flag = Object.entries(flags).find(([, value]) => value !== undefined)?.[0];
@@ -92,7 +92,7 @@ function openLiveInput(context: Context<InputOptions>): Upload | undefined {
     !['auto', 'csv'].includes(format.format) &&
     (format.delimiter ?? format.header) !== undefined
   )
-    throw new UsageError(`--delimiter and --header apply only to tables, but the format is ${format.format}`, {
+    throw new UsageError(`--colsep and --header apply only to tables, but the format is ${format.format}`, {
       field: '--format',
       hint: 'use --format csv',
     });

@@ -15,7 +15,7 @@ const options: Readonly<Record<string, string>> = {
   command: '--command',
   'command.words': '--command',
   input: '--input',
-  'input.delimiter': '--delimiter',
+  'input.delimiter': '--colsep',
   'input.grid': '--grid',
   'input.header': '--header',
   'input.range': '--range',

@@ -38,12 +38,12 @@ export interface Upload {
 /** The options that say how files contain the items. */
 export interface FormatFlags {
   readonly format?: string;
-  readonly delimiter?: string;
+  readonly colsep?: string;
   readonly header?: boolean;
 }
 
 /** Parses the options of the format. Returns undefined if none of them is given. @throws UsageError for an unknown format. */
-export function parseFormat({ format, delimiter, header }: FormatFlags): FormatOptions | undefined {
+export function parseFormat({ format, colsep: delimiter, header }: FormatFlags): FormatOptions | undefined {
   return (format ?? delimiter ?? header) === undefined
     ? undefined
     : { format: parseFormatName(format), delimiter, header };

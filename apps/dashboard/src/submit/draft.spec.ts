@@ -59,7 +59,7 @@ describe('the draft of a job', () => {
   it('has the same format on the command line and in the submission', () => {
     const format = { format: 'csv', delimiter: ';', header: 'no-header' } as const;
     expect(toCommandLine(draft({ format }), fields, 'files', ['a'])).toContain(
-      `--input a --format csv --delimiter ';' --header off`,
+      `--input a --format csv --colsep ';' --header off`,
     );
     expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
     expect(toInputFormat({ ...format, format: '' })).toEqual({ format: 'auto' });

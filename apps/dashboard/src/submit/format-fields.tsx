@@ -10,7 +10,7 @@ interface Props {
   readonly onChange: (value: FormatDraft) => void;
 }
 
-/** Selects how lines or files contain the items, like `--format`, `--header` and `--delimiter`. */
+/** Selects how lines or files contain the items, like `--format`, `--header` and `--colsep`. */
 export function FormatFields({ value, onChange }: Props) {
   const renderChoice = (label: string, field: 'format' | 'header', names: Readonly<Record<string, string>>) => (
     <label>

@@ -16,6 +16,6 @@ export function toInputFormat({ format, delimiter, header }: FormatDraft) {
 /** Returns the words of a command line with the same effect. They are not quoted. */
 export function toFormatWords({ format, delimiter, header }: FormatDraft): string[] {
   if (format !== 'csv') return format === '' ? [] : ['--format', format];
-  const words = ['--format', format, ...(delimiter === '' ? [] : ['--delimiter', delimiter])];
+  const words = ['--format', format, ...(delimiter === '' ? [] : ['--colsep', delimiter])];
   return header === '' ? words : [...words, '--header', header === 'header' ? 'on' : 'off'];
 }

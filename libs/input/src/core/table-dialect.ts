@@ -35,7 +35,7 @@ export function detectDialect(file: FileHead, options: FormatOptions): Dialect |
   if (other !== undefined)
     return {
       refused: `the rows of ${file.name} can be divided at "${delimiter}" or at "${other}"`,
-      hint: `use --delimiter '${delimiter}' or --delimiter '${other}'`,
+      hint: `use --colsep '${delimiter}' or --colsep '${other}'`,
     };
   // Tab-separated values have no quoting (IANA, text/tab-separated-values). Some programs add it nevertheless. R and `das` then also quote the names.
   const isQuotingAsked = options.format === 'csv' && options.delimiter !== undefined;

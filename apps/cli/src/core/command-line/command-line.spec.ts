@@ -1,27 +1,29 @@
 import { formatListItems, splitLists } from './lists.js';
-import { type Arity, markCommand } from './mark-command.js';
+import { markCommand } from './mark-command.js';
 import { hasPlaceholder, placeItemsInShell, placeItemsInWords } from './placeholders.js';
 import { previewCommand } from './preview.js';
+import type { Arity } from './read-flag.js';
 
 /** Splits a line into words. `_` stands for a space inside a word. */
 const split = (line: string): string[] => line.split(' ').map((word) => word.replaceAll('_', ' '));
 
 describe('the flags of das run', () => {
   const flags: Record<string, Arity> = {
-    ...{ '--json': 'none', '--dry-run': 'none', '-q': 'none', '--header': 'one' },
+    ...{ '--json': 'none', '--dry-run': 'none', '-f': 'none', '--header': 'one', '--limit': 'one', '--files': 'many' },
     ...{ '--home': 'one', '-o': 'one', '--param': 'one', '--command': 'optional', '--input': 'many' },
   };
-  const mark = (line: string): readonly string[] =>
+  const read = (line: string) =>
     markCommand(split(line), {
       flags: new Map(Object.entries(flags)),
       isScript: (word) => word.endsWith('.py'),
       isProgramFile: (word) => word.startsWith('./'),
       endsFiles: (word) => word === 'gzip',
     });
+  const mark = (line: string): readonly string[] => read(line).args;
 
   it.each([
     'run -o x | gcc -o y --json ::: a',
-    '--home run run -qo x -ox --param=a=1 | gzip -k',
+    '--home run run -f -o x -ox --param=a=1 | gzip -k',
     'run --input a b | gzip -k',
     'run --input a | ::: x',
     'run ./f.py --param a={} --param=b={} -o x | ::: -1 -x',
@@ -30,7 +32,7 @@ describe('the flags of das run', () => {
     'run --command wc_-l | ::: a',
     'run | echo ::: -o -q',
     'run | echo :::: list',
-    'run -q | a;b {} ::: c;d',
+    'run --limit a=1 --files a -ogzip | gzip',
   ])('end at the bar: %s', (line) => expect(mark(line.replace('| ', ''))).toEqual(split(line.replace('|', '--'))));
 
   it.each([
@@ -44,17 +46,27 @@ describe('the flags of das run', () => {
     'run --what gzip',
   ])('need no mark: %s', (line) => expect(mark(line)).toEqual(split(line)));
 
-  it('include -k, which is always in effect', () => expect(mark('run -k gzip -k')).toEqual(split('run -- gzip -k')));
+  it.each([
+    ['run -k gzip -k', 'run -- gzip -k', {}],
+    ['run -kvfo x --dryrun gzip', 'run --dry-run -f -o x -- gzip', { verbose: true }],
+    ['run -kC, --col-sep ; gzip', 'run --colsep=, --colsep=; -- gzip', {}],
+    ['run --jl=a=b --RES -x --line-buf gzip', 'run -- gzip', { joblog: 'a=b', resultsDir: '-x', lineBuffer: true }],
+    ['run --tagstring x --tag gzip', 'run -- gzip', { tagString: 'x' }],
+    ['run f.py --bar --json ::: a', 'run f.py --json -- ::: a', { bar: true }],
+    ['run ./f.py --bar -v {}', 'run -- ./f.py --bar -v {}', {}],
+  ])('include the habits of GNU parallel: %s', (line, args, options) =>
+    expect(read(line)).toEqual({ args: split(args), options }),
+  );
 
   it.each([
     ['run rm ::: a --dry-run', '--dry-run must come before'],
     ['run rm_{} --dry-run', '--dry-run must come before'],
     ['run f.py ::: a -o x', '-o must come before'],
-    ['run -q perl -e print_1; ::: a', '-q means --quiet'],
-    ['run --header : echo', '--colsep is an option of GNU parallel'],
-    ...'--colsep=, -X -n3 -j4 --joblog --bar -S -I -a -0 --tag --plus --pipe'
-      .split(' ')
-      .map((flag) => [`run ${flag} echo ::: a`, 'is an option of GNU parallel']),
+    ['run rm ::: a --dryrun', '--dryrun must come before'],
+    ['run --plus -kS host --tmux gzip', 'does not have --plus, -S and --tmux of GNU parallel'],
+    ['run --joblog', '--joblog needs a value'],
+    ['run --bar=1 gzip', '--bar takes no value'],
+    ...['--files', '--files -k', '-o', '--limit io_9'].map((flag) => [`run ${flag} gzip ::: a`, 'of GNU parallel']),
   ])('are refused: %s', (line, reason) => expect(() => mark(line)).toThrow(reason));
 });
 

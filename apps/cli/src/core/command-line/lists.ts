@@ -2,7 +2,6 @@
 import { changesAsNumber } from '@das/input';
 import { formatNumber } from '../format.js';
 import { UsageError } from '../parse.js';
-import { linkHint } from './habits.js';
 
 export type Lists = readonly (readonly string[])[];
 
@@ -34,7 +33,7 @@ function checkWord(word: string, isItem: boolean): void {
   if (isSeparator(word) && word !== ':::')
     throw new UsageError(`das run has no ${word}`, {
       hint: word.endsWith('+')
-        ? linkHint
+        ? 'write the pairs as rows below the line a,b, and use them: das run --input pairs.csv echo {a} {b}'
         : 'put --input FILE before the command; for several lists without spaces, write ::: $(cat FILE)',
     });
   // Node.js has replaced the bytes already, so the item would name another file.

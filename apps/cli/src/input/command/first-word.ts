@@ -5,7 +5,8 @@ import { detectLanguage } from '@das/contracts';
 import { isSimilar } from '@das/kernel';
 import { findProgram } from '@das/platform/basics';
 import type { Command } from 'commander';
-import { type Arity, markCommand } from '../../core/command-line/mark-command.js';
+import { markCommand } from '../../core/command-line/mark-command.js';
+import type { Arity } from '../../core/command-line/read-flag.js';
 import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 import { isArchive } from '../code.js';
@@ -20,19 +21,22 @@ const ofTheShell = new Set(
   ),
 );
 
-/** Returns the arguments of `das` in the form that its parser needs, see {@link markCommand}. @throws UsageError. */
+/** Returns the arguments of `das` in the form that its parser needs, see {@link markCommand}. Sets the options of the habits. @throws UsageError. */
 export function prepareArguments(program: Command, args: readonly string[], place: Place): readonly string[] {
-  const options = [...program.options, ...(program.commands.find((one) => one.name() === 'run')?.options ?? [])];
+  const run = program.commands.find((one) => one.name() === 'run');
+  const options = [...program.options, ...(run?.options ?? [])];
   const flags = options.flatMap(({ short, long, variadic, required, optional }) => {
     const arity: Arity = variadic ? 'many' : required ? 'one' : optional ? 'optional' : 'none';
     return [short, long].flatMap((flag) => (flag === undefined ? [] : [[flag, arity] as const]));
   });
-  return markCommand(args, {
+  const marked = markCommand(args, {
     flags: new Map(flags),
     isScript: (word) => isScript(word, place),
     isProgramFile: (word) => isProgramFile(word, place),
     endsFiles: (word) => examine(word, place) === undefined && canRun(getProgram(word) ?? '', place),
   });
+  for (const [key, value] of Object.entries(marked.options)) run?.setOptionValue(key, value);
+  return marked.args;
 }
 
 /** Returns whether a word names a script, a folder or an archive. A missing file counts if it has the extension of a script. */

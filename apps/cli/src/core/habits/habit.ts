@@ -1,0 +1,52 @@
+/* A habit is an option of GNU parallel. The table in `habits.ts` says what each one means for `das run` (ADR 98). */
+
+/** The options that only habits set. They arrive in the options of `das run`, and their values are as the person typed them. */
+export interface HabitOptions {
+  /** Text with placeholders that precedes each line of output. */
+  readonly tagString?: string;
+  readonly verbose?: boolean;
+  readonly joblog?: string;
+  readonly resultsDir?: string;
+  readonly bar?: boolean;
+  readonly lineBuffer?: boolean;
+  readonly resumeFailed?: boolean;
+}
+
+/** The effect of one habit. If several habits set an option, the last one wins. */
+export interface Translation extends HabitOptions {
+  /** Flags of `das run`. A value is attached, as in `--rate=1/s`. */
+  readonly flags?: readonly string[];
+  /** A remark for the person. Equal notes are printed once. */
+  readonly note?: string;
+}
+
+/** What is known about the word after a flag. */
+export interface NextWord {
+  /** Undefined at the end of the line, and before another flag or `:::`. */
+  readonly text: string | undefined;
+  /** True if the word begins with a program, and names no file. */
+  readonly isCommand: boolean;
+}
+
+interface Names {
+  /** The flags, separated by spaces. The page for users shows the first one. Long flags also work without their inner hyphens. */
+  readonly names: string;
+  /** The name of the value, such as `FILE`. `[TEXT]` is optional, and `[N]` is an optional number. */
+  readonly value?: string;
+  /** For a flag that `das run` has too: returns whether it is used as in GNU parallel. Without this function, the habit always wins. */
+  readonly isMeant?: (next: NextWord) => boolean;
+}
+
+export interface AcceptedHabit extends Names {
+  /** One sentence of Markdown for the page for users of GNU parallel. */
+  readonly meaning: string;
+  /** `value` is empty if there is none. `before` has the options of the earlier habits. @throws UsageError for an invalid value. */
+  readonly translate: (value: string, before: HabitOptions) => Translation;
+}
+
+export interface RefusedHabit extends Names {
+  /** The way that works here. */
+  readonly hint: string;
+}
+
+export type Habit = AcceptedHabit | RefusedHabit;
