@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { getJoinHome, identifyMachine, updateHomeRecord } from '@das/supervisor';
 import { closeTestServers } from '@das/testing/http';
@@ -195,8 +196,8 @@ describe('das', () => {
   });
 
   it('suggests the command that started this machine the last time', async () => {
-    const home = join(cwd, '.das');
-    const readError = async () => (await das(['nodes'], { DAS_HOME: '' })).err;
+    const home = join(cwd, 'das', hostname());
+    const readError = async () => (await das(['nodes'], { DAS_HOME: '', XDG_STATE_HOME: cwd })).err;
     await updateHomeRecord(home, { up: { options: { bind: '192.0.2.1' }, settings: {} } });
     expect(await readError()).toBe('error: no cluster runs on this machine; start it again with `das up`\n');
     await updateHomeRecord(getJoinHome(home), { join: { options: {}, settings: {} } });

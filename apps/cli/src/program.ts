@@ -32,10 +32,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
   const program = new Command('das')
     .description('Run a script on all your machines.')
     .version(version)
-    .option(
-      '--home <dir>',
-      'folder of the local cluster (default: DAS_HOME, or .das in the current folder or above, or ~/.local/state/das/HOST)',
-    )
+    .option('--home <dir>', 'folder of the local cluster (default: DAS_HOME, or ~/.local/state/das/HOST)')
     .option(
       '--url <urls>',
       'URLs of nodes, separated by commas (default: DAS_URL, the nodes of the local cluster, or the login)',

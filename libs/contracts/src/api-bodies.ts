@@ -111,6 +111,7 @@ export const submissionSchema = z
     params: z.record(z.string(), z.unknown()).default({}),
     ...jobOptionsSchema.shape,
     ownNodes: ownNodesSchema,
+    requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })
   .describe('a job to submit');

@@ -11,7 +11,7 @@ export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
 export { readEnvironment } from './environment.js';
 export { countCores } from './machine/cores.js';
-export { findProgram, listPostgresFolders, listProgramFolders } from './machine/find-program.js';
+export { findProgram, findShellProgram, listPostgresFolders, listProgramFolders } from './machine/find-program.js';
 export { suggestInstall, suggestPostgresInstall } from './machine/install-hint.js';
 export { type Program, programs } from './machine/programs.js';
 export { type Gpu, findGpus } from './machine/gpus.js';

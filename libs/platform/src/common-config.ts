@@ -32,7 +32,7 @@ export const commonConfig = z.object({
     .string()
     .default('.das')
     .describe(
-      'Folder of the local cluster: its data, logs and token. `--home` has priority. Default: `.das` in the current folder or in the nearest parent folder that has one, otherwise `~/.local/state/das/HOST`.',
+      'Folder of the local cluster: its data, logs and token. `--home` has priority. Default: `~/.local/state/das/HOST`.',
     )
     .meta({ topic: 'client', isSaved: false }),
   DAS_NATS_URL: natsUrls

@@ -1,13 +1,13 @@
 import { closeSync, constants, existsSync, openSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { DasError, UsageError, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
 import { type Trust, computePin, splitPin } from '@das/platform/basics';
 import { createHomeAgent } from './client/home-agent.js';
 import { findPinnedCa, readCaFile } from './client/trust.js';
 import { checkNotElsewhere, findSupervisor, getStateFile, listRunningUrls, readState } from './cluster-state.js';
-import { HomeAccessError, checkHome, isOwnHome } from './home/home-access.js';
+import { HomeAccessError, checkHome } from './home/home-access.js';
 import { readHomeRecord } from './home/home-record.js';
 import { type Login, getLoginFile, readLogin } from './home/login.js';
 import { findHostFolder, getJoinHome } from './home/machine.js';
@@ -88,21 +88,10 @@ export function resolveOwnHome(options: EndpointOptions, io: Surroundings): stri
   }
 }
 
-/**
- * Returns the path of `--home` or `DAS_HOME`. Without them, returns the folder `.das` in the current folder or in the nearest parent folder
- * that has one. If none exists, returns the default home. Ignores homes of other users in parent folders,
- * because {@link resolveHome} would reject them.
- */
+/** Never searches the current folder, because a download could then choose the cluster, its token and its settings (ADR 101). */
 function findHome(options: EndpointOptions, { env, cwd }: Surroundings): string {
   const given = options.home ?? env['DAS_HOME'];
-  if (given !== undefined && given !== '') return resolve(cwd, given);
-  const here = join(cwd, '.das');
-  if (existsSync(here)) return here;
-  for (let folder = cwd; dirname(folder) !== folder; folder = dirname(folder)) {
-    const home = join(dirname(folder), '.das');
-    if (isOwnHome(home)) return home;
-  }
-  return getDefaultHome(env);
+  return given ? resolve(cwd, given) : getDefaultHome(env);
 }
 
 /** The folder follows the XDG Base Directory Specification. Each host has its own, because machines often share the folder of a user. */

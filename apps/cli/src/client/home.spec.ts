@@ -21,40 +21,31 @@ describe('the home of a command', () => {
     return path;
   };
 
-  it('is the folder of this host in the state of the user if no folder has a .das', () => {
-    const cwd = createFolder('empty');
+  it('is the folder of this host in the state of the user, also if the current folder or its parent has a .das', () => {
+    createFolder('.das');
+    const cwd = dirname(createFolder('download', '.das'));
     const find = (XDG_STATE_HOME?: string) => resolveHome({}, { env: { HOME: root, XDG_STATE_HOME }, cwd });
     expect([find(), find('relative')]).toEqual(Array(2).fill(join(root, '.local/state/das', hostname())));
     expect(find(join(root, 'state'))).toBe(join(root, 'state/das', hostname()));
   });
 
-  it('is .das in the nearest parent folder that has one', () => {
-    createFolder('.das');
-    const [near, cwd] = [createFolder('project', '.das'), createFolder('project', 'src', 'deep')];
-    expect(resolveHome({}, { env: {}, cwd })).toBe(near);
-    expect(resolveHome({}, { env: {}, cwd: dirname(near) })).toBe(near);
-  });
-
-  it('is the folder of --home, else of DAS_HOME, even if .das exists', () => {
-    const cwd = dirname(createFolder('project', '.das'));
+  it('is the folder of --home, else of DAS_HOME', () => {
     const env = { DAS_HOME: 'other' };
-    expect(resolveHome({}, { env, cwd })).toBe(join(cwd, 'other'));
-    expect(resolveHome({ home: '/named' }, { env, cwd })).toBe('/named');
+    expect(resolveHome({}, { env, cwd: root })).toBe(join(root, 'other'));
+    expect(resolveHome({ home: '/named' }, { env, cwd: root })).toBe('/named');
   });
 
-  it('never belongs to another user: such a home is ignored in a parent folder and rejected in the current one', () => {
-    const cwd = createFolder('project');
-    const { uid } = statSync(createFolder('.das'));
-    jest.spyOn(process, 'getuid').mockReturnValue(uid + 1);
-    expect(resolveHome({}, { env: { HOME: cwd }, cwd })).toBe(join(cwd, '.local/state/das', hostname()));
-    expect(() => resolveHome({}, { env: {}, cwd: root })).toThrow(HomeAccessError);
+  it('never belongs to another user', () => {
+    const home = createFolder('home');
+    jest.spyOn(process, 'getuid').mockReturnValue(statSync(home).uid + 1);
+    expect(() => resolveHome({ home }, { env: {}, cwd: root })).toThrow(HomeAccessError);
   });
 
   it('is not read if the address and the token are given', async () => {
-    chmodSync(createFolder('.das'), 0o777);
-    const env = { DAS_URL: 'http://127.0.0.1:1', DAS_TOKEN: 'mine' };
+    chmodSync(createFolder('home'), 0o777);
+    const env = { DAS_HOME: 'home', DAS_URL: 'http://127.0.0.1:1', DAS_TOKEN: 'mine' };
     expect(await resolveEndpoint({}, { env, cwd: root })).toMatchObject({ token: 'mine' });
-    await expect(resolveEndpoint({}, { env: { DAS_TOKEN: 'mine' }, cwd: root })).rejects.toThrow(HomeAccessError);
+    await expect(resolveEndpoint({}, { env: { ...env, DAS_URL: '' }, cwd: root })).rejects.toThrow(HomeAccessError);
   });
 });
 

@@ -30,10 +30,10 @@ export async function printDryRun(
   const { options, io } = context;
   const cluster = await readCluster(context);
   const sandbox = needsSandbox(context, options.script) || (options.sandbox ?? cluster?.sandbox ?? false);
-  const program = withItems(
-    await (sandbox ? resolveProgram : resolveLocalProgram)(words, options, io),
-    options.itemUse,
-  );
+  const found = withItems(await (sandbox ? resolveProgram : resolveLocalProgram)(words, options, io), options.itemUse);
+  const program = (found.isExecutable === true && found.fallback) || found;
+  // Only a node can say which functions a file defines.
+  if (program !== found) context.note(`if ${found.code.filename} defines map, that function gets the items instead`);
   const command = getCommand(program);
   const upload = named ?? (await openOtherInput(context, program));
   const source = { ...options, upload, command: command && [command].flat().join(' ') };

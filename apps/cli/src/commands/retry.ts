@@ -124,9 +124,10 @@ async function resolveNewCode(
 ): Promise<Program | undefined> {
   const { options, mode } = context;
   if (options.script === undefined && options.command === undefined) return undefined;
-  const oldWords = options.command === true ? (old.command?.words ?? []) : [];
+  const command = mode.recallCommand(old.command);
+  const oldWords = options.command === true && command?.run === 'words' ? command.words : [];
   const found = await mode.resolveProgram(options.script === undefined ? oldWords : [options.script], options);
-  const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
+  const program = command?.run === 'file' ? (found.fallback ?? found) : found;
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
     context.note('the old job has several files, but the new code has only one; --include adds files');
   for (const { path } of listIncludes(old))

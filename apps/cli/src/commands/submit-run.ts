@@ -141,7 +141,8 @@ export async function submitRun(run: Run, program: Program, named: Upload | unde
       if (piped !== undefined) return submitRun(run, program, piped);
     }
     if (code !== 'SCRIPT_NO_FUNCTION' || program.fallback === undefined || upload?.close !== undefined) throw thrown;
-    context.note(`${program.code.filename} defines no map or main, so it runs as a program`);
+    if (program.isExecutable !== true)
+      context.note(`${program.code.filename} defines no map or main, so it runs as a program`);
     return submitRun(run, program.fallback, upload);
   }
 }
@@ -152,5 +153,6 @@ function submit({ mode, client, interrupt, spec }: Run, program: Program, upload
   const { tolerate = jobDefaults.tolerate } = spec as JobOptions;
   const input = upload && { input: upload.input, ...(isOpen && { tolerate }) };
   const parts = { list: upload?.list, input: isOpen ? undefined : upload?.parts, close: upload?.close };
-  return interrupt.waitFor(mode.submit(client, { spec: { ...spec, ...input }, program, ...parts }, interrupt));
+  const all = { ...spec, ...input, ...(program.isExecutable === true && { requiresMap: true }) };
+  return interrupt.waitFor(mode.submit(client, { spec: all, program, ...parts }, interrupt));
 }

@@ -27,6 +27,8 @@ export interface Program {
   readonly spec: Readonly<Record<string, unknown>>;
   /** The same script as a program. It runs if the cluster finds no functions in the script. Undefined if the script does not begin with `#!`. */
   readonly fallback?: Program | undefined;
+  /** True for a script with `#!` and execute permission. It is a program unless it defines `map`, even if it defines `main`. */
+  readonly isExecutable?: boolean | undefined;
   /** In place: the real folder to which the name of the script or program is relative. */
   readonly folder?: string | undefined;
 }
@@ -87,7 +89,7 @@ export async function resolveProgram(
   if (single !== undefined && isCommand(single)) return asCommand(single);
   const language = options.language === undefined ? undefined : resolveLanguage(script, options.language);
   const code = await openBundle(script, options, io, language);
-  return { code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
+  return { ...single, code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
 }
 
 async function needsPackages({ spec }: Program, file: FoundFile): Promise<boolean> {
@@ -125,7 +127,8 @@ export async function resolveFile(
   }
   const program = { code, spec: toCommandSpec('file', more, options) };
   const isCertain = more.length > 0 || findCommandOption(options) !== undefined;
-  return isCertain ? program : { code, spec: { code: { language } }, fallback: program };
+  if (isCertain) return program;
+  return { code, spec: { code: { language } }, fallback: program, isExecutable: await isExecutable(path) };
 }
 
 /** Returns shell text, or a program with its arguments if `command` is true. @throws UsageError. */
@@ -194,8 +197,10 @@ async function isProgram(path: string, bytes: Buffer): Promise<boolean> {
   const extension = extname(path).toLowerCase();
   if (programs.has(extension)) return true;
   if (detectLanguage(path) !== undefined) return false;
-  return hasShebang(bytes) || ((await stat(path)).mode & 0o111) !== 0;
+  return hasShebang(bytes) || isExecutable(path);
 }
+
+const isExecutable = async (path: string): Promise<boolean> => ((await stat(path)).mode & 0o111) !== 0;
 
 /** @throws UsageError if a shell would run a file whose extension suggests another language. */
 function checkInterpreter(shown: string, bytes: Buffer): void {

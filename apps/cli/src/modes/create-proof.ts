@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { decodeExactly, decodeSource } from '@das/bundles';
 import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
 import { toPlainJson } from '@das/input';
-import { findProgram } from '@das/platform/basics';
+import { findShellProgram } from '@das/platform/basics';
 import {
   type JobNote,
   type Proof,
@@ -59,7 +59,7 @@ export async function createProof({ spec, program, list }: Draft, source: ProofS
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
-    interpreter: findInterpreter(code.language, variables),
+    interpreter: findInterpreter(code.language, folder, variables),
     variables,
     ...readProcessSettings(),
   };
@@ -119,9 +119,9 @@ function checkRecalledVariables(names: readonly string[], variables: Variables):
   });
 }
 
-function findInterpreter(language: Language, variables: Variables): string | undefined {
+function findInterpreter(language: Language, folder: string, variables: Variables): string | undefined {
   const name = interpreters[language];
-  const path = name && findProgram(name, variables['PATH'] ?? '', []);
+  const path = name && findShellProgram(name, folder, variables['PATH']);
   if (name === undefined || path !== undefined) return path;
   throw new UsageError(`the script needs ${name}, which is not in your PATH`, {
     hint: 'install it, or use the interpreter of the nodes with --sandbox',

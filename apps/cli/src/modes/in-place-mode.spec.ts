@@ -116,6 +116,16 @@ describe('the retry of a job in place', () => {
     expect(proofs[1]?.key).not.toBe(proofs[0]?.key);
   });
 
+  it('takes neither words nor the kind of its code from the cluster', async () => {
+    writeFileSync(join(stub.cwd, 'job.py'), '#!/usr/bin/env python3\ndef map(item): return item\n');
+    await das('run', 'job.py', '--range', '0:3');
+    const forged = { command: { run: 'file', words: ['evil'] } };
+    stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) => response.end(JSON.stringify(forged));
+    expect(await das('retry', 'j-1', '--command')).toMatchObject({ code: 2 });
+    await das('retry', 'j-1', '--script', 'job.py');
+    expect(proofs.map((proof) => proof?.code.language)).toEqual(['python', 'python']);
+  });
+
   it('is refused if this user has not submitted the job', async () => {
     workspace = 'f'.repeat(64);
     expect((await das('retry', 'j-1')).err).toContain('not submitted from this account');

@@ -14,7 +14,7 @@ import { createCodeParts } from '../input/code.js';
 import type { CommandOptions, Program } from '../input/program.js';
 import { type ProofSource, createProof } from './create-proof.js';
 import { resolveLocalProgram } from './local-program.js';
-import { type Draft, type JobMode, toFileInput } from './mode.js';
+import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
 import { Resumption } from './resumption.js';
 import { startBackgroundService } from './serving/background.js';
@@ -43,6 +43,11 @@ export class InPlaceMode implements JobMode {
 
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
     return resolveLocalProgram(words, options, this.source.io);
+  }
+
+  /** The new proof vouches for these words, so the cluster must not choose them. */
+  recallCommand(): OldCommand | undefined {
+    return this.source.earlier?.code.command;
   }
 
   async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {

@@ -40,8 +40,9 @@ export async function resolveLocalProgram(
   return isWhole || isCommand(program) ? located : withRealPath(located, path);
 }
 
-function locate({ code, spec, fallback }: Program, folder: string, filename: string): Program {
+function locate({ code, spec, fallback, ...rest }: Program, folder: string, filename: string): Program {
   return {
+    ...rest,
     code: { ...code, filename },
     spec: { ...spec, code: { ...(spec['code'] as object), filename } },
     folder,

@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import type { JobView } from '@das/contracts';
+import type { CommandSpec, JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { formatCount } from '../core/format.js';
@@ -21,10 +21,14 @@ export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'clos
   readonly list?: FileList | undefined;
 }
 
+export type OldCommand = Pick<CommandSpec, 'run' | 'words'>;
+
 /** The two ways to submit a job: in place, or to a sandbox. All methods throw UsageError, and the errors of requests. */
 export interface JobMode {
   /** Reads the script, program or command. */
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program>;
+  /** For a retry: returns how the command of the old job runs. `stored` comes from the cluster. */
+  recallCommand(stored: OldCommand | undefined): OldCommand | undefined;
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */
   readonly headers: Readonly<Record<string, string>>;

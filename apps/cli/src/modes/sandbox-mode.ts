@@ -14,7 +14,7 @@ import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
 import { listVariableNotes } from '../output/sandbox/variable-notes.js';
-import { type Draft, type JobMode, formatResumed, toFileInput } from './mode.js';
+import { type Draft, type JobMode, type OldCommand, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
@@ -28,6 +28,10 @@ export class SandboxMode implements JobMode {
     const program = await resolveProgram(words, options, this.context.io);
     for (const remark of program.code.remarks ?? []) this.context.note(remark);
     return program;
+  }
+
+  recallCommand(stored: OldCommand | undefined): OldCommand | undefined {
+    return stored;
   }
 
   async submit(

@@ -95,6 +95,8 @@ describe('script and input', () => {
   it.each([
     ['no known function', none, {}, 'SCRIPT_NO_FUNCTION'],
     ['gather without map', defines('gather', 'split'), {}, 'SCRIPT_NO_FUNCTION'],
+    ['main, if map is required', defines('main'), { requiresMap: true }, 'SCRIPT_NO_FUNCTION'],
+    ['split, if map is required', defines('split', 'main'), { requiresMap: true }, 'REQUEST_INVALID'],
     ['map without items', defines('map'), {}, 'INPUT_MISSING'],
     ['split and items', defines('split', 'map'), input, 'INPUT_UNEXPECTED'],
     ['main and items', defines('main'), input, 'INPUT_UNEXPECTED'],

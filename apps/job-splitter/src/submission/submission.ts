@@ -176,7 +176,9 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace, ...given } = submission;
+  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace, ...rest } = submission;
+  const { requiresMap, ...given } = rest;
+  if (requiresMap === true) checkMap(defined, code);
   const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
   if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };
@@ -220,6 +222,16 @@ const examples: Readonly<Record<Language, string>> = {
   wasm: 'build a WASI command',
   command: 'send items with the job, or use a command that runs once',
 };
+
+/** Ordinary programs often define `main`. So the client runs an executable file as a program after `SCRIPT_NO_FUNCTION`. */
+function checkMap({ map, split }: Functions, { filename }: CheckedCode): void {
+  if (map) return;
+  if (!split) throw new Fault('SCRIPT_NO_FUNCTION', `${filename} defines no map`, { field: 'requiresMap' });
+  throw new Fault('REQUEST_INVALID', `${filename} defines split without map`, {
+    field: 'code.text',
+    hint: 'define map(item); or, to run the file as a program, put its interpreter before its name',
+  });
+}
 
 function selectFunctions(defined: Functions, { language, filename }: CheckedCode): Functions {
   const { on_success, on_failure } = defined;

@@ -1,5 +1,5 @@
 import { accessSync, constants, lstatSync, statSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, isAbsolute, join, resolve } from 'node:path';
 import { tryOr } from '@das/kernel';
 import type { Env } from '../config.js';
 import { getUserFolder } from './private-places.js';
@@ -34,16 +34,22 @@ function listCondaFolders(env: Env, prefix: string): string[] {
 }
 
 /**
- * Returns the first executable file with this name in the folders of `path`, a value like that of PATH, and then in `further`. The result
- * is absolute, so it names the same file for a process that starts in the folder of a job.
+ * Finds a program that `das` needs for itself: the first executable file with this name in the folders of `path`, a value like that of PATH,
+ * and then in `further`. Skips relative entries of `path`, because the current folder may be a download (ADR 101).
  */
 export function findProgram(
   name: string,
   path = process.env['PATH'],
   further: readonly string[] = listProgramFolders(),
 ): string | undefined {
-  const folders = [...(path ?? '').split(delimiter).filter(Boolean), ...further];
+  const folders = [...(path ?? '').split(delimiter).filter(isAbsolute), ...further];
   return folders.map((folder) => resolve(folder, name)).find(isExecutable);
+}
+
+/** Returns the absolute path of the file that a shell with this folder and PATH starts for a word. */
+export function findShellProgram(word: string, folder: string, path: string | undefined): string | undefined {
+  const entries = word.includes('/') ? [''] : (path?.split(delimiter) ?? []);
+  return entries.map((entry) => resolve(folder, entry, word)).find(isExecutable);
 }
 
 function isExecutable(file: string): boolean {

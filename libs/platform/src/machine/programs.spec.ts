@@ -1,7 +1,7 @@
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { findProgram, listBrewFolders, listProgramFolders } from './find-program.js';
+import { findProgram, findShellProgram, listBrewFolders, listProgramFolders } from './find-program.js';
 import { type System, formatInstallCommand } from './programs.js';
 
 const debian = 'ID=debian\nVERSION_CODENAME=bookworm';
@@ -44,7 +44,14 @@ describe('findProgram', () => {
     writeFileSync(file, '', { mode: 0o755 });
     const folders = listProgramFolders({ HOME: home, HOMEBREW_PREFIX: join(home, 'brew') });
     expect(findProgram('some-program', '', folders)).toBe(file);
-    expect(findProgram('some-program', relative('.', dirname(file)), [])).toBe(file);
+  });
+
+  it('skips a relative entry of PATH, unlike a shell', () => {
+    const file = join(createTestFolder(), 'some-program');
+    writeFileSync(file, '', { mode: 0o755 });
+    expect(findProgram('some-program', relative('.', dirname(file)), [])).toBeUndefined();
+    const found = ['.', '/usr/bin:', '/usr/bin'].map((path) => findShellProgram('some-program', dirname(file), path));
+    expect(found).toEqual([file, file, undefined]);
   });
 
   it('does not search the Homebrew of another user', () => {

@@ -4,7 +4,7 @@ import { getUserFolder } from '@das/platform/basics';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { temporaryFolders } from '../core/copies/zones.js';
-import { findPythons, isEnvironment, isPython, listModulePath } from './find-software.js';
+import { findPythons, isEnvironment, isPython, listModulePaths } from './find-software.js';
 import { tryRead } from './read-stamps.js';
 import { resolveLinks } from './resolve-links.js';
 
@@ -67,9 +67,9 @@ export async function findEnvironments(
 
 /** A Python script also imports from its own folder. */
 async function listModuleFolders(proof: Proof, pythons: readonly string[]): Promise<string[]> {
-  const asked = await Promise.all(pythons.map((python) => listModulePath(python, proof)));
+  const asked = await listModulePaths(pythons, proof);
   const ofScript = proof.code.language === 'python' ? proof.codeFolder : undefined;
-  return selectAbsolute([...asked.flat(), ...(proof.modulePath ?? []), ofScript ?? '']);
+  return selectAbsolute([...asked, ...(proof.modulePath ?? []), ofScript ?? '']);
 }
 
 /** Returns the folders into which the links of a folder lead. */

@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { findSoftware } from './find-software.js';
@@ -66,4 +75,28 @@ it('finds the programs of shell text and the packages of their Python, and no pr
     ['bin/python3', 'bin/tool', 'fit.R', 'other.R'],
     ['lib/site-packages'],
   ]);
+});
+
+it.each([
+  ['grep -c x {}', false],
+  ['./ls grep v/bin/python3', false],
+  ['nice v/bin/python3 fit.py', false],
+  ['python3 --version; ls grep', false],
+  ['v/bin/python3 fit.py', true],
+  ['ls | ./grep', true],
+])('starts an interpreter of the folder only if the shell does: %j', async (shellText, isStarted) => {
+  write({
+    grep: '#!v/bin/python3\n',
+    'v/pyvenv.cfg': '',
+    'v/bin/python3': `#!/bin/sh\n: > ${root}/started; echo ${root}/v/lib/python3.12/site-packages`,
+    'v/lib/python3.12/site-packages/a.py': '',
+  });
+  const { packages } = await findSoftware({
+    folder: root,
+    code: { language: 'command', filename: 'command', digest: '' },
+    variables: { HOME: root, PATH: '/usr/bin' },
+    resumable: { variables: '', submittedAt: 0, shellText },
+  });
+  expect(existsSync(join(root, 'started'))).toBe(isStarted);
+  expect(shorten(packages)).toContain('v/lib/python3.12/site-packages');
 });

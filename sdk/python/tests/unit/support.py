@@ -21,13 +21,13 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class ClientTest(unittest.TestCase):
-    """Each test has a home in a parent of its working directory. It has no variables, and no command `das`."""
+    """Each test has its own home and working directory. It has no variables, and no command `das`."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix='das-test-')
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name).resolve()
-        self.home = self.folder / '.das'
+        self.home = self.folder / 'home'
         self.home.mkdir(0o700)
         (self.folder / 'below').mkdir()
         self.addCleanup(os.chdir, os.getcwd())

@@ -1,9 +1,9 @@
 /* Classifies the first argument of `das run`. It is a command if the user's shell can run it. Any other file is a script. */
-import { type Stats, readdirSync, statSync } from 'node:fs';
+import { type Stats, lstatSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { detectLanguage } from '@das/contracts';
-import { isSimilar } from '@das/kernel';
-import { findProgram } from '@das/platform/basics';
+import { isSimilar, tryOr } from '@das/kernel';
+import { findShellProgram } from '@das/platform/basics';
 import type { Command } from 'commander';
 import { markCommand } from '../../core/command-line/mark-command.js';
 import type { Arity } from '../../core/command-line/read-flag.js';
@@ -33,7 +33,7 @@ export function prepareArguments(program: Command, args: readonly string[], plac
     flags: new Map(flags),
     isScript: (word) => isScript(word, place),
     isProgramFile: (word) => isProgramFile(word, place),
-    endsFiles: (word) => examine(word, place) === undefined && canRun(getProgram(word) ?? '', place),
+    endsFiles: createEndsFiles(place),
   });
   for (const [key, value] of Object.entries(marked.options)) run?.setOptionValue(key, value);
   return marked.args;
@@ -44,9 +44,27 @@ export function isScript(word: string, place: Place): boolean {
   const stats = examine(word, place);
   const isNamedSo = detectLanguage(word) !== undefined || isArchive(word);
   if (stats === undefined) return isNamedSo && findMissingProgram(word, place) !== undefined;
-  if (!stats.isDirectory()) return isNamedSo || !canRun(word, place);
-  // A folder for results often has the name of the program that writes them.
-  return word === '.' || !canRun(word, place) || listNames(word, place).some((name) => detectLanguage(name));
+  if (word === '.' || !canRun(word, place)) return true;
+  // A file or folder of the current folder never takes the place of the program that the shell would start (ADR 101).
+  return isNamedSo && findShellProgram(word, place.cwd, place.env['PATH']) === resolve(place.cwd, word);
+}
+
+/**
+ * Returns a function that gets the words after `--input` or `--files` in their order, and says whether one begins the command. That function
+ * throws UsageError if a file has the name of a program, because the file would make a later word the command.
+ */
+function createEndsFiles(place: Place): (word: string) => boolean {
+  let ambiguous: string | undefined;
+  return (word) => {
+    if (!canRun(getProgram(word) ?? '', place)) return false;
+    // A pattern such as * also matches a link without a target.
+    const isFile = tryOr(() => Boolean(lstatSync(resolve(place.cwd, word))), false);
+    if (isFile && !word.includes('/')) ambiguous ??= word;
+    if (isFile || ambiguous === undefined) return !isFile;
+    throw new UsageError(`${ambiguous} is both a file and a program, so the start of the command is unclear`, {
+      hint: 'put -- before the command',
+    });
+  };
 }
 
 /** Returns whether a word is the path of a file that the shell can run. */
@@ -79,11 +97,10 @@ const getProgram = (text: string): string | undefined =>
   /^\s*([\p{L}\p{N}_./+@-]+)(?=$|[\s;&|])(?!\s*\()/u.exec(text)?.[1];
 
 function canRun(name: string, { cwd, env, callerVariables }: Place): boolean {
-  if (name.includes('/')) return findProgram(name, '', [cwd]) !== undefined;
   // The shell of the launcher drops exported functions from `env`.
   const variable = `BASH_FUNC_${name}%%`;
   const isFunction = env[variable] !== undefined || callerVariables?.includes(`${variable}=`) === true;
-  return ofTheShell.has(name) || isFunction || findProgram(name, env['PATH'] ?? '', []) !== undefined;
+  return ofTheShell.has(name) || isFunction || findShellProgram(name, cwd, env['PATH']) !== undefined;
 }
 
 function examine(word: string, { cwd }: Place): Stats | undefined {

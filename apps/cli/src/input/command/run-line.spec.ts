@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { StubCluster } from '../../testing/stub-cluster.js';
 
 describe('das run', () => {
@@ -41,6 +41,25 @@ describe('das run', () => {
       expect([out.includes('\u001b'), execFileSync('bash', ['-c', out]).toString()]).toEqual([false, `${item}.`]);
     },
   );
+
+  it.each([
+    ['a folder with a script', 'wc', 'wc/main.py'],
+    ['a file', 'wc', 'wc'],
+    ['a script', 'tool.py', 'tool.py'],
+  ])('prefers a program on PATH to %s', async (_, word, file) => {
+    for (const path of [file, `bin/${word}`]) {
+      mkdirSync(dirname(join(stub.cwd, path)), { recursive: true });
+      writeFileSync(join(stub.cwd, path), 'def map(item): return item', { mode: 0o755 });
+    }
+    await stub.das(['run', word, ':::', 'a'], { DAS_URL: stub.url, DAS_TOKEN: 't', PATH: join(stub.cwd, 'bin') });
+    expect(stub.uploads).toEqual([expect.stringContaining('"run":"shell"')]);
+  });
+
+  it('lets no file decide which word after --input is the command', async () => {
+    symlinkSync('missing', join(stub.cwd, 'echo'));
+    expect((await run('--input', 'towns.csv', 'echo', 'rm')).err).toContain('echo is both a file and a program');
+    expect(await run('--input', 'towns.csv', '--', 'echo', 'rm')).toMatchObject({ code: 0 });
+  });
 
   it('says that the shell splits a quoted argument', async () =>
     expect((await run('grep', 'a b', ':::', 'c')).err).toContain('the shell splits "a b"'));
