@@ -9,10 +9,11 @@ import {
   type inspectScript,
   detectLanguage,
   knownNewOptions,
+  stopGraceMs,
 } from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
-import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
+import { countFreeSlots, heartbeatMs } from '@das/execution';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { countCores } from '@das/platform/basics';
@@ -33,6 +34,8 @@ import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';
 
 const exitFailed = 1;
+/** Time in which the parts of a node that stops commit, after their items have ended (ms). Output that is not sent by then goes to disk. */
+const commitMs = 3_000;
 
 type ParserField = 'folder' | 'venv' | 'python' | 'workspace';
 
@@ -97,10 +100,14 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     shell.forgetIdleJobs();
   }
 
-  #returnAll(): Promise<void> {
+  async #returnAll(): Promise<void> {
     this.shell.drain();
     this.#sendHeartbeat();
-    return this.shell.giveAllBack('the node stops');
+    await Promise.all([
+      withTimeout(this.clock, commitMs, this.shell.finishAllEarly(), () => undefined),
+      this.shell.giveAllBack('the node stops', ({ kind }) => kind !== 'map'),
+    ]);
+    await this.shell.giveAllBack('the node stops');
   }
 
   /** Returns the reasons why this executor is not ready. */
@@ -195,7 +202,10 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   async #end(shell: ExecutorShell): Promise<void> {
     shell.drain();
     this.#sendHeartbeat();
-    await withTimeout(this.clock, drainMs, shell.waitUntilIdle(), () => undefined);
+    await Promise.all([
+      withTimeout(this.clock, stopGraceMs + commitMs, shell.finishAllEarly(stopGraceMs), () => undefined),
+      withTimeout(this.clock, stopGraceMs, shell.waitUntilIdle(), () => undefined),
+    ]);
     await shell.giveAllBack('the node stops');
     this.#sendHeartbeat();
   }

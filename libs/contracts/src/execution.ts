@@ -101,7 +101,11 @@ export const countFreeSlots = defineNodeOperation(
 export const stopAttempts = defineNodeOperation(
   'execution',
   'stop',
-  z.object({ leaderRef: leaderRefSchema, attempts: z.array(attemptRefSchema).min(1).max(10_000) }),
+  z.object({
+    leaderRef: leaderRefSchema,
+    attempts: z.array(attemptRefSchema).min(1).max(10_000),
+    graceMs: count('if set, running items may end within this time (ms), and finished items are committed').optional(),
+  }),
   z.object({ outcome: z.enum(['stopped', 'staleTerm']), highestTerm: z.int() }),
   { to: 'worker' },
 );

@@ -35,6 +35,9 @@ export type JobState = keyof typeof jobTransitions;
 export const isJobEnded = (state: JobState): boolean => isTerminal(jobTransitions, state);
 export const jobStateSchema = z.enum(Object.keys(jobTransitions) as [JobState, ...JobState[]]);
 
+/** Time in which the running items of a job or node that stops may end (ms). */
+export const stopGraceMs = 2_000;
+
 export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main', 'hook']);
 export type PartKind = z.infer<typeof partKindSchema>;
 /**
@@ -140,7 +143,7 @@ export const notesSchema = z
     'parts of the submission that possibly have no effect, such as a placeholder in single quotes or an unknown node',
   );
 
-/** The properties of a job. After its creation, only `store.change-job` changes them: some options, `paused` and `revision`. */
+/** The properties of a job. After its creation, only some options, `paused`, `cancelling` and `revision` change. */
 export const jobSpecSchema = z.object({
   job: jobIdSchema,
   name: z.string().max(200).describe('the option `name`, or a name that is derived from the code'),
@@ -163,6 +166,10 @@ export const jobSpecSchema = z.object({
   workspace: workspaceSchema.optional(),
   retriesOnlyCrashes: z.boolean().optional().describe('set for a command in place whose submission has no `retries`'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
+  cancelling: z
+    .object({ reason: z.string().max(1000), graceMs: count('time in which the running items may end (ms)') })
+    .optional()
+    .describe('the job becomes `cancelled` when its running parts have committed their finished items'),
   revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
@@ -188,6 +195,8 @@ export const failureSchema = z.object({
   hint: z.string().max(1_000).optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;
+
+export const createCancelFailure = (reason: string): Failure => ({ code: 'JOB_CANCELLED', message: reason });
 
 /** Outcome of a job with a hook. It is stored once, before the hook runs, and does not change afterwards. */
 export const decisionSchema = z.object({

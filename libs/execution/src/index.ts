@@ -20,14 +20,7 @@ export {
   emptyReport,
   toAttemptReport,
 } from './core/commit.js';
-export {
-  drainMs,
-  heartbeatMs,
-  mustRefuseByReport,
-  termReadMs,
-  toJobEndedEvent,
-  toNodeAttempt,
-} from './core/messages.js';
+export { heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from './core/messages.js';
 export { describePendingOutput } from './core/pending-output.js';
 export {
   type PartOutcome,
@@ -37,6 +30,7 @@ export {
   divideRest,
   countDoneItems,
   toPartOutcome,
+  toStoppedOutcome,
 } from './core/outcome.js';
 export { blockedMs, findKeptAttempt, toRecallOutcome } from './core/recall.js';
 export { type FilledRow, type Rows, MapRows, PairRows, StepRows, rowBytes } from './core/rows.js';

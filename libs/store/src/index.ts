@@ -24,7 +24,8 @@ export {
   mayCommit,
   getOpenFacts,
 } from './core/parts.js';
-export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
+export { decideAdvance, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
+export { decideCancel } from './core/cancel.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';
@@ -65,7 +66,6 @@ export {
   sliceRows,
 } from './ports/request-checks.js';
 export {
-  cancelFailure,
   takeFittingJson,
   takeFittingParts,
   pages,

@@ -71,6 +71,7 @@ export class Outcomes {
 export class Mapper {
   #lines = [];
   #size = 0;
+  #isReplaying = false;
   #flushedAt = performance.now();
   #iteratedAt = performance.now();
 
@@ -131,6 +132,7 @@ export class Mapper {
   /** Maps an item that has already run. `end` returns its result or throws its error. */
   replay(item, end) {
     this.call = end;
+    this.#isReplaying = true;
     return this.#map(1, () => item);
   }
 
@@ -179,16 +181,17 @@ export class Mapper {
     return Math.min(this.#flushedAt + everyMs, this.sliceEnd);
   }
 
-  /** Sends the results that are finished. @throws Full after the time slice, unless no item has run yet. */
+  /** Sends the results that are finished. @throws Full after a stop, or after the time slice if an item has run. */
   async #flushOrEnd() {
+    this.#flushedAt = performance.now();
     await this.flush();
     if (performance.now() >= this.sliceEnd && this.at > this.from) throw new Full();
+    if (!this.#isReplaying && this.state.hasReached('finish')) throw new Full();
   }
 
   /** Sends the results that are finished. The executor keeps them even if this process exits. */
   async flush() {
     const now = performance.now();
-    this.#flushedAt = now;
     if (this.at > this.outcomes.sent) {
       if (this.pairs === undefined) this.#flushLines();
       else await this.#flushPairs(this.pairs);

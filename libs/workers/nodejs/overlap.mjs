@@ -106,7 +106,7 @@ export class Overlap {
   }
 
   #isHalted() {
-    return this.#hasGivenUp || this.#failed >= failuresMax || this.state.signal.aborted;
+    return this.#hasGivenUp || this.#failed >= failuresMax || this.state.hasReached('finish');
   }
 
   #wantsMore() {
@@ -177,10 +177,12 @@ export class Overlap {
     // A longer time means that the whole worker stood still, which is not the fault of each item.
     const passedMs = Math.min(now - this.#checkedAt, 2 * this.tickMs);
     this.#checkedAt = now;
+    const isStopped = this.state.hasReached('report');
     for (const item of this.#running) {
       item.idleMs += passedMs;
       item.ranMs += Math.min(passedMs, now - item.since);
-      if (item.idleMs >= this.timeoutMs + 2 * this.tickMs)
+      if (isStopped) this.#giveUp(item, () => item.fail({ code: 'ITEM_INTERRUPTED', message: 'stopped' }));
+      else if (item.idleMs >= this.timeoutMs + 2 * this.tickMs)
         this.#giveUp(item, () => item.fail({ code: 'ITEM_TIMEOUT', message: 'no progress' }));
       else if (item.ranMs >= this.wallMs) this.#giveUp(item, () => item.fail(this.#describeExcess(item.number)));
     }

@@ -8,13 +8,14 @@ import { resolve } from 'node:path';
 const file = '.das-progress';
 const counterAt = 8;
 export const confirmationsAt = 16;
-const cancelledAt = 24;
+const stopStageAt = 24;
+const stopStages = { finish: 1, report: 2, cancel: 3 };
 const startedAt = 32;
 const two32 = 2 ** 32;
 
 /**
  * The numbers in the shared file: the current item, a counter of all other progress, the number of times that the executor has confirmed
- * that a hook may still run, whether the part is cancelled, and the end of the started items. The executor writes the third and the
+ * that a hook may still run, the stage of a stop, and the end of the started items. The executor writes the third and the
  * fourth number.
  */
 export class State {
@@ -66,10 +67,14 @@ export class State {
     writeSync(this.fd, this.#counterBytes, 0, 8, counterAt);
   }
 
-  /** Returns whether the part is cancelled. Reads this from the file, because signal handlers do not run while a script computes. */
+  /** Returns whether a stop has reached the stage. Reads this from the file, because signal handlers do not run while a script computes. */
+  hasReached(stage) {
+    readSync(this.fd, this.#flag, 0, 8, stopStageAt);
+    return (this.#flag[0] ?? 0) >= stopStages[stage];
+  }
+
   get cancelled() {
-    readSync(this.fd, this.#flag, 0, 8, cancelledAt);
-    return this.#flag[0] !== 0;
+    return this.hasReached('cancel');
   }
 
   /** A signal that aborts when the part is cancelled. */

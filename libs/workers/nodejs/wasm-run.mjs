@@ -89,7 +89,11 @@ export class WasmRun {
 
   /** True if the time slice has ended and every item that the module has read has its result. */
   get #hasStoppedEarly() {
-    return this.at < this.to && this.at === this.from + this.#next && performance.now() >= this.sliceEnd;
+    return this.at < this.to && this.at === this.from + this.#next && this.#mustStop;
+  }
+
+  get #mustStop() {
+    return performance.now() >= this.sliceEnd || this.state.hasReached('finish');
   }
 
   /**
@@ -98,7 +102,7 @@ export class WasmRun {
    */
   read(into) {
     const canStop = this.#offset === 0 && this.#next > 0;
-    if (this.#next >= this.items.length || (canStop && performance.now() >= this.sliceEnd)) return 0;
+    if (this.#next >= this.items.length || (canStop && this.#mustStop)) return 0;
     const item = this.items.at(this.#next);
     const copied = item.copy(into, 0, this.#offset);
     this.#offset += copied;

@@ -121,7 +121,10 @@ async function changeJob(context: Context, client: ClusterClient, job: string, c
 
 /** `das cancel ID`: cancels a job. The request is idempotent. */
 export async function cancel(context: Context, id: string): Promise<void> {
-  const view = await (await context.createClient()).call(api.cancelJob, { job: id });
+  const client = await context.createClient();
+  let view = await client.call(api.cancelJob, { job: id });
+  if (view.state !== 'cancelled') context.note(`job ${view.id} ends as soon as its finished items are stored`);
+  while (view.state !== 'cancelled') view = await client.call(api.cancelJob, { job: view.id });
   await context.print(view, `job ${view.id} is ${view.state}`);
 }
 

@@ -51,10 +51,12 @@ describe('an interrupt of das run', () => {
     expect(interrupt.signal.aborted).toBe(false);
   });
 
-  it('terminates the command when it is repeated, and explains how to check the job', async () => {
-    const { messages, interrupt, never } = setUp();
+  it('ends the running items the second time, and the command the third time', async () => {
+    const { messages, deletions, interrupt, never } = setUp();
     interrupt.onAccepted('j-1');
     interrupt.press();
+    interrupt.press();
+    expect([interrupt.signal.aborted, deletions.length]).toEqual([false, 2]);
     interrupt.press();
     await expect(never).rejects.toThrow(new ExitError(130));
     expect(messages.at(-1)).toBe('exited without waiting for the cancellation; check the job with `das job j-1`');

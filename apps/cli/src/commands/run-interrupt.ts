@@ -1,5 +1,5 @@
 import { type ClusterClient, NoClusterError } from '@das/client';
-import { api } from '@das/contracts';
+import { Fault, api } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { ExitError, exitCodes } from '../errors.js';
 
@@ -18,13 +18,14 @@ interface Context {
 }
 
 /**
- * Handles Ctrl-C in `das run`. The first Ctrl-C cancels the job, or aborts an incomplete upload. The second Ctrl-C terminates the command
- * immediately. A hangup ends only the command.
+ * Handles Ctrl-C in `das run`. The first Ctrl-C cancels the job, or aborts an incomplete upload. The second one ends the running items at once,
+ * and the third one the command. A hangup ends only the command.
  */
 export class RunInterrupt {
   readonly #leaving = new AbortController();
   readonly #pressed = new AbortController();
   #cancelling = false;
+  #isUrgent = false;
   #tries = 0;
   #sent = false;
   #job: string | undefined;
@@ -75,7 +76,8 @@ export class RunInterrupt {
 
   /** Called when the terminal has closed. `resume` is the command that waits for the job again. */
   hangUp(resume: string): void {
-    if (this.#cancelling || (this.#job === undefined && !this.#sent)) return this.press();
+    if (this.#cancelling) return this.#leave(this.#describeJob());
+    if (this.#job === undefined && !this.#sent) return this.press();
     const message =
       this.#job === undefined ? this.#describeJob() : `job ${this.#job} continues; to wait for it: ${resume}`;
     this.#leave(message, exitCodes.hungUp);
@@ -92,6 +94,7 @@ export class RunInterrupt {
 
   press(): void {
     this.#pressed.abort();
+    if (this.#cancelling && this.#job !== undefined && !this.#isUrgent) return this.#hurry(this.#job);
     if (this.#cancelling || this.#tries >= cancelTriesMax) return this.#leave(this.#describeJob());
     this.#cancelling = true;
     if (this.#job !== undefined) return this.#cancel(this.#job);
@@ -108,13 +111,21 @@ export class RunInterrupt {
   #cancel(job: string): void {
     const { client, writeErr: err } = this.context;
     this.#tries++;
-    err(`cancelling job ${job} … (press Ctrl-C again to exit immediately)`);
+    err(`cancelling job ${job} … (press Ctrl-C again to end its running items at once)`);
     client.call(api.cancelJob, { job }, { signal: this.signal }).catch((thrown: unknown) => {
-      if (this.signal.aborted) return;
+      // The last items can end before the cancellation reaches their nodes.
+      if (this.signal.aborted || (thrown instanceof Fault && thrown.code === 'JOB_ENDED')) return;
       this.#cancelling = false;
       const next = this.#tries < cancelTriesMax ? 'retry' : 'exit';
       err(`job ${job} could not be cancelled: ${getErrorMessage(thrown)} (press Ctrl-C to ${next})`);
     });
+  }
+
+  /** An error needs no message, because the first request reports it. */
+  #hurry(job: string): void {
+    this.#isUrgent = true;
+    this.context.writeErr('ending the running items … (press Ctrl-C again to exit immediately)');
+    this.context.client.call(api.cancelJob, { job, now: true }, { signal: this.signal }).catch(() => undefined);
   }
 
   #describeJob(): string {

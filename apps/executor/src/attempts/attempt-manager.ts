@@ -37,6 +37,7 @@ import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/pl
 import type { WorkingAttempt } from '../running/running-items.js';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
+import { NothingFinishedError } from './early-finish.js';
 import { RefusedError } from '../output/output.js';
 import type { Outbox } from '../output/outbox.js';
 import { isJobEndedFault, toIncompatibility } from '../store/store-faults.js';
@@ -54,7 +55,7 @@ export class ExecutorShell {
   readonly #jobs = new Map<JobId, Cancel>();
   /** The jobs of `#jobs` that this node runs on a copy. */
   readonly #copied = new Set<JobId>();
-  readonly #busy = new Set<Promise<void>>();
+  readonly #busy = new Map<AttemptRun, Promise<void>>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
   constructor(
@@ -90,8 +91,8 @@ export class ExecutorShell {
     return { outcome: 'accepted', highestTerm };
   }
 
-  drop({ leaderRef, attempts }: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
-    const verdict = this.#handle({ kind: 'stopRequested', term: leaderRef.term, attempts });
+  drop({ leaderRef, ...request }: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
+    const verdict = this.#handle({ kind: 'stopRequested', term: leaderRef.term, ...request });
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
   }
 
@@ -150,19 +151,34 @@ export class ExecutorShell {
     this.#handle({ kind: 'drained' });
   }
 
+  /** Makes all map parts commit their finished items, see {@link AttemptRun.finishEarly}. Resolves when they have, or were returned. */
+  async finishAllEarly(graceMs?: number): Promise<void> {
+    const parts = [...this.#state.attempts.values()].filter(({ assignment }) => assignment.kind === 'map');
+    for (const attempt of parts) if (attempt.state === 'running') this.#finishEarly(attempt, graceMs);
+    await Promise.allSettled([...this.#busy].flatMap(([run, ended]) => (run.assignment.kind === 'map' ? ended : [])));
+  }
+
+  #finishEarly(attempt: Attempt, graceMs: number | undefined): void {
+    if (this.#runs.get(attempt.key)?.finishEarly(graceMs) !== false) return;
+    this.#returnAttempt(attempt, this.#state.draining ? 'the node stops' : 'its job stops').catch(this.#logStopError);
+  }
+
+  readonly #logStopError = (error: unknown): void =>
+    this.context.log.error({ err: error }, 'a worker could not be stopped');
+
   /** Resolves when no attempt is running or committing. */
   async waitUntilIdle(): Promise<void> {
-    while (this.#busy.size > 0) await Promise.allSettled(this.#busy);
+    while (this.#busy.size > 0) await Promise.allSettled(this.#busy.values());
   }
 
   /**
    * Returns all open attempts to the leader, except attempts whose finished output is on disk. Resolves when the workers of the attempts
    * have exited.
    */
-  async giveAllBack(reason: string): Promise<void> {
-    const open = [...this.#state.attempts.values()];
+  async giveAllBack(reason: string, isMeant?: (assignment: Assignment) => boolean): Promise<void> {
+    const open = [...this.#state.attempts.values()].filter(({ assignment }) => isMeant?.(assignment) ?? true);
     await Promise.allSettled(open.map((attempt) => this.#returnAttempt(attempt, reason)));
-    await this.waitUntilIdle();
+    if (isMeant === undefined) await this.waitUntilIdle();
   }
 
   /**
@@ -196,6 +212,8 @@ export class ExecutorShell {
         return this.#start(effect.attempt);
       case 'stop':
         return this.#stop(effect.attempt);
+      case 'finishEarly':
+        return this.#finishEarly(effect.attempt, effect.graceMs);
       case 'refuse': {
         const run = this.#runs.get(effect.attempt.key);
         this.#stop(effect.attempt);
@@ -232,8 +250,8 @@ export class ExecutorShell {
     const traceparent = createAttemptTraceparent(run.spec.traceparent, attempt.assignment);
     const attributes = { 'das.job': run.spec.job, 'das.part': attempt.assignment.part };
     const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(attempt, run));
-    this.#busy.add(running);
-    void running.finally(() => this.#busy.delete(running));
+    this.#busy.set(run, running);
+    void running.finally(() => this.#busy.delete(run));
   }
 
   #continue(divided: AttemptKey, { key }: Attempt): void {
@@ -252,7 +270,7 @@ export class ExecutorShell {
     const run = this.#runs.get(key);
     this.#runs.delete(key);
     this.outbox.drop(key);
-    run?.stop().catch((error: unknown) => this.context.log.error({ err: error }, 'a worker could not be stopped'));
+    run?.stop().catch(this.#logStopError);
   }
 
   /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
@@ -277,7 +295,8 @@ export class ExecutorShell {
     }
     const { job, part, attempt } = assignment;
     // Every job with a workspace begins in this way on a node that can copy.
-    const level = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED' ? 'debug' : 'warn';
+    const isCopyNeeded = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED';
+    const level = isCopyNeeded || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
       { job, part, attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,

@@ -32,7 +32,8 @@ function printing(): PooledWorker {
       waitsForUs: false,
       readPosition: () => ({ item: 0, counter: 0 }),
       confirm: quiet,
-      cancel: quiet,
+      requestStop: quiet,
+      cutRun: quiet,
       inspect: async () => ({}),
       load: async () => undefined,
       run: async () => {

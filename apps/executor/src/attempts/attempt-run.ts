@@ -5,15 +5,14 @@ import {
   NodeIncompatibleError,
   type PooledWorker,
   type RunResult,
-  WorkerExitedError,
   combineLimits,
-  createImportTimeoutFailure,
 } from '@das/workers';
 import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
 import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
+import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
@@ -31,7 +30,7 @@ import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import { noMask } from '../variables/secret-mask.js';
 import { toWork, watchFirstPage } from './work.js';
-import { bindScript } from './worker-folders.js';
+import { loadScript } from './load-script.js';
 import { WorkerStopper } from './worker-stopper.js';
 
 /** One attempt on this node, from reading its items to the reply of the store. After a recall, it is the attempt of the kept items. */
@@ -52,6 +51,7 @@ export class AttemptRun {
   /** Resolves when the log lines of the attempt are stored. */
   #logged: Promise<void> | undefined;
   readonly #stopper: WorkerStopper;
+  readonly #early: EarlyFinish;
   readonly #bounds: EffectiveLimits;
   /** Set if the attempt is a command that runs once. */
   readonly #command: CommandRun | undefined;
@@ -69,6 +69,7 @@ export class AttemptRun {
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
+    this.#early = new EarlyFinish(context.clock);
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
@@ -84,7 +85,7 @@ export class AttemptRun {
       store,
       ledger,
       objects,
-      starts: new StartPermits(context.starts, assignment.job, this.#input.signal),
+      starts: this.#early.withhold(new StartPermits(context.starts, assignment.job, this.#input.signal)),
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
       hasAllSlots: (assignment.slots ?? 1) >= context.slots,
@@ -147,6 +148,14 @@ export class AttemptRun {
     await this.#worker?.cancel(this.spec.command?.graceMs ?? graceMsDefault);
     await this.#command.end();
     await this.#command.abandon();
+  }
+
+  /**
+   * Starts no further item, and commits the finished ones after at most `graceMs`. Without `graceMs`, commits those that have arrived.
+   * Returns false if the attempt has no such items, because it is a step or has not begun.
+   */
+  finishEarly(graceMs?: number): boolean {
+    return this.#early.request(graceMs);
   }
 
   /**
@@ -223,12 +232,14 @@ export class AttemptRun {
       const commit = await withSpan('worker-run', {}, () => this.#runIn(worker));
       await copy?.complete(commit, worker);
       await drainEventLoop();
-      if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);
+      if (this.#early.isRequested) await worker.cancel();
+      else if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);
       else worker.kill();
       await this.#command?.end();
       return commit;
     } catch (error) {
-      worker.kill();
+      if (this.#early.isRequested) await worker.cancel();
+      else worker.kill();
       // The commit that reports the error waits for the end of the command. Otherwise, `stop` terminates it.
       if (!this.isStopped) await this.#command?.end();
       throw error;
@@ -244,7 +255,13 @@ export class AttemptRun {
     this.#progress.start(this.context.clock.monotonic());
     if (!worker.loaded) {
       void worker.gone.then(new FolderWatch(worker, this.#bounds, this.context.clock).start());
-      const failed = await this.#load(worker);
+      const failed = await loadScript(this.context, this.spec, worker, {
+        part: this.#attempt.part,
+        environment: this.#environment,
+        bounds: this.#bounds,
+        stopper: this.#stopper,
+        signal: this.#stop.signal,
+      });
       if (failed !== undefined) return failed;
     }
     if (this.#command?.start(worker, this.#environment.mask) === false) return this.#attempt.part.toLostCommit();
@@ -265,39 +282,9 @@ export class AttemptRun {
       reason: this.#stopper.reason,
       memory,
       isCut,
+      isStopped: this.#early.isRequested,
     });
     return this.#attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
-  }
-
-  /** Imports the script. If the import fails, returns a commit that reports the failure. */
-  async #load(worker: PooledWorker): Promise<Commit | undefined> {
-    const taking = this.context.code.take(this.spec);
-    // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
-    taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
-    const code = await waitUnlessStopped(this.#stop.signal, taking);
-    const cancel = this.#stopper.watchImport();
-    try {
-      await worker.limit(this.#bounds, this.#environment.processLimits);
-      const files = this.#hasFiles ? this.context.code.files : undefined;
-      const script = await bindScript(worker, this.spec, code, files);
-      const failure = await worker.runtime.load({
-        ...script,
-        ...this.#environment.script,
-        node: this.context.node,
-        limits: this.#bounds,
-      });
-      worker.loaded = failure === undefined;
-      return failure === undefined ? undefined : this.#attempt.part.toImportFailureCommit(failure);
-    } catch (error) {
-      this.#check();
-      if (!(error instanceof WorkerExitedError)) throw error;
-      const { reason, importMs } = this.#stopper;
-      const timeout = reason === 'importing' ? createImportTimeoutFailure(importMs) : undefined;
-      const { memory } = await this.#stopper.readLimitHits();
-      return this.#attempt.part.toImportCrashCommit(error.exit, timeout, { memory, ended: worker.exceeded?.limit });
-    } finally {
-      cancel();
-    }
   }
 
   async #work(worker: PooledWorker): Promise<RunResult> {
@@ -315,12 +302,15 @@ export class AttemptRun {
     const cancel = this.#stopper.watchRun(worker, work);
     this.#attempt.enter('run');
     try {
+      this.#check();
+      if (work.kind === 'map') this.#early.open(worker.runtime);
       const run = (): Promise<RunResult> => this.#recall.run(worker, work, this.#onDivided);
       const held = { ...this.context, worker, attempt: this.#attempt.part.ref, signal: this.#stop.signal };
       const end = await (this.assignment.kind === 'hook' ? runWithLease(held, run) : run());
       this.#check();
       return end;
     } finally {
+      this.#early.close();
       this.#attempt.enter();
       cancel();
       void this.#files?.close();

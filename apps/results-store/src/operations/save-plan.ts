@@ -1,13 +1,5 @@
-import {
-  type SaveDecision,
-  type StoredPart,
-  cancelFailure,
-  decideAdvance,
-  decideCancel,
-  decideSave,
-  listOmitted,
-} from '@das/store';
-import { parsePartId } from '@das/contracts';
+import { type SaveDecision, type StoredPart, decideAdvance, decideCancel, decideSave, listOmitted } from '@das/store';
+import { createCancelFailure, parsePartId } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
@@ -131,11 +123,15 @@ export const advanceJob: StoreOperation<'advanceJob'> = (db, request) =>
     return { outcome: decided.outcome, ...(record && { job: record }) };
   });
 
-export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, reason }) =>
+export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, ...request }) =>
   db.runTransaction(async (query, writeAtCommit) => {
     const job = (await lockJobs(query, [id], 'update')).get(id);
-    const outcome = decideCancel(job?.state);
-    if (job && outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', { failure: cancelFailure(reason) });
+    if (job === undefined) return { outcome: 'unknown' };
+    const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
+    const { outcome, spec } = decideCancel(before, open > 0, request);
+    if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
+    if (outcome === 'cancelled')
+      moveJob(writeAtCommit, job, 'cancelled', { failure: createCancelFailure(request.reason) });
     const record = await findRecord(query, id);
     return { outcome, ...(record && { job: record }) };
   });

@@ -34,8 +34,8 @@ export class JobsController {
   }
 
   @Serves(api.cancelJob)
-  cancel({ job }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
-    return this.jobs.cancel(job, caller);
+  cancel({ job, now }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
+    return this.jobs.cancel(job, caller, now);
   }
 
   @Serves(api.deleteJob)

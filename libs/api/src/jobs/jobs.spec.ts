@@ -18,6 +18,7 @@ describe('the parts of a job', () => {
       reasons as unknown as WaitingReasons,
       {} as Heartbeats,
       {} as ApiSettings,
+      {} as never,
     );
     const page = await jobs.readParts('j', { limit: 1_000 });
     expect(Buffer.byteLength(JSON.stringify(page))).toBeLessThan(limits.payloadBytesMax);

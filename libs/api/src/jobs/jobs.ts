@@ -5,6 +5,7 @@ import {
   type JobRecord,
   type JobState,
   type JobView,
+  type Outcome,
   type PartsPage,
   cancelJob,
   changeJob,
@@ -13,6 +14,7 @@ import {
   listJobs,
   listParts,
   isJobEnded,
+  stopGraceMs,
 } from '@das/contracts';
 import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
@@ -21,7 +23,7 @@ import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/sto
 import { Heartbeats } from '../shared/heartbeats.js';
 import { ApiSettings, apiLimits } from '../shared/config.js';
 import { checkChanges } from './check-changes.js';
-import type { JobEndSignal } from './job-end-signals.js';
+import { type JobEndSignal, JobSignals } from './job-end-signals.js';
 import { itemsMax, listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
@@ -36,6 +38,9 @@ export interface JobsQuery {
   readonly cursor?: string | undefined;
 }
 
+/** Maximum time for which a cancellation waits for the end of its job (ms). Clients give up on a node after 20 s. */
+const cancelWaitMs = 15_000;
+
 /** Queries, changes, cancels and deletes existing jobs. */
 @Injectable()
 export class Jobs {
@@ -45,6 +50,7 @@ export class Jobs {
     private readonly reasons: WaitingReasons,
     private readonly heartbeats: Heartbeats,
     private readonly settings: ApiSettings,
+    private readonly signals: JobSignals,
   ) {}
 
   /** @throws Fault JOB_NOT_FOUND. */
@@ -92,19 +98,28 @@ export class Jobs {
   }
 
   /**
-   * Cancels a job. The request can be repeated.
+   * Cancels a job, and waits for a limited time until it has ended. `isUrgent`: its running items get no time to end. The request can be
+   * repeated.
    * @throws Fault JOB_FINALIZING while the job is finalizing; JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
-  async cancel(id: string, caller?: Caller): Promise<JobView> {
+  async cancel(id: string, caller?: Caller, isUrgent = false): Promise<JobView> {
     const job = await this.store.resolve(id);
-    const { body } = await this.store.ask(cancelJob, { job, reason: 'cancelled by its owner' });
-    if (body.outcome === 'cancelled') caller?.audit({ action: 'job.cancel', object: job });
-    if (body.outcome === 'unknown') throw createUnknownJobFault(job);
-    if (body.outcome === 'decided') throw createFinalizingFault(job, body.job?.decision, 'cancelled');
-    if (body.outcome === 'ended') {
-      throw new Fault('JOB_ENDED', `job ${job} has ${body.job?.state ?? 'ended'} and can no longer be cancelled`);
+    const request = { job, reason: 'cancelled by its owner', graceMs: isUrgent ? 0 : stopGraceMs };
+    const ended = this.signals.expect(job);
+    try {
+      const { body } = await this.store.ask(cancelJob, request);
+      if (body.outcome === 'unknown') throw createUnknownJobFault(job);
+      if (body.outcome === 'cancelled' || body.outcome === 'cancelling')
+        caller?.audit({ action: 'job.cancel', object: job });
+      if (body.outcome === 'cancelling') await ended.wait(cancelWaitMs);
+    } finally {
+      ended.close();
     }
-    return this.read(job);
+    const view = await this.read(job);
+    if (view.state === 'finalizing') throw createFinalizingFault(job, view.decision, 'cancelled');
+    if (isJobEnded(view.state) && view.state !== 'cancelled')
+      throw new Fault('JOB_ENDED', `job ${job} has ${view.state} and can no longer be cancelled`);
+    return view;
   }
 
   /**
@@ -166,7 +181,7 @@ export class Jobs {
   }
 }
 
-const createFinalizingFault = (job: JobId, decision: JobRecord['decision'], verb: string): Fault =>
+const createFinalizingFault = (job: JobId, decision: { outcome: Outcome } | undefined, verb: string): Fault =>
   new Fault(
     'JOB_FINALIZING',
     `job ${job} can no longer be ${verb}: it has ${decision?.outcome ?? 'ended'}, and ${getHookName(decision?.outcome)} is running`,

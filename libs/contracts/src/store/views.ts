@@ -121,9 +121,13 @@ export const deleteJob = defineOperation(
 
 export const cancelJob = defineOperation(
   'store.cancel-job',
-  z.object({ job: jobIdSchema, reason: z.string().max(1000).default('cancelled by its owner') }),
   z.object({
-    outcome: z.enum(['cancelled', 'alreadyCancelled', 'decided', 'ended', 'unknown']),
+    job: jobIdSchema,
+    reason: z.string().max(1000).default('cancelled by its owner'),
+    graceMs: count('time in which running items may end (ms); without it, their parts are discarded').optional(),
+  }),
+  z.object({
+    outcome: z.enum(['cancelled', 'cancelling', 'alreadyCancelled', 'decided', 'ended', 'unknown']),
     job: jobRecordSchema.optional(),
   }),
 );

@@ -17,11 +17,19 @@ export interface ExecutorState {
   readonly ended: readonly AttemptKey[];
 }
 
+/** With `graceMs`, the attempts commit their finished items. Otherwise their output is discarded. */
+interface StopRequested {
+  readonly kind: 'stopRequested';
+  readonly term: number;
+  readonly attempts: readonly AttemptRef[];
+  readonly graceMs?: number | undefined;
+}
+
 export type ExecutorEvent =
   /** A previous run of this service finished these attempts, but the store has not confirmed their commits. The output is on disk. */
   | { readonly kind: 'restored'; readonly assignments: readonly Assignment[] }
   | { readonly kind: 'assigned'; readonly term: number; readonly assignments: readonly Assignment[] }
-  | { readonly kind: 'stopRequested'; readonly term: number; readonly attempts: readonly AttemptRef[] }
+  | StopRequested
   /** The worker has finished, and its output is complete. */
   | { readonly kind: 'finished'; readonly key: AttemptKey }
   /** The store has replied to the commit of the attempt, or the attempt is no longer needed. */
@@ -64,6 +72,8 @@ export type ExecutorEffect =
   | { readonly kind: 'continue'; readonly divided: AttemptKey; readonly attempt: Attempt }
   /** Stop the worker and discard the output, without a report to the leader. */
   | { readonly kind: 'stop'; readonly attempt: Attempt }
+  /** Start no further item, interrupt the running ones after `graceMs`, and commit the finished ones. */
+  | { readonly kind: 'finishEarly'; readonly attempt: Attempt; readonly graceMs: number }
   /** Report to the leader that the attempt will not start, because the node stops or was drained. */
   | { readonly kind: 'refuse'; readonly attempt: Attempt }
   /**
@@ -104,7 +114,7 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
     case 'assigned':
       return onAssigned(state, event.term, event.assignments);
     case 'stopRequested':
-      return onStopRequested(state, event.term, event.attempts);
+      return onStopRequested(state, event);
     case 'finished':
       return startNext(finishRun(state, event.key));
     case 'committed':
@@ -168,14 +178,15 @@ function addAttempt(
   return [{ kind: 'prepare', attempt }];
 }
 
-function onStopRequested(before: ExecutorState, term: number, refs: readonly AttemptRef[]): Step {
+function onStopRequested(before: ExecutorState, { term, attempts, graceMs }: StopRequested): Step {
   if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
   const { state, effects } = raiseTerm(before, term);
-  const keys = new Set(refs.map(toAttemptKey));
-  return prependEffects(
-    effects,
-    stopAll(state, (attempt) => keys.has(attempt.key)),
-  );
+  const keys = new Set(attempts.map(toAttemptKey));
+  const isNamed = ({ key }: Attempt): boolean => keys.has(key);
+  if (graceMs === undefined) return prependEffects(effects, stopAll(state, isNamed));
+  const running = [...state.attempts.values()].filter((attempt) => isNamed(attempt) && attempt.state === 'running');
+  const finishing = running.map((attempt) => ({ kind: 'finishEarly' as const, attempt, graceMs }));
+  return prependEffects([...effects, ...finishing], returnQueued(state, isNamed));
 }
 
 /** Accepts a higher term. The term is saved before the request is processed, so that it survives a restart. */
@@ -227,11 +238,11 @@ function stopAll(state: ExecutorState, concerned: (attempt: Attempt) => boolean)
 }
 
 /** Returns the queued attempts to the leader. The running attempts continue. */
-function returnQueued(state: ExecutorState): Step {
+function returnQueued(state: ExecutorState, isMeant = (_: Attempt) => true): Step {
   const effects: ExecutorEffect[] = [];
   let next = state;
   for (const attempt of state.attempts.values()) {
-    if (attempt.state !== 'queued') continue;
+    if (attempt.state !== 'queued' || !isMeant(attempt)) continue;
     next = endAttempt(next, attempt.key, 'abandoned');
     effects.push({ kind: 'refuse', attempt });
   }

@@ -4,8 +4,6 @@ import type { ExecutorEvent, Verdict } from './executor.js';
 
 /** Interval of the heartbeats of an executor (ms). */
 export const heartbeatMs = 1_000;
-/** Time that running attempts have to finish after the service is asked to stop (ms). */
-export const drainMs = 2_000;
 /**
  * Minimum interval between two requests for the current term (ms). Without it, this node could send a request for every message of an
  * earlier leader.

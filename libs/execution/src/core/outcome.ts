@@ -124,3 +124,17 @@ export const countDoneItems = (outcome: PartOutcome): number =>
 /** Prevents the retry of a failed item, unless its worker has crashed or more memory may help. */
 export const retryOnlyCrash = (failure: ItemFailure): ItemFailure =>
   failure.code === 'ITEM_CRASHED' || failure.retry === 'memory' ? failure : { ...failure, retry: false };
+
+/** The code with which a worker reports an item that it has given up for a stop, so that it can report the later ones. */
+const interruptedCode = 'ITEM_INTERRUPTED';
+
+/** Returns the outcome of a part that was stopped. Its interrupted items have not failed, but are unfinished. */
+export function toStoppedOutcome(range: Range, receivedUpTo: number, failures: readonly ItemFailure[]): PartOutcome {
+  const { done, unfinished } = toPartOutcome(range, receivedUpTo, failures);
+  const interrupted = failures.filter(({ code }) => code === interruptedCode);
+  return {
+    done,
+    failures: failures.filter(({ code }) => code !== interruptedCode),
+    unfinished: [...interrupted.map(({ item }) => ({ from: item, to: item + 1 })), ...unfinished],
+  };
+}

@@ -216,8 +216,10 @@ function perform(
     if (stale.has(spec.job) || assignments.length === 0) continue;
     effects.push({ kind: 'send', node, request: { leaderRef: createLeaderRef(scheduler), spec, assignments } });
   }
-  for (const { node, attempts } of planned.drops)
-    effects.push({ kind: 'stop', node, request: { leaderRef: createLeaderRef(scheduler), attempts: [...attempts] } });
+  for (const { node, attempts, ...grace } of planned.drops) {
+    const request = { leaderRef: createLeaderRef(scheduler), attempts: [...attempts], ...grace };
+    effects.push({ kind: 'stop', node, request });
+  }
   for (const advance of planned.advances)
     if (!stale.has(advance.job)) effects.push(toAdvanceEffect(scheduler, advance));
   for (const job of planned.loads)

@@ -2,9 +2,7 @@ import {
   type JobState,
   type OutputRow,
   type PartKind,
-  type ReplyOf,
   type RequestOf,
-  type cancelJob,
   type commitPart,
   isFinalStep,
   isJobEnded,
@@ -15,14 +13,14 @@ import { type JobFacts, type StoredPart, toStoredPart } from './parts.js';
 import type { AdvanceRequest, AdvanceOutcome, AdvanceDecision, PartTally } from './advance-decision.js';
 
 /** States that a leader can request. All other states are set when a job is submitted, or by the store itself. */
-const targets: readonly JobState[] = ['gathering', 'succeeded', 'failed'];
+const targets: readonly JobState[] = ['gathering', 'succeeded', 'failed', 'cancelled'];
 const stepKinds: readonly PartKind[] = ['reduce', 'gather', 'main'];
 
 /**
  * Decides on a leader's request to change the state of a job. The caller has locked the job, so no commit can happen between this decision
  * and the change of the state.
  * A job can always change to `failed`, unless the leader has counted too many failed items, or sets `unlessDone` and an item has succeeded.
- * For every other change, all items must have a result, and the leader must know the same number of failed items as the store.
+ * It can always change to `cancelled`. For every other change, all items must have a result, and the leader must know the same number of failed items as the store.
  * If a change is not possible, the outcome is `partsOpen`, and the leader reads the job again.
  * If the script has a hook for the requested state, the job becomes `finalizing` first. After the hook, the job can end only in the
  * requested state.
@@ -39,7 +37,7 @@ export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceR
   if (request.unlessDone === true && tally.done === true) return stay('partsOpen');
   // After lost messages, a leader can count a failure twice. The job must not fail because of that.
   if ((request.failed ?? 0) > tally.failed) return stay('partsOpen');
-  if (to !== 'failed' && !mayMoveOn(job, tally, request.failed)) return stay('partsOpen');
+  if (to !== 'failed' && to !== 'cancelled' && !mayMoveOn(job, tally, request.failed)) return stay('partsOpen');
   const steps = request.parts.map(toStoredPart);
   if (steps.some((step, i) => step.part !== request.parts[i]?.part || !stepKinds.includes(step.kind)))
     throw createRequestError('parts', 'reduce, gather or main parts whose IDs match their ranges');
@@ -75,12 +73,4 @@ export function isWholeResult(part: StoredPart, { items }: JobFacts, rows: reado
   const follows = (row: OutputRow, before: OutputRow | undefined): boolean =>
     before === undefined || before.from < row.from || (before.from === row.from && before.seq < row.seq);
   return fits && rows.every((row, i) => follows(row, rows[i - 1]));
-}
-
-/** Decides whether a job can be cancelled. A `finalizing` or ended job can no longer be cancelled. The request can be repeated. */
-export function decideCancel(state: JobState | undefined): ReplyOf<typeof cancelJob>['outcome'] {
-  if (state === undefined) return 'unknown';
-  if (state === 'cancelled') return 'alreadyCancelled';
-  if (state === 'finalizing') return 'decided';
-  return isJobEnded(state) ? 'ended' : 'cancelled';
 }

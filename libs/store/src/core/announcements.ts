@@ -107,10 +107,11 @@ const rules: { readonly [N in Name]: Rule<N> } = {
   },
   changeJob: ({ job }, { outcome }) => (outcome === 'changed' ? [announceChange(job), announceEvents(job)] : []),
   // A repeated cancellation is announced too, because the first announcement may have been lost.
-  cancelJob: ({ job }, { outcome }) =>
-    outcome === 'cancelled' || outcome === 'alreadyCancelled'
-      ? [announceEvents(job), { kind: 'jobEnded', body: { job, state: 'cancelled' } }]
-      : [],
+  cancelJob({ job }, { outcome }) {
+    if (outcome === 'cancelling') return [announceChange(job)];
+    if (outcome !== 'cancelled' && outcome !== 'alreadyCancelled') return [];
+    return [announceEvents(job), { kind: 'jobEnded', body: { job, state: 'cancelled' } }];
+  },
   appendCommandOutput: ({ job }) => [{ kind: 'commandOutputStored', body: { job } }],
   appendEvents: ({ events }) => [...new Set(events.map(({ event }) => event.job))].map(announceEvents),
   revokeToken: (_, { token }) => (token === undefined ? [] : [{ kind: 'tokensChanged' }]),

@@ -48,8 +48,9 @@ export function mayStartBlock(
   job: Pick<JobFacts, 'cut'> & { readonly spec: JobSpec; readonly hasOpenPart: boolean },
   { from, to }: BlockHead,
 ): boolean {
-  const { paused, options } = job.spec;
-  return to === from + 1 && job.cut === from && !job.hasOpenPart && paused !== true && fitsAnySlot(options);
+  const { paused, cancelling, options } = job.spec;
+  if (paused === true || cancelling !== undefined) return false;
+  return to === from + 1 && job.cut === from && !job.hasOpenPart && fitsAnySlot(options);
 }
 
 /** Returns the counts that people see. The results that the client has rejected count as failed items. */

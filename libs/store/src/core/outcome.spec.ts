@@ -1,7 +1,7 @@
 import { type Failure, type JobState, limits, formatPartId } from '@das/contracts';
 import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
 import { type AdvanceRequest, type PartTally } from './advance-decision.js';
-import { decideAdvance, decideCancel } from './advance.js';
+import { decideAdvance } from './advance.js';
 import { createHookPart, mayStart } from './outcome.js';
 import { decideSave } from './save-plan.js';
 import {
@@ -111,8 +111,7 @@ describe('the decision', () => {
     expect(decideAdvance(about, tally({ open: 1 }), ask('succeeded', ofHook), now).outcome).toBe('decided');
   });
 
-  it('prevents a later cancellation', () => {
-    expect(decideCancel('finalizing')).toBe('decided');
+  it('is not made for a cancelled job', () => {
     expect(decideAdvance(facts({ state: 'cancelled' }), tally(), ask('succeeded'), now).outcome).toBe('jobEnded');
   });
 });

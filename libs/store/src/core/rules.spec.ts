@@ -3,7 +3,7 @@ import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { decideCommit } from './commit.js';
 import { type AdvanceRequest, type PartTally } from './advance-decision.js';
-import { decideAdvance as decide, decideCancel } from './advance.js';
+import { decideAdvance as decide } from './advance.js';
 import { decideAppend, decideRestart, decideSeal, getFirstState } from './input.js';
 import { countLines, takeItemsPage, takeOutputPage } from './pages.js';
 import { decideSave } from './save-plan.js';
@@ -201,15 +201,6 @@ describe('changing the state of a job', () => {
     expect(() =>
       decideAdvance(facts(), tally(), ask('gathering', [{ ...gather, part: 'gather:0-2' as PartId }])),
     ).toThrow('parts: expected reduce');
-  });
-
-  it('cancels a job that has not ended', () => {
-    expect([undefined, 'running', 'cancelled', 'failed'].map((state) => decideCancel(state as 'running'))).toEqual([
-      'unknown',
-      'cancelled',
-      'alreadyCancelled',
-      'ended',
-    ]);
   });
 });
 

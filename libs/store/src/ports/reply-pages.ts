@@ -49,5 +49,3 @@ export const createStagedRowsFault = (): Fault =>
 /** Returns the note that is published when the items of a job restart from zero. */
 export const formatRestartNote = (generation: number, reason: string): string =>
   `the items restart from zero (generation ${generation}): ${reason}`;
-
-export const cancelFailure = (reason: string) => ({ code: 'JOB_CANCELLED', message: reason });

@@ -17,6 +17,7 @@ from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .piping import Run
 from .program import BadItem
+from .state import FINISH
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -132,7 +133,7 @@ class CommandMapper:
 
     @property
     def has_slice_ended(self) -> bool:
-        return monotonic() >= self._slice_end
+        return monotonic() >= self._slice_end or self.state.view[3] >= FINISH
 
     def return_rest_after_slice(self) -> None:
         """After the time slice of this part, returns the remaining items to the leader."""
@@ -151,6 +152,7 @@ class CommandMapper:
 
     def run_one_item(self, item: bytes) -> None:
         if self._has_rate:
+            self.flush()
             self.channel.wait_for_start()
         try:
             with ExitStack() as cleanup:

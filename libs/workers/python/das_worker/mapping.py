@@ -22,6 +22,7 @@ from .encode import (
     why_not_json,
 )
 from .pairs import Pairs, PairsError
+from .state import FINISH
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -54,6 +55,8 @@ class Full(Exception):
 class Mapper:
     """Runs `map` for the items of one part. Reports the items in order. Frames `O` and `Q` contain results, and `F` a
     failed item."""
+
+    obeys_stop = True
 
     def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
         self.channel = channel
@@ -180,10 +183,10 @@ class Mapper:
             self.at += 1
 
     def _flush_or_end(self) -> None:
-        """Sends the finished results. Raises Full after the time slice, unless no item has run yet."""
+        """Sends the finished results. Raises Full after a stop, or after the time slice if an item has run."""
         self.flush()
         now = monotonic()
-        if now >= self.slice_end and self.at > self.first:
+        if (now >= self.slice_end and self.at > self.first) or (self.obeys_stop and self.view[3] >= FINISH):
             raise Full
         self.due_at = min(now + self.flush_s, self.slice_end)
 

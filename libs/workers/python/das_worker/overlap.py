@@ -13,7 +13,7 @@ from . import failures
 from .channel import FD, U32, Channel, Closed, is_valid
 from .mapping import FAILURES_MAX, Full
 from .started import Outcome, Started
-from .state import current
+from .state import FINISH, REPORT, current
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -90,7 +90,7 @@ class Overlap:
         return bool(self._unreported) or self._wants_more() or (self._asked > 0 and not self._is_halted())
 
     def _is_halted(self) -> bool:
-        return self._has_given_up or self._failed >= FAILURES_MAX
+        return self._has_given_up or self._failed >= FAILURES_MAX or self._state.view[3] >= FINISH
 
     def _wants_more(self) -> bool:
         # Until the first item ends, the part lasts anyway. So further items start even after the time slice.
@@ -134,6 +134,8 @@ class Overlap:
             item.ran_s += min(passed_s, now - item.since)
             if future.done():
                 self._end(item, future.result())
+            elif self._state.view[3] >= REPORT:
+                self._give_up(item, {'code': 'ITEM_INTERRUPTED', 'message': 'stopped'})
             elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
                 self._give_up(item, {'code': 'ITEM_TIMEOUT', 'message': 'no progress'})
             elif item.ran_s >= self._wall_s:

@@ -99,6 +99,9 @@ def throw(thrown: BaseException) -> NoReturn:
 
 
 class ScriptItems(Mapper):
+    # This mapper only reports items that have already run.
+    obeys_stop = False
+
     def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
         super().__init__(channel, script, state, head)
         self.loop = script.get_loop()

@@ -20,13 +20,16 @@ if TYPE_CHECKING:
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
+# The stages of a stop: start no further item; also give up the items that run at once.
+FINISH, REPORT = 1, 2
 # The item to which the running code belongs, while several items run at once.
 current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 
 class State:
     """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the number of times that the
-    executor has confirmed that a hook may still run. `view[4]`: the end of the started items, if several run at once."""
+    executor has confirmed that a hook may still run. `view[3]`: the stage of a stop. `view[4]`: the end of the started
+    items, if several run at once."""
 
     def __init__(self, locks: Locks) -> None:
         handle = os.open(FILE, os.O_RDWR)

@@ -20,6 +20,7 @@ export const scriptFailureCodes = [
   'COMMAND_INVALID',
   'ITEM_LIMIT',
   'ITEM_TIMEOUT',
+  'ITEM_INTERRUPTED',
   'OUTPUT_SHARED',
 ] as const;
 type ScriptFailureCode = (typeof scriptFailureCodes)[number];

@@ -136,7 +136,7 @@ export class PooledWorker {
    * Requests the worker to stop: `das.cancelled()` returns true, and the process receives SIGTERM. Kills the worker after `graceMs`.
    */
   async cancel(graceMs = cancelGraceMs): Promise<void> {
-    this.runtime.cancel();
+    this.runtime.requestStop('cancel');
     this.process.signal('SIGTERM');
     const stop = this.clock.callAfter(graceMs, () => this.kill());
     await this.process.exited;

@@ -31,7 +31,7 @@ export interface WorkerStateFile {
   /** Returns the position that the worker has last written. Also works after the worker has exited. */
   readPosition(): WorkerPosition;
   confirm(): void;
-  cancel(): void;
+  requestStop(stage: StopStage): void;
   readonly mailbox: Mailbox;
   close(): Promise<void>;
 }
@@ -310,8 +310,10 @@ export interface RuntimeWorker {
    * suspended.
    */
   confirm(): void;
-  /** Makes `das.cancelled()` return true, even in code that never returns to the event loop. The caller must also send SIGTERM. */
-  cancel(): void;
+  /** Reaches even code that never returns to the event loop. A worker gets no further part afterwards. */
+  requestStop(stage: StopStage): void;
+  /** Ends the current run with the output that has arrived, although the worker continues. */
+  cutRun(): void;
   /**
    * True while the worker waits for the executor: for items, for the sink, for a block to be stored, a lock or a start. During this time, the
    * timeout for missing progress does not apply.
@@ -320,3 +322,12 @@ export interface RuntimeWorker {
 }
 
 export type StepKind = Exclude<PartKind, 'map'>;
+
+/**
+ * The stages in which a worker is stopped. Each includes the earlier ones.
+ * - `finish`: the worker starts no further item.
+ * - `report`: a worker that runs several items at once gives up the running ones, so that it can report those after them.
+ * - `cancel`: `das.cancelled()` returns true, so later results do not count. The caller must also send SIGTERM.
+ */
+export const stopStages = ['finish', 'report', 'cancel'] as const;
+export type StopStage = (typeof stopStages)[number];

@@ -25,7 +25,7 @@ function worker(): {
   const stateFile = {
     readPosition: () => ({ item: undefined, counter: 0 }),
     confirm: () => undefined,
-    cancel: () => undefined,
+    requestStop: () => undefined,
     mailbox: { post: () => undefined, read: () => '' },
     close: async () => undefined,
   };

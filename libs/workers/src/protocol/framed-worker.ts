@@ -13,6 +13,7 @@ import type {
   RuntimeWorker,
   ScriptJob,
   ScriptText,
+  StopStage,
   Work,
   WorkSink,
   WorkerPosition,
@@ -79,8 +80,12 @@ export class FramedWorker implements RuntimeWorker {
     this.stateFile.confirm();
   }
 
-  cancel(): void {
-    this.stateFile.cancel();
+  requestStop(stage: StopStage): void {
+    this.stateFile.requestStop(stage);
+  }
+
+  cutRun(): void {
+    this.#receiver?.cut();
   }
 
   async inspect(code: ScriptText, folder?: string): Promise<Inspection> {

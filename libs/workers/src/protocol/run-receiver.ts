@@ -32,6 +32,7 @@ export class RunReceiver {
   #reject!: (error: Error) => void;
   #paused = false;
   #ended = false;
+  #isCut = false;
   #exit: Exit | undefined;
   #next: number;
   #calls = 0;
@@ -58,6 +59,7 @@ export class RunReceiver {
 
   /** Handles a frame of the worker. @throws if the frame is invalid. */
   hear({ type, payload }: Frame): void {
+    if (this.#isCut && this.#ended) return;
     switch (type) {
       case 'O':
         return this.#handleResults(payload);
@@ -182,6 +184,13 @@ export class RunReceiver {
     this.#paused = false;
     this.controls.resume();
     if (this.#exit !== undefined && !this.#paused) this.#finish({ kind: 'gone', exit: this.#exit });
+    if (this.#isCut) this.cut();
+  }
+
+  /** Ends the run while the worker continues. If the sink is busy, the frames that have already arrived are processed first. */
+  cut(): void {
+    this.#isCut = true;
+    if (!this.#paused) this.#finish({ kind: 'ended', items: 0, isSpent: true });
   }
 
   /**

@@ -3,26 +3,31 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { LaunchContext } from '@das/sandbox';
-import type { Mailbox, WorkerStateFile, WorkerPosition } from '../ports/runtime.js';
+import {
+  type Mailbox,
+  type StopStage,
+  type WorkerStateFile,
+  type WorkerPosition,
+  stopStages,
+} from '../ports/runtime.js';
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
 const progressBytes = 40;
 /** Position in the file at which the number of confirmations is stored (bytes). */
 const confirmationsAt = 16;
-const cancelledAt = 24;
+const stopStageAt = 24;
 const startedAt = 32;
 /** Positions of the question of the mailbox and of its replies (bytes). The file is that long only after the first question. */
 const questionAt = 256;
 const repliesAt = 512;
 const repliesBytesMax = 128 * 1024;
 const noItem = 2n ** 64n - 1n;
-const yes = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0]);
 
 /**
  * Creates the file through which the worker and the executor share state. The worker can map the file into its memory. The executor can
  * read the file even after the worker has exited.
- * The file contains five numbers, little endian: [u64 item][u64 progress][u64 confirmations][u64 cancelled][u64 end of the started items].
+ * The file contains five numbers, little endian: [u64 item][u64 progress][u64 confirmations][u64 stop stage][u64 end of the started items].
  * The executor writes the third and the fourth, and the worker the others.
  * @throws the system error; no file is left open.
  */
@@ -56,11 +61,15 @@ function createStateFile(handle: number): WorkerStateFile {
     confirmations.writeBigUInt64LE(confirmations.readBigUInt64LE() + 1n);
     if (open) writeSync(handle, confirmations, 0, confirmations.length, confirmationsAt);
   };
-  const cancel = (): void => void (open && writeSync(handle, yes, 0, yes.length, cancelledAt));
+  let stageNumber = 0;
+  const requestStop = (stage: StopStage): void => {
+    stageNumber = Math.max(stageNumber, stopStages.indexOf(stage) + 1);
+    if (open) writeSync(handle, Uint8Array.of(stageNumber), 0, 1, stopStageAt);
+  };
   return {
     readPosition,
     confirm,
-    cancel,
+    requestStop,
     mailbox: createMailbox(handle, () => open),
     close: async () => {
       if (!open) return;

@@ -102,7 +102,7 @@ export async function fakeStart(
 export const createFakeStateFile = (close: () => void) => async (): Promise<WorkerStateFile> => ({
   readPosition: () => ({ item: undefined, counter: 0 }),
   confirm: () => undefined,
-  cancel: () => undefined,
+  requestStop: () => undefined,
   mailbox: { post: () => undefined, read: () => '' },
   close: async () => close(),
 });
@@ -115,7 +115,8 @@ export function attachFakeWorker(exited: Promise<Exit>): RuntimeWorker {
     run: async () => ({ kind: 'gone', exit: await exited }),
     readPosition: () => ({ item: undefined, counter: 0 }),
     confirm: () => undefined,
-    cancel: () => undefined,
+    requestStop: () => undefined,
+    cutRun: () => undefined,
     waitsForUs: false,
   };
 }

@@ -1,4 +1,4 @@
-import { Fault, type JobState, fitsAnySlot, getResultKind, isJobEnded } from '@das/contracts';
+import { Fault, type JobState, fitsAnySlot, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
 import type { NodeId } from '@das/kernel';
 import { toFirstAssignment } from '@das/scheduler';
@@ -111,7 +111,8 @@ export class Client {
   #cancel(): void {
     if (this.state !== undefined) return;
     this.cancelling = true;
-    this.#request('cancelJob', { job: this.plan.spec.job, reason: 'cancelled by its owner' }, ({ reply }) => {
+    const request = { job: this.plan.spec.job, reason: 'cancelled by its owner', graceMs: stopGraceMs };
+    this.#request('cancelJob', request, ({ reply }) => {
       if (reply.outcome === 'unknown') this.cluster.runAfter(retryPauseMs, () => this.#cancel());
     });
   }

@@ -8,6 +8,7 @@ import {
   type stopAttempts,
   type jobEnded,
   Fault,
+  stopGraceMs,
 } from '@das/contracts';
 import {
   type Attempt,
@@ -20,7 +21,6 @@ import {
   toAttemptKey,
   createExecutor,
   AttemptReporter,
-  drainMs,
   emptyReport,
   heartbeatMs,
   mustRefuseByReport,
@@ -49,6 +49,8 @@ export class Executor {
   readonly #reporter: AttemptReporter;
   /** Simulated nodes are small, but list their attempts like large ones. */
   readonly #lister = new AttemptLister(0);
+  /** The attempts that a leader has asked to finish early. */
+  readonly #finishing = new Set<AttemptKey>();
   #announcedTerm = 0;
   #termReadAtMs = Number.NEGATIVE_INFINITY;
 
@@ -77,8 +79,9 @@ export class Executor {
     return { outcome, highestTerm: this.state.highestTerm };
   }
 
-  drop({ leaderRef, attempts }: RequestOf<typeof stopAttempts>): void {
-    if (this.#handle({ kind: 'stopRequested', term: leaderRef.term, attempts }) === 'accepted')
+  drop({ leaderRef, ...request }: RequestOf<typeof stopAttempts>): void {
+    if (request.graceMs !== undefined) for (const ref of request.attempts) this.#finishing.add(toAttemptKey(ref));
+    if (this.#handle({ kind: 'stopRequested', term: leaderRef.term, ...request }) === 'accepted')
       this.cluster.onRequestAccepted(this.process, leaderRef.term, []);
   }
 
@@ -93,11 +96,11 @@ export class Executor {
     this.#sendHeartbeat();
   }
 
-  /** Simulates SIGTERM. Queued attempts are returned immediately, running attempts after {@link drainMs}. */
+  /** Simulates SIGTERM. Queued attempts are returned immediately, running attempts after {@link stopGraceMs}. */
   drain(): void {
     this.#handle({ kind: 'draining' });
     this.#sendHeartbeat();
-    this.process.runAfter(drainMs, () => {
+    this.process.runAfter(stopGraceMs, () => {
       for (const { key, assignment } of [...this.state.attempts.values()]) {
         this.runs.get(key)?.stop();
         this.end(key, assignment, 'returned', drainReport);
@@ -146,6 +149,8 @@ export class Executor {
         return this.#continue(effect.divided, effect.attempt.key);
       case 'stop':
         return this.#stop(effect.attempt.key);
+      case 'finishEarly':
+        return this.runs.get(effect.attempt.key)?.finishEarly();
       case 'refuse':
         this.#stop(effect.attempt.key);
         return this.#report(effect.attempt.key, effect.attempt.assignment, drainReport);
@@ -177,7 +182,8 @@ export class Executor {
   #report(key: AttemptKey, assignment: Attempt['assignment'], report: AttemptReport): void {
     const { name } = this.process;
     const isAbandoned = report.outcome === 'abandoned';
-    if (isAbandoned && !this.state.draining) this.cluster.fail(`${name} returned ${key} without a reason`);
+    if (isAbandoned && !this.state.draining && !this.#finishing.has(key))
+      this.cluster.fail(`${name} returned ${key} without a reason`);
     const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.claim(name, key);
     this.#reporter.tell(key, assignment, { ...report, ...(isUnstarted && { unstarted: true }) });
   }

@@ -1,5 +1,5 @@
 import type { NodeId, Rng } from '@das/kernel';
-import { drainMs } from '@das/execution';
+import { stopGraceMs } from '@das/contracts';
 import { membersPollMs } from '@das/election';
 import { SimClock } from '../election/sim-clock.js';
 import { SimDisk } from '../election/sim-disk.js';
@@ -114,7 +114,7 @@ export class SimNode {
     this.election?.handle({ kind: 'stop' });
     this.splitter?.stop();
     this.executor?.drain();
-    this.executor?.process.runAfter(drainMs, () => {
+    this.executor?.process.runAfter(stopGraceMs, () => {
       this.members?.leave();
       this.members?.process.runAfter(goodbyeMs, () => {
         this.crash();

@@ -30,6 +30,7 @@ import {
   divideRest,
   toPartOutcome,
   toRecallOutcome,
+  toStoppedOutcome,
   createFatalCommit,
 } from '@das/execution';
 import { assertNever } from '@das/kernel';
@@ -38,6 +39,7 @@ import { createCommandFailure, createLostFailure } from '../../commands/command-
 import { RefusedError } from '../../output/output.js';
 import { OutputLimit } from '../../output/output-limit.js';
 import { createRefusalFailure } from '../../store/store-faults.js';
+import { NothingFinishedError } from '../early-finish.js';
 import { withWiderRetry } from '../job-limits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
@@ -63,7 +65,7 @@ export abstract class PartCommits {
     this.limit = new OutputLimit(context.bounds.stepOutputBytes, () => context.onLimitReached('stepOutput'));
   }
 
-  /** Returns the commit for the result of a run. @throws RefusedError; StoppedError; Fault of the store. */
+  /** Returns the commit for the result of a run. @throws NothingFinishedError; RefusedError; StoppedError; Fault of the store. */
   async toCommit(end: RunResult, about: RunDetails): Promise<Commit> {
     const range = { from: this.part.from, to: this.part.to };
     switch (end.kind) {
@@ -74,6 +76,7 @@ export abstract class PartCommits {
         // The worker exceeded the output limit, but finished before the executor could stop it. The output beyond the limit is missing, so
         // the part is treated as if the worker had been stopped.
         if (this.limit.over) return this.#toExitCommit({ code: 0, signal: null }, about);
+        if (about.isStopped === true) return this.#toStoppedCommit(range, about.busyMs, end.isSpent === true);
         if (this.part.kind === 'map') return this.#commit(this.#toMapOutcome(range, about), about.busyMs);
         return this.#commit(toPartOutcome(range, range.to), about.busyMs, end.items);
       }
@@ -200,6 +203,19 @@ export abstract class PartCommits {
   /** `wasKilled`: a process of the item was killed, probably for memory. */
   protected withMemoryRetry(failure: Failure, wasKilled: boolean): Failure {
     return wasKilled && this.context.competesForMemory ? withWiderRetry(failure, this.context.hasAllSlots) : failure;
+  }
+
+  /** @throws NothingFinishedError. A copy cannot separate the files of an interrupted item from those of the finished ones. */
+  #toStoppedCommit(range: Range, busyMs: number, isInterrupted: boolean): Commit {
+    const outcome = toStoppedOutcome(range, this.next, this.failures);
+    if (
+      outcome.done.length + outcome.failures.length === 0 ||
+      (isInterrupted && this.context.readFetchedBytes() !== undefined)
+    )
+      throw new NothingFinishedError();
+    const commit = this.#commit(outcome, busyMs);
+    // The leader decides how a job that stops ends.
+    return { ...commit, request: { ...commit.request, mayEndJob: undefined } };
   }
 
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {

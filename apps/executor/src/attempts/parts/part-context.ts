@@ -22,7 +22,7 @@ export interface PartContext {
   readonly ledger: OutputBudget;
   readonly locks: AttemptLocks;
   readonly objects: ScriptObjects;
-  readonly starts: StartPermits;
+  readonly starts: Pick<StartPermits, 'wait'>;
   readonly bounds: EffectiveLimits;
   /** True if the worker can be killed because other workers use the memory of the node. */
   readonly competesForMemory: boolean;
@@ -59,6 +59,8 @@ export interface RunDetails {
   readonly reason: StopReason | undefined;
   /** True if the part received only some of its items, because the files of the items are too large. */
   readonly isCut: boolean;
+  /** True if the worker was told to finish early. */
+  readonly isStopped?: boolean;
   /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
   readonly memory: boolean;
 }

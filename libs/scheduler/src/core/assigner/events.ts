@@ -212,7 +212,8 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
     if (part.kind === 'map')
       endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
     startRepair(state, job, part.part, 'staleAttempt');
-  } else if (incompatible !== undefined) {
+  } else if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  else if (incompatible !== undefined) {
     const kind = recordCopyReturn(state, job, live, incompatible, now);
     if (kind === 'faulty') return returnPart(state, job, live, reason, now, unstarted);
     if (kind === 'other') markIncompatible(state, job, live, incompatible, now);

@@ -27,10 +27,10 @@ describe('a job with failed items', () => {
     if (outcome === 'failed') expect(advances[0]?.failure).toMatchObject({ item: 0, message: 'ValueError: no' });
   });
 
-  it('ends its running parts with halt `now`', () => {
+  it('stops its running parts with halt `now`', () => {
     const cluster = Scenario.withNode(2);
     const [first] = cluster.load(twoParts({ halt: 'now' })).attempts;
-    expect(cluster.finish(first!, { items: 49, failed: failures(1) }).advances).toMatchObject([{ to: 'failed' }]);
+    expect(cluster.finish(first!, { items: 49, failed: failures(1) }).drops).toMatchObject([{ graceMs: 2_000 }]);
   });
 
   it('starts no new part with halt `soon`, and fails when the running parts have ended', () => {
@@ -97,7 +97,8 @@ describe('a job with failed items', () => {
     const counts = { failed: 1, firstFailure: failure(0) };
     expect(cluster.load(record, counts).advances).toEqual([]);
     expect(cluster.finish(attempt!, { items: 49, failed: [failure(0)] }).advances).toEqual([]);
-    expect(cluster.load(record, { ...counts, failed: 2 }).advances).toMatchObject([{ to: 'failed', failed: 2 }]);
+    expect(cluster.load(record, { ...counts, failed: 2 }).drops).toHaveLength(1);
+    expect(cluster.wait(10_000).load(record, counts).advances).toMatchObject([{ to: 'failed', failed: 2 }]);
   });
 
   it('uses a tolerated share only when the number of items is final', () => {

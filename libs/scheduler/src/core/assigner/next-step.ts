@@ -1,4 +1,12 @@
-import { type Failure, type JobState, type NewPart, type Outcome, type PartKind, formatPartId } from '@das/contracts';
+import {
+  type Failure,
+  type JobState,
+  type NewPart,
+  type Outcome,
+  type PartKind,
+  createCancelFailure,
+  formatPartId,
+} from '@das/contracts';
 import { assertNever } from '@das/kernel';
 import { findItemFailure } from './failed-items.js';
 import type { TrackedJob } from './state.js';
@@ -28,6 +36,9 @@ const noStep: NextStep = { kind: 'none' };
  */
 export function decideNextStep(job: TrackedJob): NextStep {
   if (job.record.decision !== undefined) return decideAfterHook(job, job.record.decision.outcome);
+  const { cancelling } = job.record.spec;
+  if (cancelling !== undefined)
+    return { kind: 'advance', to: 'cancelled', parts: [], failure: createCancelFailure(cancelling.reason) };
   const fatal = job.fatal ?? findStoreFailure(job);
   const reason = fatal === undefined ? findItemFailure(job) : { failure: fatal };
   if (reason !== undefined) return { kind: 'advance', to: 'failed', parts: [], ...reason };

@@ -31,10 +31,10 @@ const stopsMax = 5_000;
 
 /** Takes all attempts that nodes must stop, divided into requests of a limited size. */
 export function takeDrops({ stops }: AssignerState): StopRequest[] {
-  return stops.splice(0).flatMap(({ node, attempts }) => {
+  return stops.splice(0).flatMap(({ attempts, ...request }) => {
     const requests = Math.ceil(attempts.length / stopsMax);
     return Array.from({ length: requests }, (_, i) => ({
-      node,
+      ...request,
       attempts: attempts.slice(i * stopsMax, (i + 1) * stopsMax),
     }));
   });

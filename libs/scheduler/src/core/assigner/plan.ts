@@ -40,6 +40,7 @@ import { takeRangeReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
+import { awaitFinishedItems } from './conditions/stopping.js';
 import { isPaused } from './conditions/store-errors.js';
 
 /**
@@ -89,7 +90,7 @@ export function plan(state: AssignerState, now: number): Plan {
     attempts: [],
     ended: takeEnded(state),
     sends: [],
-    drops: takeDrops(state),
+    drops: [],
     advances: [],
     loads: [...state.loads],
     rangeReads: takeRangeReads(state),
@@ -98,6 +99,7 @@ export function plan(state: AssignerState, now: number): Plan {
   state.loads.clear();
   resend(state, planned);
   reviewJobs(state, planned, now);
+  planned.drops.push(...takeDrops(state));
   const nodes = new NodeChooser(state, now);
   assignParts(state, planned, nodes, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
@@ -179,6 +181,7 @@ function resend(state: AssignerState, planned: Plan): void {
   for (const live of state.resend.splice(0)) {
     const job = state.jobs.get(live.ref.job);
     if (job === undefined || job.reload !== undefined || job.repairs.has(live.ref.part)) continue;
+    if (job.stopping !== undefined) continue;
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
     if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
@@ -204,6 +207,7 @@ function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: n
   failLateJob(state, job, now);
   if (!reviewJobInPlace(state, job, now)) failUnrunnableJob(state, job, now);
   const next = decideNextStep(job);
+  if (awaitFinishedItems(state, job, next, now)) return;
   if (next.kind === 'save') {
     planned.parts.push(next.part);
     addPart(state, job, next.part, now);

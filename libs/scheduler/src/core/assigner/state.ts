@@ -144,6 +144,8 @@ export class TrackedJob {
    * other request to change its state.
    */
   advancing = false;
+  /** Set while the job is about to end, and waits until its nodes have committed the finished items. */
+  stopping: { readonly sinceMs: number; readonly graceMs: number; readonly repeatAt: number } | undefined;
   /** Set during a reload of the job. `changed` contains the parts that have changed since its start. */
   reload: { readonly cause: ReadCause; readonly changed: Set<PartId> } | undefined;
   /** The latest read for each part that is under repair. */
@@ -172,6 +174,8 @@ export type Note = Pick<Extract<JobEvent, { event: 'note' }>, 'job' | 'message' 
 export interface StopRequest {
   readonly node: NodeId;
   readonly attempts: readonly AttemptRef[];
+  /** If set, the running items may end within this time (ms), and the node commits the finished ones. */
+  readonly graceMs?: number | undefined;
 }
 
 export class AssignerState {

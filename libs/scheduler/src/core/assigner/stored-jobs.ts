@@ -194,6 +194,7 @@ function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob,
   forEachInSteps(state, [...before.parts.values()], (part) => removePart(state, before, part));
   after.msPerItem = before.msPerItem;
   after.storeErrors = before.storeErrors;
+  after.stopping = before.stopping;
   after.itemTimes = before.itemTimes;
   after.measuredItems = before.measuredItems;
   copyCompatibility(before, after);

@@ -1,15 +1,16 @@
-import { type OutputRow, type PartKind, type RequestOf, isWeak, isJobEnded } from '@das/contracts';
+import { type OutputRow, type PartKind, type RequestOf, createCancelFailure, isWeak, isJobEnded } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js';
 import { checkRows, isRowInside } from '../../core/commit-check.js';
 import type { PartTally } from '../../core/advance-decision.js';
-import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../../core/advance.js';
+import { decideAdvance, hasEndedJob, completesJob, isWholeResult } from '../../core/advance.js';
+import { decideCancel } from '../../core/cancel.js';
 import { addNodeWork } from '../../ports/participants.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
-import { cancelFailure, pages, createStagedRowsFault } from '../../ports/reply-pages.js';
+import { pages, createStagedRowsFault } from '../../ports/reply-pages.js';
 import { sliceRows } from '../../ports/request-checks.js';
 import {
   type MemoryOperation,
@@ -67,9 +68,10 @@ const findHookFailure = (job: MemoryJob) =>
 
 export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
-  const outcome = decideCancel(job?.state);
+  const { outcome, spec } = decideCancel(job, [...(job?.parts.values() ?? [])].some(isPartOpen), request);
   if (!job) return { outcome };
-  if (outcome === 'cancelled') moveJob(context, job, 'cancelled', cancelFailure(request.reason));
+  job.spec = spec ?? job.spec;
+  if (outcome === 'cancelled') moveJob(context, job, 'cancelled', createCancelFailure(request.reason));
   return { outcome, job: toJobRecord(job, context) };
 };
 

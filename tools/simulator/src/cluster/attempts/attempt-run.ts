@@ -38,6 +38,8 @@ export interface Work {
   measureItemMs?(): number;
   /** Called when the kept items of a divided part have their attempt. */
   continue?(): void;
+  /** Interrupts the current item, and commits the finished ones. */
+  finishEarly?(): void;
 }
 
 /** The executor that runs an attempt. */
@@ -91,6 +93,9 @@ export class AttemptRun {
 
   stop(): void {
     this.stopped = true;
+  }
+  finishEarly(): void {
+    if (!this.stopped && !this.#hasFinished) this.#work?.finishEarly?.();
   }
   crash(): void {
     if (!this.stopped) this.#work?.crash();

@@ -64,6 +64,14 @@ export class MapWork implements Work {
     end?.();
   }
 
+  /** During a division, does nothing. The leader repeats its request for the kept items. */
+  finishEarly(): void {
+    if (this.#afterDivision !== undefined) return;
+    const finished = this.countFinished();
+    if (finished === 0) this.run.giveBack('abandoned');
+    else this.#end(this.run.assignment.from + finished, false);
+  }
+
   /** Crashes the worker at its current item. */
   crash(): void {
     if (this.#beganMs === undefined) return;

@@ -46,7 +46,12 @@ export function forgetReady(state: AssignerState, id: JobId, now: number): void 
  * next step.
  */
 function findNextReview(state: AssignerState, job: TrackedJob, now: number): number {
-  const times = [job.deadline, job.pending.nextCooling?.cooldownUntil, job.storeErrors?.pausedUntil];
+  const times = [
+    job.deadline,
+    job.pending.nextCooling?.cooldownUntil,
+    job.storeErrors?.pausedUntil,
+    job.stopping?.repeatAt,
+  ];
   const next = times.reduce<number>(
     (least, at) => (at !== undefined && at > now && at < least ? at : least),
     Number.POSITIVE_INFINITY,
@@ -80,7 +85,7 @@ export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | und
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
-  return job.liveAttempts < getAttemptsMax(job);
+  return job.stopping === undefined && job.liveAttempts < getAttemptsMax(job);
 }
 
 /** Returns whether the job has a part that a node could run now. */
