@@ -109,7 +109,7 @@ export const projects = {
       'authority',
       'durable',
     ],
-    npm: ['commander', 'cli-progress', 'p-limit', 'p-map', 'tinyglobby', 'zod'],
+    npm: ['commander', 'p-limit', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.
@@ -263,7 +263,7 @@ export const folders = {
     leader: [],
   },
   'apps/executor': {
-    commands: ['output', 'store', 'variables'],
+    commands: ['files', 'output', 'store', 'variables'],
     attempts: [
       'commands',
       'output',

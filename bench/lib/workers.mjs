@@ -131,6 +131,8 @@ export async function runPart(worker, { count, raw }) {
     addBlock: refuse,
     lock: refuse,
     waitForStart: refuse,
+    addOutput: refuse,
+    addSuccess: refuse,
     addBytes: refuse,
     requestObject: refuse,
   };

@@ -159,7 +159,7 @@ describe('the web page below a path of a proxy', () => {
     await strict.getByLabel('Filter the files: name').fill('#?');
     await strict.getByText('Files 1 to 16.').waitFor();
     const download = strict.waitForEvent('download');
-    await strict.getByRole('link', { name: 'Download d/%2e #?é.txt of item 7' }).click();
+    await strict.getByRole('link', { name: 'Download d/%2e #?é.txt of item 8' }).click();
     expect(await readFile(await (await download).path(), 'utf8')).toBe('7');
     expect(await strict.title()).not.toBe('ran');
     await strict.context().close();

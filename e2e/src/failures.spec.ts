@@ -27,7 +27,7 @@ describe('a job with failed items', () => {
     const failed = parseLines<{ input: { name: string } }>((await das(`failures ${id} --json`)).stdout);
     expect(failed.map(({ input }) => input.name.split('/').at(-1))).toEqual(bad);
     expect((await das(`failures ${id}`)).stdout).toMatch(
-      /^30 items: ValueError: invalid literal.*\n {2}at: items 4, 14, 24, 34, 44, …/,
+      /^30 items: ValueError: invalid literal.*\n {2}at: items 5, 15, 25, 35, 45, …/,
     );
   });
 

@@ -27,20 +27,20 @@ describe('limits of a job', () => {
     [
       { memoryBytes: 128 * mib },
       'held = bytearray(400 << 20); __import__("signal").pause()',
-      'item 7: needed more than 128 MiB of memory (limit of the job; raise --memory)',
+      'item 8: needed more than 128 MiB of memory (limit of the job; raise --memory)',
     ],
     [
       { wallMs: 2_000 },
       '__import__("time").sleep(600)',
-      'item 7: ran for more than 2 s (limit of the job; raise --max-time)',
+      'item 8: ran for more than 2 s (limit of the job; raise --max-time)',
     ],
-    [{ itemOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: returned a result of more than 4.9 KiB'],
+    [{ itemOutputBytes: 5_000 }, 'return "x" * 6000', 'item 8: returned a result of more than 4.9 KiB'],
     [
       { scratchBytes: mib },
       'open("x", "wb").write(bytes(2 << 20)); __import__("time").sleep(600)',
-      'item 7: its files needed more than 1 MiB',
+      'item 8: its files needed more than 1 MiB',
     ],
-    [{ fileBytes: mib }, 'open("x", "wb").write(bytes(2 << 20))', 'item 7: wrote a file of more than 1 MiB'],
+    [{ fileBytes: mib }, 'open("x", "wb").write(bytes(2 << 20))', 'item 8: wrote a file of more than 1 MiB'],
   ])('fail only the item that exceeds them, with a readable message: %j', async (limits, act, message) => {
     const text = `def map(x):\n    if x == 7: ${act}\n    return x\n`;
     const job = await running

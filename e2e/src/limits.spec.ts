@@ -34,7 +34,7 @@ describe('limits of a job', () => {
     expect(state).toBe('failed');
     expect(failure).toMatchObject({
       item: 717,
-      message: expect.stringContaining('item 717: the worker process was killed'),
+      message: expect.stringContaining('item 718: the worker process was killed'),
     });
   });
 

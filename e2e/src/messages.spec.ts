@@ -51,7 +51,7 @@ describe('a program that fails for one file', () => {
 describe('a command that warns and succeeds', () => {
   const command = 'LC_ALL=C gcc -Wall -fsyntax-only {}';
   const compile = (...flags: string[]) => das('run', '--command', command, '--files', 'gcc/good.c', ...flags);
-  const warning = /item 0 \(\S*good\.c\): .*warning: unused variable/;
+  const warning = /item 1 \(\S*good\.c\): .*warning: unused variable/;
 
   it('shows the warning with its file, except with --quiet', async () => {
     expect(await compile()).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) });

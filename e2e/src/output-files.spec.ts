@@ -174,7 +174,7 @@ describe('the files that a script writes', () => {
     const job = await succeed('run', '--command', write, ...limited);
     expect(await list('limited')).toEqual(['0.bin', '1.bin', '2.bin']);
     expect((await das('failures', job)).stdout).toContain(
-      'item 3: wrote files of more than 800 KiB (raise --limit output-size)',
+      'item 4: wrote files of more than 800 KiB (raise --limit output-size)',
     );
   });
 });

@@ -129,8 +129,8 @@ describe('the folders that a script controls', () => {
   });
 
   it.each([
-    ['.', 'output-size', 'item 0: wrote files of more than 2 MiB'],
-    ['$HOME', 'scratch', 'item 0: its files needed more than 2 MiB'],
+    ['.', 'output-size', 'item 1: wrote files of more than 2 MiB'],
+    ['$HOME', 'scratch', 'item 1: its files needed more than 2 MiB'],
   ])('are watched while the item runs: files in %s exceed %s', async (where, option, message) => {
     const args = ['--param', `folder=${where}`, '--limit', `${option}=2M`, '--node', 'node-2', '--max-time', '90s'];
     const { code, stderr } = await das('run', 'endless.py', ...once, ...args, '--output-dir', 'endless');

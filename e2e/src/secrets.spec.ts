@@ -129,7 +129,7 @@ describe('the value of a variable', () => {
   it('is hidden in the stack of a running item', async () => {
     const id = (await run('das run slow.py --range 7:8 --env API_KEY --node node-1 --detach')).stdout.trim();
     const stack = await until('the item sleeps', async () => {
-      const { stdout } = await run(`das job stack ${id} 0`);
+      const { stdout } = await run(`das job stack ${id} 1`);
       return stdout.includes('sleep') && stdout;
     });
     const stdout = stack + (await run(`das job ${id}`)).stdout;
@@ -138,7 +138,7 @@ describe('the value of a variable', () => {
       .call(api.getStack, { job: id, item: 5 })
       .catch((error: unknown) => error);
     await running.node(1).call(api.cancelJob, { job: id });
-    expect(stdout).toMatch(/^item 0 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
+    expect(stdout).toMatch(/^item 1 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
     expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n0 +7 +node-1 .*iB\n/);
     expect(stdout).not.toContain(secret);
     expect(other).toMatchObject({ problem: { code: 'ITEM_NOT_RUNNING' } });

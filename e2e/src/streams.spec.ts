@@ -52,7 +52,7 @@ describe('a pipe with --follow', () => {
   it('gives the result of each line at once, reports failures at once, and fails at its end', async () => {
     const { child, send, ended } = startRun(['job.py', '--follow', '--retries', '0']);
     await send('1\n', 'stdout', '"11"\n');
-    await send('bad\n', 'stderr', 'item 1 failed: ValueError: bad');
+    await send('bad\n', 'stderr', 'item 2 failed: ValueError: bad');
     child.stdin.end('z');
     expect(await ended).toMatchObject({ code: 1, stdout: expect.stringMatching(/^"11"\n\{"\$error".*\n"zz"\n$/) });
   });

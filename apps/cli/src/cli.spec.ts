@@ -107,7 +107,7 @@ describe('das', () => {
     const { code, out, err } = await das(['run', 'job.py', '--range', '0:3']);
     expect([code, out]).toEqual([1, '']);
     expect(err).toContain(
-      'error: job j-1 failed in 1.2 s\n  boom\n  at: item 4711, on node-2\n  item: "x"\n    Traceback\n',
+      'error: job j-1 failed in 1.2 s\n  boom\n  at: item 4712, on node-2\n  item: "x"\n    Traceback\n',
     );
   });
 

@@ -68,14 +68,29 @@ describe('das run with a command', () => {
     ]);
   });
 
-  it('prints results as lines, or as JSON with --json', async () => {
+  it('prints the bytes of all items whatever their exit code, or JSON with --json', async () => {
     const job = JSON.stringify(view('succeeded', { outputFormat: 'text' }));
+    const error = { code: 'COMMAND_FAILED', message: 'no' };
+    const large = { stdout: { $bytes: 1, sha256: 'a'.repeat(64) }, stderr: 'e', exitCode: 2 };
+    const lines = [
+      { item: 0, value: 'A "b"' },
+      { item: 1, error: { ...error, output: large } },
+      { item: 2, error },
+    ];
+    const toText = (values: object[]) => values.map((value) => `${JSON.stringify(value)}\n`).join('');
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(job);
-    stub.routes['GET /v1/jobs/j-1/results'] = ({ headers }, response) =>
-      response.end(headers.accept === 'text/plain' ? 'A "b"\n' : '"A \\"b\\""\n');
-    expect((await stub.das(['results', 'j-1'])).out).toBe('A "b"\n');
-    expect((await stub.das(['results', 'j-1', '--json'])).out).toBe('"A \\"b\\""\n');
-    expect((await stub.das(['run', '--command', 'x', '--range', '0:1'])).out).toBe('A "b"\n');
+    stub.routes['POST /v1/jobs'] = (request, response) => void request.resume().once('end', () => response.end(job));
+    stub.routes['GET /v1/jobs/j-1/results?*'] = (_, response) => response.end(toText(lines));
+    stub.routes[`GET /v1/objects/${large.stdout.sha256}`] = (_, response) => response.end('L');
+    expect(await stub.das(['results', 'j-1'])).toEqual({ code: 0, out: 'A "b"\nL', err: 'e' });
+    expect((await stub.das(['run', '--command', 'x', '--range', '0:1'])).out).toBe('A "b"\nL');
+    expect((await stub.das(['results', 'j-1', '--json'])).out).toBe(
+      toText([
+        { stdout: 'A "b"\n', stderr: '', exitCode: 0 },
+        { ...large, error },
+        { stdout: '', stderr: '', error },
+      ]),
+    );
   });
 
   it.each([

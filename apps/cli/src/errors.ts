@@ -19,6 +19,7 @@ export const exitCodes = {
   notRun: 125,
   hungUp: 129,
   cancelled: 130,
+  brokenPipe: 141,
 } as const;
 
 const formatCommand = ({ path, named }: Home, command: string): string =>

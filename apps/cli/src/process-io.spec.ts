@@ -37,7 +37,7 @@ describe('a terminal', () => {
     await out(text.subarray(0, -1));
     await out(text.subarray(-1));
     err(text.toString());
-    expect(Buffer.concat(written).toString()).toBe(`${shown}${shown}\n`);
+    expect(Buffer.concat(written).toString()).toBe(`${shown}\n${shown}\n`);
   });
 });
 

@@ -1,6 +1,8 @@
 import { closeSync, fstatSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { tryOr } from '@das/kernel';
+import { StatusLine } from './core/output/status-line.js';
 import { toTerminalText } from './core/terminal-text.js';
 
 /** The parts of a terminal that a full-screen command such as `das top` uses. */
@@ -31,11 +33,16 @@ export interface ProcessIo {
   /** Writes results to standard output. Resolves when they are written. @throws OutputClosedError, OutputError. */
   readonly out: (data: string | Uint8Array) => Promise<void>;
   /**
-   * Copies output of a job to standard output or standard error. Does not remove control characters, because the user runs the command as
-   * in a terminal.
+   * Copies output of a job to standard output or standard error. A terminal gets control characters only if the job `isTrusted`, which is
+   * the default.
    * @throws OutputClosedError, OutputError.
    */
-  readonly write: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => Promise<void>;
+  readonly write: (stream: 'stdout' | 'stderr', bytes: Uint8Array, isTrusted?: boolean) => Promise<void>;
+  /**
+   * Shows a line of progress below all output, or removes it. Unless it `isRequested`, it ends with the first output to a pipe, whose reader
+   * may print to the same terminal.
+   */
+  readonly showStatus?: (text: string | undefined, isRequested?: boolean) => void;
   /** Writes messages, progress and errors to standard error. */
   readonly err: (line: string) => void;
   /**
@@ -119,16 +126,50 @@ function closeLostTerminalsAtExit(): void {
     });
 }
 
+/** Returns whether standard output leads to the same place as standard error, or to another program. */
+function describeStdout(): { readonly isShared: boolean; readonly isPipe: boolean } {
+  const [out, err] = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor), undefined));
+  const isShared = (process.stdout.isTTY && process.stderr.isTTY) || (out?.ino === err?.ino && out?.dev === err?.dev);
+  return { isShared, isPipe: !isShared && (out?.isFIFO() === true || out?.isSocket() === true) };
+}
+
+function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus'> {
+  const status = new StatusLine(process.stderr);
+  const { isShared, isPipe } = describeStdout();
+  // A chunk can end within a character. The decoder keeps the first bytes of that character until the next chunk arrives.
+  const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
+  let [hasPiped, isRequested] = [false, false];
+  const write = (stream: 'stdout' | 'stderr', given: string | Uint8Array, isTrusted = true): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const decode = () => (typeof given === 'string' ? given : decoders[stream].decode(given, { stream: true }));
+      const data = isTrusted || !process[stream].isTTY ? given : toTerminalText(decode());
+      const name = stream === 'stdout' ? 'standard output' : 'standard error';
+      const send = () =>
+        process[stream].write(data, (error) => (error ? reject(toOutputError(name, error)) : resolve()));
+      if (stream === 'stderr' || isShared) return status.printAbove(data, send);
+      hasPiped ||= isPipe && data.length > 0;
+      if (hasPiped && !isRequested) status.set(undefined);
+      send();
+    });
+  return {
+    write,
+    out: (data) => write('stdout', data, false),
+    err: (line) => status.printLine(process.stderr.isTTY ? toTerminalText(line) : line),
+    showStatus: (text, requested = false) => {
+      isRequested = requested;
+      status.set(
+        text === undefined || (hasPiped && !requested) ? undefined : toTerminalText(text).replaceAll('\n', ' '),
+      );
+    },
+  };
+}
+
 /** Returns the {@link ProcessIo} of this process. */
 export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: ProcessIo['env']): ProcessIo {
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   closeLostTerminalsAtExit();
-  // A chunk can end within a character. The decoder keeps the first bytes of that character until the next chunk arrives.
-  const decoder = new TextDecoder();
-  const toVisible = (data: string | Uint8Array): string =>
-    toTerminalText(typeof data === 'string' ? data : decoder.decode(data, { stream: true }));
   const ignored = getIgnoredSignals(env);
   // This listener does nothing, but without a listener the signal would end the process.
   for (const signal of ignored) process.on(signal, () => undefined);
@@ -142,21 +183,7 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
     ...describeStdin(),
     terminal: process.stderr.isTTY,
     screen: process.stdin.isTTY && process.stdout.isTTY ? { input: process.stdin, output: process.stdout } : undefined,
-    out: (data) =>
-      new Promise((resolve, reject) => {
-        process.stdout.write(process.stdout.isTTY ? toVisible(data) : data, (error) => {
-          if (error) reject(toOutputError('standard output', error));
-          else resolve();
-        });
-      }),
-    write: (stream, bytes) =>
-      new Promise((resolve, reject) => {
-        process[stream].write(bytes, (error) => {
-          if (error) reject(toOutputError(stream === 'stdout' ? 'standard output' : 'standard error', error));
-          else resolve();
-        });
-      }),
-    err: (line) => void process.stderr.write(`${process.stderr.isTTY ? toTerminalText(line) : line}\n`),
+    ...createOutput(),
     onInterrupt: (listener) => {
       for (const signal of handled) process.on(signal, listener);
       return () => {

@@ -330,7 +330,7 @@ describe('the executor over NATS', () => {
       const commit = await run(text, { to: 6 });
       expect(commit).toMatchObject({ done: [{ from: 0, to: 3 }], unfinished: [{ from: 4, to: 6 }] });
       expect(commit.failures).toMatchObject([
-        { code: 'ITEM_CRASHED', item: 3, message: 'item 3: the worker process was killed by SIGKILL (out of memory?)' },
+        { code: 'ITEM_CRASHED', item: 3, message: 'item 4: the worker process was killed by SIGKILL (out of memory?)' },
       ]);
       expect(getOutput(commit)).toBe('0\n1\n2\n');
     });
@@ -340,7 +340,7 @@ describe('the executor over NATS', () => {
         'import time\ndef map(item):\n    if item == 1: time.sleep(1000)\n    time.sleep(0.06)\n    return item\n';
       const commit = await run(text, { to: 3, options: { timeoutMs: 1_500 } });
       expect(commit.failures).toMatchObject([
-        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 1: no progress for 1.5 s; raise --timeout' },
+        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 2: no progress for 1.5 s; raise --timeout' },
       ]);
       expect(commit.done).toEqual([{ from: 0, to: 1 }]);
     });
@@ -393,7 +393,7 @@ describe('the executor over NATS', () => {
       const commit = await run('def map(item): return "x" * 1000\n', { to: 3_000 });
       const fatal = {
         code: 'PAYLOAD_TOO_LARGE',
-        message: 'items 0-2999: it has too many rows',
+        message: 'items 1-3000: it has too many rows',
         hint: 'return less',
         part: 'map:0-3000',
         node,
@@ -408,7 +408,7 @@ describe('the executor over NATS', () => {
       expect((await waitForCommit(spec.job)).fatal).toMatchObject({
         code: 'NOT_FOUND',
         hint,
-        message: 'item 0: the store does not have the code aaaaaaaaaaaa…',
+        message: 'item 1: the store does not have the code aaaaaaaaaaaa…',
       });
     });
 

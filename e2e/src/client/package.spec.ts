@@ -53,13 +53,13 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     const hint = expect.stringMatching(/^(hint:|JobError) only the source .* \{ params: \{ outer \} \}/);
     expect((await project.run(['node', 'required.cjs'], getAccess())).trimEnd().split('\n')).toEqual([
       '[ 2, 4 ] []',
-      'true item 0 failed: ReferenceError: outer is not defined',
+      'true item 1 failed: ReferenceError: outer is not defined',
       hint,
       hint,
-      expect.stringMatching(/^\[node-\d item 0\] printed 7$/),
+      expect.stringMatching(/^\[node-\d item 1\] printed 7$/),
       "[ 'fulfilled', 'rejected' ]",
       '0',
-      expect.stringMatching(/^ItemError: item 1 failed: .*odd/),
+      expect.stringMatching(/^ItemError: item 2 failed: .*odd/),
       'enough',
     ]);
     expect(await listStates('aborted')).toEqual(['cancelled']);

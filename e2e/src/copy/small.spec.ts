@@ -19,7 +19,7 @@ it.each(['node-1', 'lab-2'])('--max-time applies to each item on %s', async (nod
   const options = `--node ${node} --range 0:16 --set items-per-part=99 --max-time 2s --retries 0 --tolerate 16`;
   const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
   await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
-  expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 15 /);
+  expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 16 /);
 });
 
 describe('a job on a copy equals the shell', () => compareWithShell(() => site.terminal, smallTasks, onCopy(site)));

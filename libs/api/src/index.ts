@@ -17,6 +17,7 @@ export { Jobs } from './jobs/jobs.js';
 export { parseWait } from './jobs/parse-wait.js';
 export { createInternalFault } from './jobs/problem.js';
 export { JobFiles } from './jobs/results/job-files.js';
+export { ItemOutputs } from './jobs/results/item-outputs.js';
 export { PartialResults } from './jobs/results/partial-results.js';
 export { Results, withResult } from './jobs/results/results.js';
 export { CommandOutput } from './jobs/streams/command-output.js';

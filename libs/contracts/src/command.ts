@@ -9,6 +9,9 @@ import { defineOption } from './values/option.js';
 const wordCharsMax = 32_768;
 const wordsMax = 512;
 
+/** Maximum number of ranges in `skip`. Every assignment contains them. */
+export const skippedRangesMax = 10_000;
+
 const graceMsMax = 600_000;
 /** Default time between SIGTERM and SIGKILL, if the command does not stop (ms). */
 export const graceMsDefault = 10_000;
@@ -79,6 +82,13 @@ export const commandSchema = z
       .describe(
         `for \`once\`: time between SIGTERM and SIGKILL when the command is stopped (ms; default: ${graceMsDefault})`,
       ),
+    timed: z.boolean().optional().describe('add the node, the start and the duration to the result of each item'),
+    live: z.boolean().optional().describe('also send the output of the items as `output` events while they run'),
+    skip: z
+      .array(z.tuple([z.int().min(0), z.int().min(1)]))
+      .max(skippedRangesMax)
+      .optional()
+      .describe('ascending ranges [from, to) of items that keep their numbers, but do not run'),
     items: items.default('text'),
     results: results.default('text'),
   })
@@ -87,3 +97,7 @@ export type CommandSpec = z.infer<typeof commandSchema>;
 
 /** Converts Windows line ends. Otherwise the kernel would include the carriage return after `#!…` in the name of the interpreter. */
 export const withUnixLines = (text: string): string => (/(?<!\r)\n/.test(text) ? text : text.replaceAll('\r\n', '\n'));
+
+/** Returns whether the result of each item of a job is the output of a command, and no JSON value. */
+export const hasOutput = ({ command }: { readonly command?: CommandSpec | undefined }): boolean =>
+  command?.results === 'text' && command.once !== true;

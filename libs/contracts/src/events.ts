@@ -4,6 +4,7 @@ import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { decisionSchema, failureSchema, jobStateSchema } from './job.js';
 import { alertSchema } from './telemetry.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
+import { outputStreams } from './values/output/frames.js';
 import { waitingSchema } from './values/waiting.js';
 
 const alertEventSchema = z
@@ -15,6 +16,15 @@ const alertEventSchema = z
     notified: z.enum(['begin', 'end']).optional().describe('the last change that the webhook has accepted'),
   })
   .describe('an alert began, changed or ended');
+
+const outputPieceSchema = z.object({
+  item: z.int().min(0),
+  stream: z.enum(outputStreams),
+  from: z.int().min(0).describe('number of earlier bytes of this stream'),
+  base64: z.base64(),
+});
+export type OutputPiece = z.infer<typeof outputPieceSchema>;
+export const outputPiecesMax = 1_000;
 
 /** Events that clients receive when they follow a job. Clients can also read the earlier events that are still stored. */
 export const jobEventSchema = z.discriminatedUnion('event', [
@@ -60,7 +70,18 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     stream: z.enum(['stdout', 'stderr']),
     lines: z.array(z.string().max(10_000)).max(1000),
     unfinished: z.array(z.int()).max(1000).optional().describe('positions of the lines that no line break follows'),
+    inResults: z.boolean().optional().describe('the results of the items contain these lines too, and completely'),
   }),
+  z
+    .object({
+      event: z.literal('output'),
+      job: jobIdSchema,
+      at: z.number(),
+      node: nodeIdSchema,
+      run: z.string().max(64).describe('differs between two runs of an item'),
+      pieces: z.array(outputPieceSchema).max(outputPiecesMax),
+    })
+    .describe('with `command.live`: output of items that run. It can be lost; the results are complete'),
   alertEventSchema,
 ]);
 export type JobEvent = z.infer<typeof jobEventSchema>;
@@ -85,7 +106,7 @@ export const jobsWaiting = defineAnnouncement(
 );
 
 /** The kinds by which readers select events. `stderr` selects only the `log` events of standard error. */
-export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'stderr', 'alert']);
+export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'stderr', 'output', 'alert']);
 export type EventKind = z.infer<typeof eventKindSchema>;
 
 /** Returns the most specific kind of an event. */

@@ -33,3 +33,6 @@ export const failuresViewSchema = z.object({
   more: count('number of failed items that are in no group'),
 });
 export type FailuresView = z.infer<typeof failuresViewSchema>;
+
+/** Returns whether the code of a failure says that a command has ended with an error. */
+export const isCommandExit = (code: string): boolean => code === 'COMMAND_FAILED' || code === 'COMMAND_NOT_RUN';

@@ -191,7 +191,7 @@ export const failureSchema = z.object({
     .string()
     .max(limits.tracebackChars)
     .optional()
-    .describe('for a command: the last 20 lines of its standard error'),
+    .describe('for a command: the last 20 lines of its standard error, or of its output if there are none'),
   hint: z.string().max(1_000).optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;

@@ -26,11 +26,14 @@ export function parsePartId(id: string): PartName | undefined {
   return { kind: kind as PartKind, from: Number(from), to: Number(to), tries: Number(tries ?? 0) };
 }
 
-/** Names the work of a part for people: `item 5`, `items 0-15` (both included), `reduce 3` (a bucket) or a step such as `gather`. */
+/** Names an item for people. Messages count from 1, like `{#}`, and the API counts from 0. */
+export const nameItem = (item: number): string => `item ${item + 1}`;
+
+/** Names the work of a part for people: `item 5`, `items 1-16` (both included), `reduce 3` (a bucket) or a step such as `gather`. */
 export function describePart(id: string): string {
   const name = parsePartId(id);
   if (name === undefined) return id;
   const { kind, from, to } = name;
-  if (kind === 'map') return to - from === 1 ? `item ${from}` : `items ${from}-${to - 1}`;
+  if (kind === 'map') return to - from === 1 ? nameItem(from) : `items ${from + 1}-${to}`;
   return kind === 'reduce' ? `reduce ${from}` : kind;
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nameItem } from './part-id.js';
 import { partKindSchema } from './job.js';
 import { defineNodeOperation } from './operation.js';
 import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -60,6 +61,6 @@ export const takeStack = defineNodeOperation(
 
 /** Returns the name of a running item for messages: `item 7`, `gather`, `the import of the script`. */
 export function formatRunningItem({ step, item }: RunningItem): string {
-  if (item !== undefined) return `item ${item}`;
+  if (item !== undefined) return nameItem(item);
   return step === 'import' ? 'the import of the script' : step;
 }

@@ -25,7 +25,7 @@ export class ItemError extends RemoteError {
     readonly index: number,
     failure: Failure,
   ) {
-    super(`item ${index} failed`, failure);
+    super(`item ${index + 1} failed`, failure);
   }
 }
 

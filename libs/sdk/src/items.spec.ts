@@ -22,7 +22,7 @@ describe('the items of a job', () => {
 
   it.each([[new Map()], [new Set()], [Promise.resolve()], [Buffer.from('a')], [new Float64Array(1)], [NaN]])(
     'are rejected if JSON would lose their content (%p)',
-    (value) => expect(() => toLine({ deep: [value] }, 3)).toThrow(/^item 3 failed: .* cannot be sent as JSON/),
+    (value) => expect(() => toLine({ deep: [value] }, 3)).toThrow(/^item 4 failed: .* cannot be sent as JSON/),
   );
 
   it('can define their own JSON', () => {

@@ -71,6 +71,17 @@ export class Job<Result = unknown> {
     return this.#connection.stream(options.signal, (signal) => this.#readSettled(signal));
   }
 
+  /** Yields what the items of a command write to one stream, in input order, until the job ends. Includes failed items. */
+  output(
+    stream: 'stdout' | 'stderr' = 'stdout',
+    options: Pick<WaitOptions, 'signal'> = {},
+  ): AsyncGenerator<Uint8Array, void> {
+    const request = { job: this.id, stream, follow: true };
+    return this.#connection.stream(options.signal, (signal) =>
+      readWithFailover(this.#connection, api.getOutput, request, { signal }),
+    );
+  }
+
   async #followLog(onLog: (line: string) => void, signal: AbortSignal): Promise<void> {
     const body = readWithFailover(this.#connection, api.getLogs, { job: this.id, follow: true }, { signal });
     for await (const line of splitLines(body)) onLog(line);

@@ -10,7 +10,7 @@ export type Params = Record<string, unknown>;
  */
 export type MapFunction<Item, Result, P = Params> = (this: void, item: Item, params: P) => Result | Promise<Result>;
 
-/** The source text of a script that defines `map`, or a shell command with `{}` in place of the item. */
+/** The source text of a script that defines `map`, or a shell command with `{}` in place of the item, whose result is `{ stdout, stderr, exitCode }`. */
 export interface Script {
   readonly language: 'python' | 'javascript' | 'typescript' | 'command';
   readonly text: string;

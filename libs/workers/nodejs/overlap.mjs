@@ -169,7 +169,7 @@ export class Overlap {
 
   #describeExcess(number) {
     const { message, hint } = this.state.limitMessages.wall;
-    return { code: 'ITEM_LIMIT', message: `item ${number}: ${message}`, hint };
+    return { code: 'ITEM_LIMIT', message: `item ${number + 1}: ${message}`, hint };
   }
 
   #checkTimeouts() {

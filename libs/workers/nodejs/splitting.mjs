@@ -43,7 +43,7 @@ class Blocks {
 
   async add(line) {
     if (line.length > itemBytesMax)
-      throw new RangeError(`item ${this.items} has ${line.length} bytes; the limit is ${itemBytesMax}`);
+      throw new RangeError(`item ${this.items + 1} has ${line.length} bytes; the limit is ${itemBytesMax}`);
     const known = this.stored[this.#no];
     if (known !== undefined) {
       this.#lines.push(line);
@@ -80,7 +80,7 @@ class Blocks {
   #compare({ digest }) {
     const { head } = this.#take();
     if (head.digest !== digest)
-      throw new Differs(`items ${head.from} to ${head.to - 1} differ from those that an earlier attempt yielded`);
+      throw new Differs(`items ${head.from + 1} to ${head.to} differ from those that an earlier attempt yielded`);
   }
 
   #send() {

@@ -70,7 +70,7 @@ function describe(state, sources, findWaits, wanted) {
   const active = state.findActiveItem() ?? item;
   if (now !== '' && active === item) return { item, stack: now };
   if (now !== '')
-    return { item, stack: now, note: `The item cannot continue, because item ${active} occupies the thread here.` };
+    return { item, stack: now, note: `The item cannot continue, because item ${active + 1} occupies the thread here.` };
   const stack = findWaits(item)
     .map((wait) => formatCalls(wait, sources))
     .findLast((text) => text !== '');

@@ -91,7 +91,7 @@ export async function printJob(
 
 /** `das job stack ID [ITEM]`: prints where a running item is now. */
 export async function printStack(context: Context, id: string, [, given]: readonly string[]): Promise<void> {
-  const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 0);
+  const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 1) - 1;
   const found = await (await context.createClient()).call(api.getStack, { job: id, item });
   await context.print(found, formatStack(found));
 }

@@ -1,5 +1,3 @@
-import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
 import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
@@ -13,9 +11,9 @@ import { resumeService } from '../modes/serving/background.js';
 import { FollowedResult } from '../output/followed-result.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { CommandResults, printsBytes } from '../output/items/command-results.js';
 import { formatNextSteps, formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
-import { parseOutcome } from '../output/result-window.js';
 import { OutputError } from '../process-io.js';
 import { deliverFiles } from './files.js';
 import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
@@ -51,6 +49,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   const isFollowed =
     isUnordered(job, context.options) || (follow === true && !isJobEnded(job.state) && table === undefined);
   const resume = formatResumeCommand(job.id, context.options);
+  if (partial !== true && printsBytes(job)) return withJobHint(job.id, printCommand(context, client, job), resume);
   if (partial !== true && !isFollowed) return withJobHint(job.id, downloadAfterEnd(context, client, job), resume);
   const copying =
     partial === true
@@ -61,6 +60,26 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
         );
   await withJobHint(job.id, copying, resume);
   await deliverFiles(context, job, context.options.outputDir);
+}
+
+/** Prints what `das run` prints for a command, whatever the state of its job is. */
+async function printCommand(context: Context<ResultsOptions>, client: ClusterClient, given: JobView): Promise<void> {
+  const { io, options } = context;
+  const results = new CommandResults(context, client, given, false);
+  const stop = new AbortController();
+  const watching = isJobEnded(given.state)
+    ? given
+    : waitForEnd(context, client, given, { signal: stop.signal, results });
+  const [job] = await Promise.all([watching, results.follow(stop.signal)]).finally(() => stop.abort());
+  const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;
+  const pending = hasFlags || job.state === 'cancelled' ? {} : await findPendingDownloads(context, client, job);
+  const output = results.isOnStandardOutput ? pending.output : options.output;
+  if (output !== undefined) await copyResults({ ...context, options: { ...options, ...pending } }, client, job, output);
+  if (pending.output !== undefined) context.note(`the result is in ${pending.output}`);
+  if (job.state === 'succeeded') return deliverFiles(context, job, options.outputDir ?? pending.outputDir);
+  const lines = [...formatOutcome(job), ...formatNextSteps(job, options.outputDir)];
+  for (const line of options.json === true ? [JSON.stringify(job)] : lines) io.err(line);
+  throw new ExitError(exitCodes.failed);
 }
 
 /** Waits for a job, and writes its output where the flags say. Without flags, also completes the downloads of `das run`. */
@@ -109,13 +128,20 @@ export function checkUnordered({
 const isUnordered = ({ functions }: JobView, { unordered }: Reader['options']): boolean =>
   unordered === true && getResultKind(functions) === 'map';
 
-async function waitForEnd(context: Context<ResultsOptions>, client: ClusterClient, job: JobView): Promise<JobView> {
+async function waitForEnd(
+  context: Context<ResultsOptions>,
+  client: ClusterClient,
+  job: JobView,
+  printing?: { readonly signal: AbortSignal; readonly results: CommandResults },
+): Promise<JobView> {
   if (isJobEnded(job.state)) return job;
-  context.note(`job ${job.id} is ${job.state}; waiting for its end (--follow prints results as they arrive)`);
+  if (printing === undefined)
+    context.note(`job ${job.id} is ${job.state}; waiting for its end (--follow prints results as they arrive)`);
   const stop = new AbortController();
-  // Without a listener, Ctrl-C would leave the cursor hidden by the progress bar.
+  // Without a listener, Ctrl-C would leave the progress bar behind.
   const removeListener = context.io.onInterrupt(() => stop.abort(new ExitError(exitCodes.cancelled)));
-  return watchJob(context, client, job, { signal: stop.signal }).finally(removeListener);
+  const signal = AbortSignal.any([stop.signal, ...(printing ? [printing.signal] : [])]);
+  return watchJob(context, client, job, { ...printing, signal }).finally(removeListener);
 }
 
 /** Returns a note if `--with-items` or `--unordered` has no effect on the result of a job. */
@@ -136,15 +162,10 @@ function readResults(
   const format = parseOutputName(output).table ?? (context.options.withItems === true ? 'ndjson' : undefined);
   if (format !== undefined) return readWithFailover(client, api.getRows, { job: job.id, format, ...mode }, { signal });
   if (mode.partial) return readWithFailover(client, api.getResults, { job: job.id, partial: true }, { signal });
-  const options = { headers: acceptText(context, job), signal };
   return mode.follow
-    ? readWithFailover(client, api.followResults, { job: job.id }, options)
-    : readWithFailover(client, api.getResults, { job: job.id }, options);
+    ? readWithFailover(client, api.followResults, { job: job.id }, { signal })
+    : readWithFailover(client, api.getResults, { job: job.id }, { signal });
 }
-
-/** Returns the header that requests the results of a command as text instead of JSON. */
-const acceptText = ({ options }: Context, { outputFormat }: JobView): Record<string, string> =>
-  outputFormat === 'text' && options.json !== true ? { accept: 'text/plain' } : {};
 
 /** Copies the result of an ended job to standard output or a file. The file appears under its final name when the result is complete. */
 export function copyResults(
@@ -154,6 +175,7 @@ export function copyResults(
   output: string | undefined,
 ): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
+    if (printsBytes(job)) return new CommandResults(context, client, job, true).copy(output ?? '-', write, signal);
     const nulls = new NullResults();
     for await (const bytes of readResults(context, client, job, { output, signal })) {
       nulls.take(bytes);
@@ -162,15 +184,6 @@ export function copyResults(
     const note = nulls.note(job);
     if (note !== undefined) context.note(note);
   });
-}
-
-/** Prints the output of the items that have succeeded in a failed command, in their order, as GNU parallel does. */
-export async function printSucceeded(context: Reader, client: ClusterClient, job: JobView): Promise<void> {
-  const bytes = readWithFailover(client, api.getResults, { job: job.id, partial: true }, {});
-  for await (const line of createInterface({ input: Readable.from(bytes) })) {
-    const value: unknown = JSON.parse(parseOutcome(line)?.result ?? 'null');
-    if (typeof value === 'string') await context.io.out(`${value}\n`);
-  }
 }
 
 /**

@@ -1,10 +1,11 @@
 import type { Readable } from 'node:stream';
 import { type ClusterClient, Condition, JobFeeder, ProblemError, abandonJob, followCompletedLines } from '@das/client';
-import { type JobView, api, getResultKind } from '@das/contracts';
+import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../context.js';
 import { type FormatFlags, parseFormat } from '../input/input.js';
 import { liveInput, readLiveItems } from '../input/pipe/live-items.js';
 import type { JobMode } from '../modes/mode.js';
+import type { CommandResults } from '../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../output/result-window.js';
 import { type ResultsOptions, printFollowed } from './results.js';
 
@@ -17,7 +18,7 @@ const shownCharsMax = 200;
 
 /**
  * Feeds an open job from standard input, and prints its results while they arrive. Resolves when the job has ended, like
- * {@link printFollowed}. If the output is closed or a request fails, cancels the job.
+ * {@link printFollowed}. If the output is closed or a request fails, cancels the job. `results` prints the output of a command.
  * @throws UsageError for input that is not valid, after the results of the items before it.
  */
 export async function runPipe(
@@ -25,14 +26,19 @@ export async function runPipe(
   client: ClusterClient,
   job: JobView,
   given: AbortSignal,
-): ReturnType<typeof printFollowed> {
+  results?: CommandResults,
+): Promise<Awaited<ReturnType<typeof printFollowed>> | void> {
   const stop = new AbortController();
   const signal = AbortSignal.any([given, stop.signal]);
   const pipe = new Pipe(context, client, job, signal);
   pipe.feed().catch((thrown: unknown) => stop.abort(thrown));
   try {
     // Results of `reduce` and `gather` appear after the last item, so the input cannot wait for them.
-    const printRest = await (pipe.hasItemResults ? pipe.print() : printFollowed(context, client, job, signal));
+    const printRest = await (results
+      ? pipe.printCommand(results)
+      : pipe.hasItemResults
+        ? pipe.print()
+        : printFollowed(context, client, job, signal));
     if (pipe.inputFailure) throw pipe.inputFailure.thrown;
     return printRest;
   } catch (thrown) {
@@ -61,7 +67,7 @@ class Pipe {
   ) {
     this.hasItemResults = getResultKind(job.functions) === 'map';
     this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, context.mode.headers);
-    this.#window = new ResultWindow(chooseForm(context.options, job));
+    this.#window = new ResultWindow(chooseForm(context.options));
     this.#changes = new Condition(signal);
   }
 
@@ -83,7 +89,7 @@ class Pipe {
   }
 
   /** Prints the results of the items, and reports each failure at once. Resolves when the job has ended. */
-  async print(): ReturnType<typeof printFollowed> {
+  async print(): Promise<void> {
     for await (const lines of followCompletedLines(this.client, this.job.id, this.signal)) {
       let text = '';
       for (const line of lines) {
@@ -94,7 +100,15 @@ class Pipe {
       if (text !== '') await this.context.io.out(text);
       this.#changes.notify();
     }
-    return () => Promise.resolve();
+  }
+
+  /** Like {@link print}, for the output of a command. */
+  printCommand(results: CommandResults): Promise<void> {
+    return results.follow(this.signal, (count, outcomes) => {
+      for (const outcome of outcomes) if (outcome.error !== undefined) this.#report(outcome);
+      this.#window.forget(count);
+      this.#changes.notify();
+    });
   }
 
   /** Stops all requests, and closes standard input, which would keep this process running. */
@@ -122,18 +136,17 @@ class Pipe {
     }
   }
 
-  #report({ item, error }: Outcome): void {
+  #report({ item, error }: Pick<Outcome, 'item' | 'error'>): void {
     const { io, options } = this.context;
     io.err(
       options.json === true
         ? JSON.stringify({ event: 'failure', item, error })
-        : `item ${item} failed: ${error?.message}\n  item: ${this.#window.getItem(item).slice(0, shownCharsMax)}`,
+        : `${nameItem(item)} failed: ${error?.message}\n  item: ${this.#window.getItem(item).slice(0, shownCharsMax)}`,
     );
   }
 }
 
-function chooseForm({ unordered, withItems, json }: ResultsOptions, { outputFormat }: JobView): ResultForm {
+function chooseForm({ unordered, withItems }: ResultsOptions): ResultForm {
   if (unordered === true) return 'labelled';
-  if (withItems === true) return 'rows';
-  return outputFormat === 'text' && json !== true ? 'text' : 'json';
+  return withItems === true ? 'rows' : 'json';
 }

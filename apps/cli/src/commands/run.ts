@@ -20,12 +20,14 @@ import { type VariableOptions, readVariables } from '../input/variables.js';
 import { resolveVenv } from '../input/venv.js';
 import { checkProgram, chooseMode } from '../modes/choose-mode.js';
 import type { JobMode, ModeOptions } from '../modes/mode.js';
+import { CommandResults, printsBytes } from '../output/items/command-results.js';
+import { cancelAtOutputFailure, explainOutputFailure } from '../output/items/output-failure.js';
 import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
 import { Opening } from '../output/opening.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { deliverFiles, saveFiles } from './files.js';
-import { checkUnordered, copyResults, listRowNotes, printFollowed, printSucceeded } from './results.js';
+import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { runPipe } from './run-pipe.js';
@@ -97,17 +99,21 @@ export async function runJob(
     const input = options.lists === undefined ? job.input : undefined;
     opening = announce(context, { ...job, input });
     const resume = formatResumeCommand(job.id, options);
-    const print = job.open === undefined ? printFollowed : runPipe;
-    const following = options.follow === true ? print(context, client, job, signal) : undefined;
-    const watching = interrupt.waitFor(
-      Promise.all([watchJob(context, client, job, { signal, opening, interrupted: interrupt.pressed }), following]),
+    const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;
+    const printing = startPrinting(context, client, job, signal, results);
+    const watching = watchJob(context, client, job, { signal, opening, results, interrupted: interrupt.pressed });
+    const ended = await withJobHint(
+      job.id,
+      interrupt.waitFor(Promise.race([watching, printing.then(() => watching)])),
+      resume,
     );
-    const [ended, printRest] = await withJobHint(job.id, watching, resume);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
     job = ended;
     await context.mode.recordEnd(ended, context.clock.now());
-    if (ended.state === 'succeeded') await printRest?.(ended);
+    const rest = await withJobHint(job.id, printing, resume);
+    if (rest instanceof Error) throw explainOutputFailure(ended, rest);
+    if (ended.state === 'succeeded') await rest?.(ended);
     printOutcome(context, ended, opening, input);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
@@ -121,6 +127,22 @@ export async function runJob(
     stop.abort();
     if (job !== undefined) await context.mode.leave(job);
   }
+}
+
+/**
+ * Prints the results that appear while the job runs. Resolves with what remains to be printed if the job succeeds, or with the reason why
+ * the output of a command has failed.
+ */
+async function startPrinting(
+  context: Context<RunOptions> & { readonly mode: JobMode },
+  client: ClusterClient,
+  job: JobView,
+  signal: AbortSignal,
+  results: CommandResults | undefined,
+): Promise<((ended: JobView) => Promise<void>) | Error | void> {
+  const piping = job.open && runPipe(context, client, job, signal, results);
+  if (results !== undefined) return cancelAtOutputFailure(client, job, piping ?? results.follow(signal));
+  return piping ?? (context.options.follow === true ? printFollowed(context, client, job, signal) : undefined);
 }
 
 /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
@@ -162,28 +184,23 @@ async function finish(
   interrupted: boolean,
 ): Promise<void> {
   const { io, options } = context;
+  // A cancelled job continues with `das retry`, so its beginning must not replace a complete file.
+  if (printsBytes(job) && job.state !== 'cancelled' && (options.output ?? '-') !== '-')
+    await copyResults(context, client, job, options.output);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
     await deliverFiles(context, job, options.outputDir);
-    if (options.follow === true && (options.output ?? '-') === '-') return;
+    if (printsBytes(job) || (options.follow === true && (options.output ?? '-') === '-')) return;
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
   if (options.json !== true && job.state === 'failed')
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
-  if (job.state === 'failed' && printsText(job, options)) await printSucceeded(context, client, job);
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
-
-/** Returns whether the results of a typed command go to standard output as text, and none of them was printed yet. */
-const printsText = ({ outputFormat, items }: JobView, options: RunOptions): boolean =>
-  options.isTypedCommand === true &&
-  outputFormat === 'text' &&
-  items.committed > 0 &&
-  (options.json ?? options.follow ?? options.output ?? options.outputDir ?? options.withItems) === undefined;
 
 /** Says how a cancelled job can continue, and downloads the files of its finished items. */
 async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {

@@ -3,34 +3,44 @@ import { type JobEvent, type JobView, api } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
+import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
 import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { StderrGroups } from '../output/stderr-groups.js';
 
 interface WatchOptions extends GlobalOptions {
-  readonly follow?: boolean;
   readonly quiet?: boolean;
+  readonly bar?: boolean;
+}
+
+interface Watch {
+  /** Stops the watch. */
+  readonly signal: AbortSignal;
+  /** After it has aborted, an outage stops the watch too. */
+  readonly interrupted?: AbortSignal;
+  /** Delays the progress. */
+  readonly opening?: Opening;
+  /** The caller prints the output of a command meanwhile. */
+  readonly results?: Pick<CommandResults, 'printsErrors'> | undefined;
 }
 
 /**
- * Shows the progress, the notes and the standard error of a job, and resolves with the ended job. `signal` stops the watch. After
- * `interrupted`, an outage stops it too. `opening` delays the progress.
+ * Shows the progress, the notes and the standard error of a job, and resolves with the ended job.
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
   { io, options, clock }: Context<WatchOptions>,
   client: ClusterClient,
   job: JobView,
-  {
-    signal,
-    opening,
-    ...wait
-  }: { readonly signal: AbortSignal; readonly interrupted?: AbortSignal; readonly opening?: Opening },
+  { signal, opening, results, ...wait }: Watch,
 ): Promise<JobView> {
   const json = options.json === true;
-  // A progress bar would overwrite the results.
-  const view = createProgressView({ terminal: io.terminal && options.follow !== true, json, writeErr: io.err, clock });
+  const hasBar = io.terminal || options.bar === true;
+  const showBar = hasBar ? (text: string | undefined) => io.showStatus?.(text, options.bar) : undefined;
+  const view = createProgressView({ showBar, json, writeErr: io.err, clock });
+  // The results of a pipe show its progress. In a file, lines of progress would interrupt the output of a command.
+  const showsProgress = json || options.bar === true || (job.open === undefined && (hasBar || results === undefined));
   let lastNote = '';
   const show = (event: JobEvent): void => {
     if (event.event === 'note') lastNote = event.message;
@@ -43,9 +53,9 @@ export async function watchJob(
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {
     stalls.handleEvent(event);
-    if (event.event === 'log') stderr.add(event);
-    // The results of a pipe show its progress.
-    else if (job.open === undefined || event.event !== 'progress' || json) show(event);
+    if (event.event === 'log') {
+      if (event.inResults !== true || results?.printsErrors !== true) stderr.add(event);
+    } else if (event.event !== 'progress' || showsProgress) show(event);
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const follow = async (): Promise<JobView> => {

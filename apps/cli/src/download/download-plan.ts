@@ -30,8 +30,8 @@ const pathBytesMax = 4_000;
 /** Number of refused files that are named. */
 const namedMax = 5;
 
-/** Returns the number of the item that wrote a file, or the name of the step that wrote it. */
-export const formatOrigin = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : String(item));
+/** Returns the number of the item that wrote a file, from 1, or the name of the step that wrote it. */
+export const formatOrigin = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : String(item + 1));
 
 /** Returns the path that a file has until it is complete. */
 export const toPartPath = (target: string, file: OutputFile): string =>
@@ -53,8 +53,7 @@ export class DownloadPlan {
 
   /** @throws ExitError if the file conflicts with another file of the job or of the user, after printing the reason; OutputError. */
   async add(file: OutputFile): Promise<void> {
-    const number = file.item === undefined ? formatOrigin(file) : String(file.item + 1);
-    const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{#}', number));
+    const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{#}', formatOrigin(file)));
     const target = join(root, file.path);
     if (target === root || isOutside(relative(root, target)))
       throw new Error(`the cluster sent an invalid path: ${file.path}`);

@@ -23,6 +23,8 @@ function describeEvent(event: JobEvent): string {
       return event.message;
     case 'log':
       return event.lines.join(' | ');
+    case 'output':
+      return `${event.pieces.length} pieces from ${event.node}`;
     case 'alert':
       return event.alert.text;
     default:

@@ -14,7 +14,9 @@ function formatGroup({ items, numbers, message, first, traceback, hint }: Failur
   const further = items > numbers.length ? ', …' : '';
   const place = first.node === undefined ? '' : ` (${numbers.length > 1 ? 'the first ' : ''}on ${first.node})`;
   const where =
-    numbers.length === 0 ? describePart(first.part) : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.join(', ')}`;
+    numbers.length === 0
+      ? describePart(first.part)
+      : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.map((item) => item + 1).join(', ')}`;
   return [
     items === 0 ? message : `${formatNumber(items)} ${items === 1 ? 'item' : 'items'}: ${message}`,
     `  at: ${where}${further}${place}`,

@@ -8,6 +8,7 @@ import {
   getOptionName,
   optionFields,
   optionUnits,
+  nameItem,
 } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
@@ -33,7 +34,7 @@ export function formatOutcome(job: JobView): string[] {
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
-export function formatNextSteps({ id, items, outputFiles }: JobView, outputDir = 'DIR'): string[] {
+export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobView, outputDir = 'DIR'): string[] {
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
   const steps = [
@@ -41,7 +42,7 @@ export function formatNextSteps({ id, items, outputFiles }: JobView, outputDir =
     ...(outputFiles === true && items.committed > 0 ? [`  ${succeeded}; to get their files: ${download}`] : []),
   ];
   return [
-    ...(steps.length > 0 ? steps : [`  to see all that it printed: das logs ${id}`]),
+    ...(steps.length > 0 || outputFormat === 'text' ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
     ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
   ].slice(0, 2);
@@ -80,7 +81,7 @@ function formatFailure(failure: Failure | undefined): string[] {
   // Only parts of `map` process items. For a step, `item` is not the number of an item, so it is not shown.
   const ofItem = part === undefined || part.startsWith('map:');
   const where = [
-    item !== undefined && ofItem ? `item ${item}` : describePart(part ?? ''),
+    item !== undefined && ofItem ? nameItem(item) : describePart(part ?? ''),
     node === undefined ? '' : `on ${node}`,
   ].filter((text) => text !== '');
   return [

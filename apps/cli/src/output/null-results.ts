@@ -14,8 +14,8 @@ export class NullResults {
   }
 
   /** Returns a note for the user if all results are `null`. Returns undefined if there is another value, or no result. */
-  note({ id, outputFormat }: Pick<JobView, 'id' | 'outputFormat'>): string | undefined {
-    if (outputFormat === 'text' || this.#others || this.#bytes === 0) return undefined;
+  note({ id }: Pick<JobView, 'id'>): string | undefined {
+    if (this.#others || this.#bytes === 0) return undefined;
     return `every result is null because the script returns nothing; \`das logs ${id}\` shows what it printed`;
   }
 }

@@ -1,12 +1,12 @@
 import type { JobEvent } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { SingleBar } from 'cli-progress';
 import { type JobProgress, formatProgress } from '../core/format.js';
 import { toJobProgress, describeState } from './event.js';
 import { formatLogLines } from './stderr-groups.js';
 
 /** Minimum interval between two progress lines (ms). */
 const lineEveryMs = 2_000;
+const barColumns = 28;
 
 /** Shows the progress of a job on standard error. */
 export interface ProgressView {
@@ -16,7 +16,8 @@ export interface ProgressView {
 }
 
 interface ViewOptions {
-  readonly terminal: boolean;
+  /** Without it, the progress is printed as lines. */
+  readonly showBar?: ((text: string | undefined) => void) | undefined;
   readonly json: boolean;
   readonly writeErr: (line: string) => void;
   readonly clock: Clock;
@@ -24,7 +25,7 @@ interface ViewOptions {
 
 export function createProgressView(options: ViewOptions): ProgressView {
   if (options.json) return { showEvent: (event) => options.writeErr(JSON.stringify(event)), close: () => undefined };
-  return options.terminal ? new BarView(options) : new LineView(options);
+  return options.showBar ? new BarView(options) : new LineView(options);
 }
 
 /**
@@ -57,44 +58,20 @@ class LineView implements ProgressView {
 }
 
 class BarView implements ProgressView {
-  #bar: SingleBar | undefined;
-  #progress: JobProgress | undefined;
   constructor(private readonly options: ViewOptions) {}
 
   showEvent(event: JobEvent): void {
     const message = formatMessage(event);
-    if (message !== undefined) {
-      this.close();
-      this.options.writeErr(message);
-    }
-    if (event.event === 'progress') this.#progress = toJobProgress(event);
-    // The bar returns below a message.
-    const progress = this.#progress;
-    if (progress === undefined) return;
-    this.#bar ??= createBar();
-    this.#bar.setTotal(Math.max(progress.total, 1));
-    // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.
-    this.#bar.update(progress.final ? progress.done + progress.failed : 0, { text: formatProgress(progress) });
+    if (message !== undefined) this.options.writeErr(message);
+    if (event.event === 'progress') this.options.showBar?.(formatBar(toJobProgress(event)));
   }
   close(): void {
-    this.#bar?.stop();
-    this.#bar = undefined;
+    this.options.showBar?.(undefined);
   }
 }
 
-function createBar(): SingleBar {
-  const bar = new SingleBar({
-    format: ' {bar}  {text}',
-    barsize: 28,
-    barCompleteChar: '█',
-    barIncompleteChar: '░',
-    stream: process.stderr,
-    hideCursor: true,
-    clearOnComplete: true,
-    fps: 8,
-    // Turns off the handler of the progress bar for Ctrl-C, because the command has its own handler.
-    gracefulExit: false,
-  });
-  bar.start(1, 0, { text: '' });
-  return bar;
+function formatBar(progress: JobProgress): string {
+  // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.
+  const share = progress.final ? (progress.done + progress.failed) / Math.max(progress.total, 1) : 0;
+  return ` ${'█'.repeat(Math.round(share * barColumns)).padEnd(barColumns, '░')}  ${formatProgress(progress)}`;
 }

@@ -7,7 +7,6 @@ const error = '"$error":{"code":"X","message":"m","item":1}';
 it.each<[ResultForm, string[]]>([
   ['labelled', [`${big}\n`, '{"item":0,"value":"a"}\n', `${failed}\n`]],
   ['json', ['', '"a"\n', `{${error}}\n12345678901234567890\n`]],
-  ['text', ['', 'a\n', `{${error}}\n12345678901234567890\n`]],
   ['rows', ['', '{"item":5,"result":"a"}\n', `{"item":6,${error}}\n{"item":7,"result":12345678901234567890}\n`]],
 ])('prints results in the form %s', (form, expected) => {
   const window = new ResultWindow(form);
@@ -15,10 +14,11 @@ it.each<[ResultForm, string[]]>([
   expect([big, '{"item":0,"value":"a"}', failed].map((line) => take(window, line))).toEqual(expected);
 });
 
-it('prints no line for a command that has printed nothing', () => {
-  const window = new ResultWindow('text');
-  for (const item of ['5', '6']) window.add(item);
-  expect(['{"item":0,"value":null}', '{"item":1,"value":""}'].map((line) => take(window, line))).toEqual(['', '\n']);
+it('forgets the oldest items when the caller has printed their results', () => {
+  const window = new ResultWindow('json');
+  for (const item of ['5', '6', '7']) window.add(item);
+  window.forget(2);
+  expect([0, 1, 2].map((item) => window.getItem(item))).toEqual(['', '', '7']);
 });
 
 it.each([

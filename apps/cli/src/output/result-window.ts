@@ -23,7 +23,7 @@ export function parseOutcome(line: string): Outcome | undefined {
 }
 
 /** How results are printed. `labelled`: as they arrive, with the number of the item. The other forms are in input order. */
-export type ResultForm = 'labelled' | 'rows' | 'text' | 'json';
+export type ResultForm = 'labelled' | 'rows' | 'json';
 
 /** The items of an open job between standard input and standard output. */
 export class ResultWindow {
@@ -64,6 +64,11 @@ export class ResultWindow {
     return text;
   }
 
+  /** Removes the oldest items, whose results the caller has printed itself. */
+  forget(count: number): void {
+    for (; count > 0; count--) this.#remove(this.#items, this.#printed++);
+  }
+
   #remove(texts: Map<number, string>, item: number): string {
     const text = texts.get(item) ?? '';
     texts.delete(item);
@@ -72,8 +77,6 @@ export class ResultWindow {
   }
 
   #format(pair: Pair): string {
-    if (this.form === 'rows') return formatRow(pair);
-    if (this.form === 'text' && pair.result === 'null') return '';
-    return `${this.form === 'text' && pair.result.startsWith('"') ? (JSON.parse(pair.result) as string) : pair.result}\n`;
+    return this.form === 'rows' ? formatRow(pair) : `${pair.result}\n`;
   }
 }

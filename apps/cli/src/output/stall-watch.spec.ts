@@ -5,12 +5,17 @@ import { createProgressView } from './progress.js';
 import { StallWatch } from './stall-watch.js';
 
 const running = { step: 'map', item: 7, part: 'map:4-9', node: 'node-2', ms: 61_000 };
-const text = 'item 7 has been running on node-2 for 1 min 01 s';
+const text = 'item 8 has been running on node-2 for 1 min 01 s';
 
 function startWatch(mode: { terminal?: boolean; json?: boolean } = {}, job: object = { running: [running] }) {
   const [clock, lines] = [new FakeClock(), [] as string[]];
   const writeErr = (line: string): void => void lines.push(line);
-  const shown = createProgressView({ terminal: false, json: false, ...mode, clock, writeErr });
+  const shown = createProgressView({
+    showBar: mode.terminal ? () => undefined : undefined,
+    json: mode.json === true,
+    clock,
+    writeErr,
+  });
   const readJob = async () => view('running', job) as JobView;
   return { clock, lines, watch: new StallWatch(clock, readJob, (note) => shown.showEvent(note)) };
 }

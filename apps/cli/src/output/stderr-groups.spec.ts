@@ -6,7 +6,7 @@ describe('the standard error of a running job', () => {
   function start() {
     const [clock, shown] = [new FakeClock(), [] as string[]];
     const writeErr = (text: string): void => void shown.push(...text.split('\n'));
-    const view = createProgressView({ terminal: false, json: false, writeErr, clock });
+    const view = createProgressView({ json: false, writeErr, clock });
     const groups = new StderrGroups(clock, (event) => view.showEvent(event));
     const source = { event: 'log', job: 'j-1', at: 1, node: 'n', part: 'map:0-9', stream: 'stderr' };
     const add = (lines: string[], attempt = 1): void => groups.add({ ...source, attempt, lines } as LogEvent);
@@ -34,7 +34,7 @@ describe('the standard error of a running job', () => {
   ])('cannot control or fill the terminal: case %#', (line, text) => {
     const { add, read } = start();
     add([line]);
-    expect(read()).toEqual([`[n items 0-8] ${text}`]);
+    expect(read()).toEqual([`[n items 1-9] ${text}`]);
   });
 
   it('is limited for an item, which leaves room for the others', () => {

@@ -89,8 +89,9 @@ export class StderrGroups {
     this.show({ ...group.source, lines });
   }
 
-  #noteRest({ job, at }: LogEvent, owner: string): void {
-    this.show({ event: 'note', job, at, message: `further standard error of ${owner} is only in: das logs ${job}` });
+  #noteRest({ job, at, inResults }: LogEvent, owner: string): void {
+    const command = inResults === true ? `das results ${job} 2> FILE` : `das logs ${job}`;
+    this.show({ event: 'note', job, at, message: `further standard error of ${owner} is only in: ${command}` });
   }
 }
 

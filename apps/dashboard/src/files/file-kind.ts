@@ -27,7 +27,7 @@ export const formatPath = (path: string): string =>
   );
 
 /** Returns who wrote a file: `item 7` or `gather`. */
-export const nameWriter = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : `item ${item}`);
+export const nameWriter = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : `item ${item + 1}`);
 
 /** Returns the start of a file as text, or undefined if it is binary. A character that is cut at the end is omitted. */
 export function decodeStart(bytes: Uint8Array): string | undefined {

@@ -59,7 +59,7 @@ function Group({ job, group }: { readonly job: string; readonly group: FailureGr
         <span>{items === 0 ? '' : formatCount(items, 'item')}</span>
       </p>
       <p className={ui.quiet}>
-        {first.item === undefined ? `First in ${first.part}` : `First at item ${formatNumber(first.item)}`}
+        {first.item === undefined ? `First in ${first.part}` : `First at item ${formatNumber(first.item + 1)}`}
         {first.node !== undefined && ` on ${first.node}`}
         {first.text !== undefined && (
           <>

@@ -3,7 +3,7 @@ import type { LogLine, PartView } from '@das/contracts';
 /** Filters of logs and parts. An empty text matches everything. */
 export interface Filters {
   readonly node: string;
-  /** Number of an item, or the ID of a part. */
+  /** Number of an item, from 1, or the ID of a part. */
   readonly part: string;
   readonly text: string;
   /** For logs, the stream: `out` or `err`. For parts, the state of the part. */
@@ -42,5 +42,5 @@ function matchesPart(id: string, wanted: string): boolean {
   const text = wanted.trim();
   if (!/^\d+$/.test(text)) return id.startsWith(text);
   const [, from, to] = /^map:(\d+)-(\d+)/.exec(id) ?? [];
-  return from !== undefined && Number(text) >= Number(from) && Number(text) < Number(to);
+  return from !== undefined && Number(text) > Number(from) && Number(text) <= Number(to);
 }

@@ -21,6 +21,7 @@ import { NodesPanel } from './nodes-panel.js';
 import { PartsTab } from './parts-tab.js';
 import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
+import { OutputPanel } from './output/output-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { RetryButtons } from './retry-buttons.js';
 import { hasEnded, useJob } from '../live/use-job.js';
@@ -34,7 +35,7 @@ interface Tab {
 const tabs: readonly Tab[] = [
   { path: '', name: 'Overview', render: (job, row) => <Overview job={job} row={row} /> },
   { path: 'logs', name: 'Logs', render: (job) => <LogsPanel job={job} /> },
-  { path: 'results', name: 'Results', render: (job) => <ResultsPanel job={job} /> },
+  { path: 'results', name: 'Results', render: (job) => <Results job={job} /> },
   { path: 'files', name: 'Files', render: (job) => <FilesPanel job={job} /> },
   { path: 'failures', name: 'Failures', render: (job) => <FailuresPanel job={job} /> },
   { path: 'parts', name: 'Parts', render: (job) => <PartsTab job={job} /> },
@@ -130,9 +131,9 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
       {job.workspace !== undefined && <NodesPanel job={job} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
-        {hasFailures ? <FailuresPanel job={job} /> : <ResultsPanel job={job} isShort />}
+        {hasFailures ? <FailuresPanel job={job} /> : <Results job={job} isShort />}
       </div>
-      {hasFailures && <ResultsPanel job={job} isShort />}
+      {hasFailures && <Results job={job} isShort />}
       <LogsPanel job={job} isShort />
     </div>
   );
@@ -146,3 +147,7 @@ const Missing = ({ id }: { readonly id: string }) => (
     </p>
   </div>
 );
+
+function Results(props: { readonly job: JobView; readonly isShort?: boolean }) {
+  return props.job.outputFormat === 'text' ? <OutputPanel {...props} /> : <ResultsPanel {...props} />;
+}

@@ -76,14 +76,14 @@ describe('filters', () => {
     const matching: Partial<Filters>[] = [
       {},
       { node: 'node-1', state: 'err' },
-      { part: '7' },
+      { part: '8' },
       { part: 'map:5-8' },
       { text: 'slow' },
     ];
     const others: Partial<Filters>[] = [
       { node: 'node-2' },
       { state: 'out' },
-      { part: '8' },
+      { part: '9' },
       { part: 'map:5-9' },
       { text: 'x' },
     ];
@@ -107,7 +107,7 @@ describe('results', () => {
     const failed = '{"$error":{"code":"ITEM_RAISED","message":"bad luck","item":7}}';
     expect(toTable(['{"n":1,"tags":[2]}', failed])).toEqual({
       columns: ['n', 'tags'],
-      rows: [{ cells: ['1', '[2]'] }, { error: 'Item 7 failed: bad luck' }],
+      rows: [{ cells: ['1', '[2]'] }, { error: 'Item 8 failed: bad luck' }],
     });
     expect([toTable(['{"n":1}', '2']), toTable([failed]), toTable([])]).toEqual([undefined, undefined, undefined]);
   });
@@ -119,9 +119,9 @@ describe('failed items', () => {
   it.each([
     [
       `{"item":7,"input":{"n":12345678901234567890,"error":{}},${error}`,
-      ['7', '{"n":12345678901234567890,"error":{}}', 'no ,"error":{'],
+      ['8', '{"n":12345678901234567890,"error":{}}', 'no ,"error":{'],
     ],
     [`{"part":"map:0-5",${error}`, ['map:0-5', '', 'no ,"error":{']],
-    [`{"item":7,"input":"${'x'.repeat(500)}`, ['7', `"${'x'.repeat(199)}…`, '']],
+    [`{"item":7,"input":"${'x'.repeat(500)}`, ['8', `"${'x'.repeat(199)}…`, '']],
   ])('have a number, an input and a message (%#)', (line, cells) => expect(toFailureCells(line)).toEqual(cells));
 });

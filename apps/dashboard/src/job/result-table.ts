@@ -32,7 +32,7 @@ const isError = (value: object | undefined): value is ErrorLine =>
   value !== undefined && '$error' in value && typeof value.$error === 'object' && value.$error !== null;
 
 const describeError = ({ $error: { item, message = 'unknown error' } }: ErrorLine): string =>
-  `${item === undefined ? 'Failed' : `Item ${item} failed`}: ${message}`;
+  `${item === undefined ? 'Failed' : `Item ${item + 1} failed`}: ${message}`;
 
 function parseObject(line: string): Record<string, unknown> | undefined {
   if (!line.startsWith('{')) return undefined;
@@ -59,5 +59,9 @@ export function toFailureCells(line: string): [item: string, input: string, mess
   const error = errorAt < 0 ? undefined : parseObject(line.slice(errorAt + ',"error":'.length, -1));
   const input = line.slice(head.length, error === undefined ? undefined : errorAt);
   const shown = input.length > inputCharactersMax ? `${input.slice(0, inputCharactersMax)}…` : input;
-  return [item, shown, typeof error?.['message'] === 'string' ? error['message'] : ''];
+  return [
+    /^\d+$/.test(item) ? String(Number(item) + 1) : item,
+    shown,
+    typeof error?.['message'] === 'string' ? error['message'] : '',
+  ];
 }

@@ -91,7 +91,7 @@ const rowFormats = [
 ] as const;
 
 /** Downloads of the results together with their items. The columns of a table are known only when the job has ended. */
-function RowLinks({ job }: { readonly job: JobView }) {
+export function RowLinks({ job }: { readonly job: JobView }) {
   const partial = job.state !== 'succeeded';
   const { map, reduce, gather } = job.functions;
   const hasItems = partial || (map && !reduce && !gather);

@@ -11,7 +11,7 @@ export interface Lines {
 }
 
 /** Reads only the first lines of a response, because a result can be larger than the memory of the browser. Then closes the connection. */
-export async function readLines(response: Response, max: number): Promise<Lines> {
+export async function readLines(response: Response, max: number, lineMax = lineCharactersMax): Promise<Lines> {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
   let isComplete = false;
@@ -26,9 +26,9 @@ export async function readLines(response: Response, max: number): Promise<Lines>
   const last = lines.pop() ?? '';
   const shown = lines.length === 0 && last !== '' ? [last] : lines.slice(0, max);
   return {
-    lines: shown.map((line) => line.slice(0, lineCharactersMax)),
+    lines: shown.map((line) => line.slice(0, lineMax)),
     isComplete: isComplete && lines.length <= max,
-    isCut: shown.some((line) => line.length > lineCharactersMax),
+    isCut: shown.some((line) => line.length > lineMax),
   };
 }
 

@@ -8,7 +8,7 @@ import ui from '../ui/ui.module.css';
 import styles from './running.module.css';
 
 /** Returns the short name of a running item or step: `item 7`, `reduce`. */
-export const formatName = ({ item, step }: RunningDetail): string => (item === undefined ? step : `item ${item}`);
+export const formatName = ({ item, step }: RunningDetail): string => (item === undefined ? step : `item ${item + 1}`);
 
 /** Shows where a running item is now. */
 export function StackDialog({ running, onClose }: { readonly running: RunningDetail; readonly onClose: () => void }) {

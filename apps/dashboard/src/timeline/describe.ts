@@ -51,8 +51,8 @@ const outcomeTexts: Readonly<Record<AttemptOutcome, string>> = {
 export function describeWork({ kind, item, items }: AttemptDetails): string {
   if (kind !== 'map') return kind === 'reduce' ? `Step reduce, bucket ${formatNumber(item)}` : `Step ${kind}`;
   return items === 1
-    ? `Item ${formatNumber(item)}`
-    : `Items ${formatNumber(item)} to ${formatNumber(item + items - 1)}`;
+    ? `Item ${formatNumber(item + 1)}`
+    : `Items ${formatNumber(item + 1)} to ${formatNumber(item + items)}`;
 }
 
 /**
@@ -80,4 +80,4 @@ export const describeSelection = (details: AttemptDetails): string =>
  * have been divided after the attempt had printed the logs.
  */
 export const toLogFilters = ({ node, kind, item }: AttemptDetails): string =>
-  new URLSearchParams({ node, part: kind === 'map' ? String(item) : `${kind}:` }).toString();
+  new URLSearchParams({ node, part: kind === 'map' ? String(item + 1) : `${kind}:` }).toString();

@@ -306,7 +306,7 @@ describe('texts', () => {
     );
     const details = { ...readDetails({ timeline, ...data }, 0)!, phases: [9, 0, 5, 1_100] };
     expect([describeWork(details), ...describeAttempt(details)]).toEqual([
-      'Items 100 to 109',
+      'Items 101 to 110',
       '1.2 s, done',
       'node-1, slot 1',
       'fetch 5 ms, run 1.1 s, commit 95 ms',

@@ -17,6 +17,7 @@ export class AttemptLogs {
   readonly #masked: Record<LogStream, MaskedStream>;
   #budget: LogBudget = newLogBudget;
   #printed = false;
+  #inResults = false;
 
   constructor(
     private readonly context: Pick<AttemptContext, 'logs' | 'clock' | 'node'>,
@@ -28,6 +29,12 @@ export class AttemptLogs {
   }
 
   readonly hear = (stream: LogStream, text: string): void => this.#addText(stream, this.#masked[stream].add(text));
+
+  /** Adds whole lines that the command of an item has written to standard error. They are masked already. */
+  hearItem(lines: string, inResults: boolean): void {
+    this.#inResults = inResults;
+    this.#addText('stderr', lines);
+  }
 
   #addText(stream: LogStream, text: string): void {
     const { lines, unfinished, rest } = cutLines(this.#unfinishedLines[stream], text);
@@ -66,6 +73,7 @@ export class AttemptLogs {
   #log(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
     const { job, part, attempt } = this.attempt;
     this.#printed = true;
-    this.context.logs.add({ job, part, attempt, node: this.context.node, stream }, lines, isUnfinished);
+    const key = { job, part, attempt, node: this.context.node, stream, ...(this.#inResults && { inResults: true }) };
+    this.context.logs.add(key, lines, isUnfinished);
   }
 }

@@ -125,7 +125,7 @@ describe('an attempt without progress', () => {
     'continues, unless the job has a timeout: %s',
     async (kind) => {
       expect(await runUntilKilled(kind)).toBeUndefined();
-      const name = { map: 'item 0', hook: 'on_success' }[kind as string] ?? kind;
+      const name = { map: 'item 1', hook: 'on_success' }[kind as string] ?? kind;
       const reason = `${name}: no progress for 20 s; raise --timeout`;
       expect(await runUntilKilled(kind, 20_000)).toEqual({ afterMs: 20_000, reason });
     },
@@ -215,7 +215,7 @@ describe('an attempt with limits', () => {
     const beganMs = clock.monotonic();
     expect(await runWithLimits(worker, { wallMs: 5_000 }, clock)).toMatchObject({
       failures: [
-        { code: 'ITEM_LIMIT', item: 2, message: 'item 2: ran for more than 5 s (limit of the job; raise --max-time)' },
+        { code: 'ITEM_LIMIT', item: 2, message: 'item 3: ran for more than 5 s (limit of the job; raise --max-time)' },
       ],
     });
     expect(killedMs - beganMs).toBe(5_000);
@@ -274,7 +274,7 @@ describe('an attempt with limits', () => {
     };
     worker.runtime.run = async () => ({ kind: 'gone', exit });
     const told = await runWithLimits(worker, { cpuMs: 2_000, memoryBytes: 64 * 1024 * 1024 }, new FakeClock());
-    expect(told).toMatchObject({ failures: [{ message: `item 0: ${words}` }] });
+    expect(told).toMatchObject({ failures: [{ message: `item 1: ${words}` }] });
   });
 
   it('does not run on a node that permits less', async () => {
@@ -314,7 +314,7 @@ describe('an attempt with limits', () => {
       failures: [
         {
           code: 'ITEM_LIMIT',
-          message: expect.stringMatching(/^item 0: needed more than 2 GiB .*node.*: the command was killed/),
+          message: expect.stringMatching(/^item 1: needed more than 2 GiB .*node.*: the command was killed/),
         },
       ],
     });

@@ -14,6 +14,8 @@ import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
+import type { ItemOutputs } from '../commands/item-outputs.js';
+import { openOutputs } from './open-outputs.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
@@ -46,6 +48,7 @@ export class AttemptRun {
   /** The input files. Undefined if the items of the job are not files. */
   #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
+  #outputs: ItemOutputs | undefined;
   readonly #progress = new ProgressMeter();
   #environment: JobEnvironment = { binding: {}, script: {}, mask: noMask };
   /** Resolves when the log lines of the attempt are stored. */
@@ -92,10 +95,11 @@ export class AttemptRun {
       signal: this.#stop.signal,
       inputSignal: this.#input.signal,
       command: this.#command,
+      getOutputs: () => this.#outputs!,
       hideSecrets: (failure) => this.#environment.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
-      findItemText: (item) => (spec.command === undefined || this.#hasFiles ? undefined : this.#pages?.findText(item)),
+      findItemText: (item) => (spec.command === undefined || this.#hasFiles ? undefined : this.#findItemText(item)),
       readLimitHits: () => this.#stopper.readLimitHits(),
       readFetchedBytes: () => this.#environment.copy?.fetchedBytes,
       onLimitReached: (limit) => this.#stopper.stop(limit),
@@ -121,6 +125,12 @@ export class AttemptRun {
   get #hasFiles(): boolean {
     const { input } = this.spec;
     return input.kind === 'blocks' && input.files === true;
+  }
+
+  #findItemText(item: number): string | undefined {
+    const { input } = this.spec;
+    if (input.kind === 'range') return String(input.from + item);
+    return this.#hasFiles ? this.#files?.findName(item) : this.#pages?.findText(item);
   }
 
   get isStopped(): boolean {
@@ -224,6 +234,13 @@ export class AttemptRun {
     const worker = await this.context.pools.acquire({ ...binding, language, job, generation, python, gpus, keepMs });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#environment.mask);
     worker.onPrint = logs.hear;
+    this.#outputs = openOutputs(this.context, this.spec, {
+      logs,
+      logBytesMax: this.#bounds.logBytes,
+      mask: this.#environment.mask,
+      findItemText: (item) => this.#findItemText(item),
+      onLost: (item) => this.#stopper.stop('disk', item),
+    });
     worker.items = this.assignment;
     this.#stopper.setWorker((this.#worker = worker));
     try {
@@ -247,6 +264,7 @@ export class AttemptRun {
       this.#worker = undefined;
       // Without a reason, each part would create an exception with a stack trace.
       this.#input.abort(null);
+      this.#outputs.close();
       this.#logged = logs.finish();
     }
   }

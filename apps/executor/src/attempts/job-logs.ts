@@ -76,6 +76,11 @@ export class JobLogs {
     return withTimeout(this.clock, endMs, noted, () => undefined);
   }
 
+  /** Appends an event that is no line of the log. @throws the fault of the event log. */
+  append(event: JobEvent): Promise<void> {
+    return this.events.append(event);
+  }
+
   /** Resolves when all added lines are stored or lost. */
   async flush(): Promise<void> {
     this.#timer?.();

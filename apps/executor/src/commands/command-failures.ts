@@ -1,4 +1,4 @@
-import type { Failure } from '@das/contracts';
+import { type Failure, Fault } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { CommandRun } from './command-run.js';
 
@@ -26,4 +26,12 @@ export function createCommandFailure(
     message: `the command ${end}`,
     ...(limit === undefined ? {} : { hint: `it reached its limit of ${limit}; raise --${limit}` }),
   };
+}
+
+/** Returns the failure of an item whose output the storage has refused. @throws any other error. */
+export function toLostOutputFailure(error: unknown): Failure & { readonly retry: false } {
+  if (!(error instanceof Fault)) throw error;
+  const message = `the output of the command cannot be stored: ${error.message}`;
+  // The command has had its effects, so only the person may repeat it.
+  return { code: 'OUTPUT_LOST', message, hint: error.hint, retry: false };
 }

@@ -193,7 +193,7 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
   await final.write('of-final', Buffer.of());
   await expect(trial.complete(failed)).rejects.toMatchObject({
     failure: 'COPY_FAILED',
-    message: 'item 7 failed there: SIGILL',
+    message: 'item 8 failed there: SIGILL',
   });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);

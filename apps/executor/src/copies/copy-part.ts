@@ -6,6 +6,7 @@ import {
   type FileRequest,
   type JobSpec,
   fileMessagePaths,
+  nameItem,
 } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
@@ -153,7 +154,7 @@ export class CopyPart {
     const [failed] = failures;
     const failure = fatal ?? failed;
     if (failure === undefined || this.context.assignment.copy !== 'trial') return;
-    const subject = fatal === undefined ? `item ${failed?.item}` : 'the script';
+    const subject = fatal === undefined && failed !== undefined ? nameItem(failed.item) : 'the script';
     const message = `${subject} failed there: ${failure.message}`;
     throw this.#line.fail(new NodeIncompatibleError('COPY_FAILED', message, ''));
   }

@@ -90,7 +90,7 @@ describe('the list of the files of a part', () => {
     let stored = 0;
     const storage: FileStorage = { store: async () => ({ sha256: 'x', bytes: stored++ }) };
     const collecting = collectFiles({ ...getSource(), bytesMax: 200_000, done: [{ from: 0, to: 1 }] }, storage);
-    await expect(collecting).rejects.toThrow('item 0: wrote files of more than');
+    await expect(collecting).rejects.toThrow('item 1: wrote files of more than');
     expect(stored).toBe(0);
   });
 

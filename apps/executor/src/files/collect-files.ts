@@ -1,4 +1,12 @@
-import { type OutputFile, type PartKind, type Range, divideIntoFileRows, fileBuckets, limits } from '@das/contracts';
+import {
+  type OutputFile,
+  type PartKind,
+  type Range,
+  divideIntoFileRows,
+  fileBuckets,
+  limits,
+  nameItem,
+} from '@das/contracts';
 import { type FilledRow, StepRows } from '@das/execution';
 import { type JobId, formatBytes } from '@das/kernel';
 import type { DiscardReason } from './discarded-files.js';
@@ -100,7 +108,7 @@ const toOrigin = (kind: PartKind, item: number): Pick<OutputFile, 'item' | 'step
   kind === 'map' ? { item } : { step: kind === 'reduce' ? `reduce-${item}` : kind };
 
 /** Returns the name of an item or step for a message. */
-const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? `item ${item}` : kind);
+const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? nameItem(item) : kind);
 
 /** Yields the files of one item or step. @throws OutputFilesError instead of yielding a file that exceeds a limit. */
 async function* readWithinLimits(source: FileSource, item: number): AsyncGenerator<FoundFile, void> {

@@ -1,10 +1,10 @@
-import { PassThrough } from 'node:stream';
 import { Fault, type Range, limits } from '@das/contracts';
 import { type Clock, type JobId, formatBytes } from '@das/kernel';
 import { retry } from '@das/store-client';
 import type { ScriptObjectReply, ScriptObjectRequest } from '@das/workers';
 import { throwObjectFault } from '../inspection-error.js';
 import type { FileStorage } from './file-writer.js';
+import { Upload } from './upload.js';
 
 /** A local copy of an object that a script has opened. `path`: the path of the copy for the script. */
 export interface OpenedObject {
@@ -102,31 +102,5 @@ export class ScriptObjects {
   async #close(): Promise<void> {
     this.#upload?.cancel();
     await Promise.allSettled([...this.#opened.values()].map(async (opened) => (await opened).remove()));
-  }
-}
-
-/** Stores bytes while they arrive. */
-class Upload {
-  readonly #bytes = new PassThrough();
-  readonly #stored: Promise<{ readonly sha256: string }>;
-
-  constructor(storage: FileStorage, job: JobId) {
-    // If storing fails, the stream is destroyed. `end` reports the error.
-    this.#bytes.on('error', () => undefined);
-    this.#stored = storage.store(this.#bytes, { job });
-    this.#stored.catch(() => undefined);
-  }
-
-  write(bytes: Uint8Array): Promise<void> {
-    return new Promise((resolve) => this.#bytes.write(bytes, () => resolve()));
-  }
-
-  async end(): Promise<string> {
-    this.#bytes.end();
-    return (await this.#stored).sha256;
-  }
-
-  cancel(): void {
-    this.#bytes.destroy(new Error('the upload was cancelled'));
   }
 }

@@ -332,12 +332,12 @@ describe('reading a job', () => {
     it('have the origin of each line, and are followed until the job has ended', async () => {
       const job = await submitJob();
       await api.events.append(log(job, 'one', 'two'));
-      expect(await text(`/v1/jobs/${getJobId(job)}/logs`)).toBe('[node-2 items 0-3] one\n[node-2 items 0-3] two\n');
+      expect(await text(`/v1/jobs/${getJobId(job)}/logs`)).toBe('[node-2 items 1-4] one\n[node-2 items 1-4] two\n');
       const stream = await openStream(`${api.url}/v1/jobs/${getJobId(job)}/logs?follow`);
       await stream.next(2);
       api.store.end(job, 'succeeded');
       await api.events.append(log(job, 'three'));
-      expect(await stream.rest()).toBe('[node-2 items 0-3] three\n');
+      expect(await stream.rest()).toBe('[node-2 items 1-4] three\n');
     });
   });
 

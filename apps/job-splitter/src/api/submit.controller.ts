@@ -1,5 +1,6 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import {
+  ItemOutputs,
   type JobEndSignal,
   JobSignals,
   Jobs,
@@ -58,6 +59,7 @@ export class SubmitController {
     private readonly signals: JobSignals,
     private readonly jobs: Jobs,
     private readonly results: Results,
+    private readonly output: ItemOutputs,
     private readonly bundles: CodeBundles,
     private readonly metrics: Metrics,
     private readonly running: RunningUploads,
@@ -189,7 +191,9 @@ export class SubmitController {
 
   private async sendResult(record: JobRecord, response: Response, known?: Iterable<Uint8Array>): Promise<void> {
     withResult(record);
-    const bytes = await sendLines(response, known ?? this.results.readAll(record), { hasText: true });
+    const bytes = await sendLines(response, known ?? this.results.readAll(record), {
+      toText: this.output.chooseText(record),
+    });
     this.metrics.count('das_results_bytes_total', bytes);
   }
 }

@@ -1,4 +1,4 @@
-import { Fault, type FieldUse, limits } from '@das/contracts';
+import { Fault, type FieldUse, limits, nameItem } from '@das/contracts';
 import { ExactText, type InputFile, InputSummary, describeGrid, formatExactJson, formatGridItems } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
@@ -67,7 +67,7 @@ function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[]> {
   let batch: string[] = [];
   let chars = 0;
   for (const item of items) {
-    if (isItemTooLarge(item)) throw createItemTooLargeFault(`item ${builder.items + batch.length} of the input`);
+    if (isItemTooLarge(item)) throw createItemTooLargeFault(`${nameItem(builder.items + batch.length)} of the input`);
     batch.push(item);
     chars += item.length + 1;
     if (chars < limits.blockBytes) continue;

@@ -17,7 +17,9 @@ export type Changes = Omit<Partial<RetryRequest>, 'items' | 'command'> & {
 /** Returns the submission of a job with the changes of a retry. `hasArchive`: the request contains new code as an archive. */
 export function mergeChanges(old: Submission, changes: Changes, hasArchive: boolean): object {
   const isNewCode = changes.code !== undefined || hasArchive;
-  const code = isNewCode ? replaceCode(old, changes, hasArchive) : { command: merge(old.command, changes.command) };
+  const code = isNewCode
+    ? replaceCode(old, changes, hasArchive)
+    : { command: merge(keepCommand(old), changes.command) };
   return {
     ...old,
     ...changes,
@@ -31,6 +33,12 @@ export function mergeChanges(old: Submission, changes: Changes, hasArchive: bool
 const merge = (old: object | undefined, changes: object | undefined): object | undefined =>
   old === undefined ? changes : { ...old, ...changes };
 
+/** The fields that served one client are not kept. Skipped items have a result, so they run only with all others. */
+function keepCommand({ command }: Submission): object | undefined {
+  const { live: _, skip: __, timed: ___, ...kept } = command ?? {};
+  return command && kept;
+}
+
 /** A new command keeps the options and the included files of the old one. A new program also keeps the arguments of the old program. */
 function replaceCode(old: Submission, { code, command }: Changes, hasArchive: boolean): object {
   if (old.command === undefined || code?.language !== 'command') return { code, command };
@@ -38,7 +46,7 @@ function replaceCode(old: Submission, { code, command }: Changes, hasArchive: bo
   const words = run === old.command.run ? old.command.words : [];
   return {
     code: { bundle: hasArchive ? undefined : old.code?.bundle, ...code },
-    command: { ...old.command, run, words, ...command },
+    command: { ...keepCommand(old), run, words, ...command },
   };
 }
 

@@ -101,6 +101,7 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
       readItems: (_, request) => items.readItems(db, blocks, request),
       putObjectPage: (_, request, raw) => objects.putObjectPage(db, requireStorage(storage), request, raw),
       sealObject: (_, request) => objects.sealObject(db, requireStorage(storage), request),
+      doubtObject: (_, request) => objects.doubtObject(db, requireStorage(storage), request),
       readObjectPage: (_, request) => objects.readObjectPage(requireStorage(storage), request),
       commitPart: (_, request, raw) => this.#commit(request, raw),
     });

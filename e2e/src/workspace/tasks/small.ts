@@ -31,4 +31,12 @@ tar -c -f "$1.tar" --sort=name "$1"
   prints: /^one\/a.txt\none\/deep\/b.txt\ntwo words\/run.sh\n$/,
 };
 
-export const smallTasks = [sortInSwedish, packWithOwnTool];
+const printBytes: Task = {
+  title: 'binary and large output arrives unchanged',
+  files: { 'project/a.txt': '3\n', 'project/b.txt': '900000\n' },
+  serial: 'for f in *.txt; do seq $(cat $f) | gzip -1n; done | cksum',
+  das: `das run 'seq $(cat {}) | gzip -1n' ::: *.txt | cksum`,
+  prints: /^\d+ \d{7}\n$/,
+};
+
+export const smallTasks = [sortInSwedish, packWithOwnTool, printBytes];

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Failure, FailureGroup, PartView } from '@das/contracts';
+import { type Failure, type FailureGroup, type PartView, isCommandExit } from '@das/contracts';
 
 /** Maximum number of groups in a response. */
 const groupsMax = 50;
@@ -15,7 +15,7 @@ export const countFailed = ({ kind, from, to }: PartView): number => (kind === '
 export function toGroupId({ kind, failure }: FailedPart): string {
   const reason = findException(failure) ?? findCommandReason(failure);
   // The positions that a command prints are usually in its input, so they differ between items.
-  const line = failure.code === 'COMMAND_FAILED' ? '' : findRaisingLine(failure.traceback);
+  const line = isCommandExit(failure.code) ? '' : findRaisingLine(failure.traceback);
   const key = [kind, failure.code, reason, line].join('\n');
   return createHash('sha256').update(key).digest('hex').slice(0, 12);
 }
@@ -64,7 +64,7 @@ const findException = ({ code, message }: Failure): string | undefined =>
  * Programs write the reason last, as in `cat: a.txt: No such file or directory`.
  */
 function findCommandReason({ code, message, itemText = '' }: Failure): string | undefined {
-  if (code !== 'COMMAND_FAILED') return undefined;
+  if (!isCommandExit(code)) return undefined;
   const [end = '', ...said] = message.split(': ');
   const itemWords = new Set(itemText.split(' '));
   const words = (said.at(-1) ?? '').replace(/[`'"].{0,500}['"]/, '').split(' ');

@@ -2,6 +2,7 @@ import { Injectable } from '@nestjs/common';
 import {
   Fault,
   type FailuresView,
+  type ItemOutput,
   type JobRecord,
   type PartView,
   limits,
@@ -14,6 +15,7 @@ import { apiLimits } from '../shared/config.js';
 import type { BytesPage } from '../shared/read-pages.js';
 import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failure-groups.js';
 import { readItemTexts, toShownItem } from './item-texts.js';
+import { ItemOutputs } from './results/item-outputs.js';
 import { createRestartFault } from '../shared/restarts.js';
 
 /** The last part of a page, and the generation of the job when the page was read. */
@@ -29,7 +31,10 @@ const isFailed = (part: PartView): part is FailedPart => part.failure !== undefi
 /** Reads which items of a job failed, and why. The job may still be running. */
 @Injectable()
 export class Failures {
-  constructor(private readonly store: StoreClient) {}
+  constructor(
+    private readonly store: StoreClient,
+    private readonly output: ItemOutputs,
+  ) {}
 
   /** Returns the failures in groups. Reads at most `failuresMax` failures. */
   async readGroups(id: string): Promise<FailuresView> {
@@ -59,10 +64,12 @@ export class Failures {
     const parts = read.filter((part) => group === undefined || toGroupId(part) === group);
     const items = parts.filter((part) => countFailed(part) === 1).map(({ from }) => from);
     const texts = await readItemTexts(this.store, { ...record, generation }, items);
+    const findOutput = this.output.createFailureReader(record);
     const lines: Uint8Array[] = [];
     let bytes = 0;
     for (const part of parts) {
-      const line = Buffer.from(formatFailure(part, toShownItem(record, texts.get(part.from))));
+      const output = countFailed(part) === 1 ? await findOutput(part.from) : undefined;
+      const line = Buffer.from(formatFailure(part, toShownItem(record, texts.get(part.from)), output));
       if (lines.length > 0 && bytes + line.length > limits.pageBytesMax) break;
       bytes += line.length;
       lines.push(line);
@@ -92,8 +99,8 @@ function parseCursor(cursor: string): FailuresPosition {
 }
 
 /** Formats a failure as one line. The input is inserted as text, so that its numbers keep all digits. */
-function formatFailure(part: FailedPart, text: string | undefined): string {
+function formatFailure(part: FailedPart, text: string | undefined, output: ItemOutput | undefined): string {
   const { item: _, itemText: __, part: ___, ...error } = part.failure;
   const place = countFailed(part) === 1 ? `"item":${part.from}` : `"part":${JSON.stringify(part.part)}`;
-  return `{${place}${text === undefined ? '' : `,"input":${text}`},"error":${JSON.stringify(error)}}\n`;
+  return `{${place}${text === undefined ? '' : `,"input":${text}`},"error":${JSON.stringify({ ...error, output })}}\n`;
 }

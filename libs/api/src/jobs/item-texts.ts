@@ -1,6 +1,6 @@
-import { type FileItem, type JobRecord, readItems } from '@das/contracts';
+import { type FileItem, type JobRecord, readItems, splitPages } from '@das/contracts';
 import type { StoreClient } from '@das/store-client';
-import { type BytesPage, readPages, splitPages } from '../shared/read-pages.js';
+import { type BytesPage, readPages } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
 
 /** Two requested items are read together if their numbers differ by at most this value. The items between them are discarded. */

@@ -7,6 +7,7 @@ import { JobLeases } from './job-leases.js';
 import { Jobs } from './jobs.js';
 import { FilesController } from './results/files.controller.js';
 import { FollowResults } from './results/follow-results.js';
+import { ItemOutputs } from './results/item-outputs.js';
 import { JobFiles } from './results/job-files.js';
 import { PartialResults } from './results/partial-results.js';
 import { Results } from './results/results.js';
@@ -21,7 +22,17 @@ import { ResultsController } from './results/results.controller.js';
 import { RowsController } from './results/rows.controller.js';
 import { RunningController } from './running/running.controller.js';
 
-const services = [Jobs, JobLeases, JobSignals, WaitingReasons, Results, PartialResults, JobFiles, CommandOutput];
+const services = [
+  Jobs,
+  JobLeases,
+  JobSignals,
+  WaitingReasons,
+  Results,
+  PartialResults,
+  JobFiles,
+  CommandOutput,
+  ItemOutputs,
+];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({

@@ -1,4 +1,5 @@
-import type { ObjectClient } from '@das/objects';
+import type { JobId } from '@das/kernel';
+import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
 import { type Identity, getVisibleOwner } from '../shared/caller.js';
 
 /** The only way from a request to the stored objects. The object of another user looks like an object that is not stored (ADR 81). */
@@ -9,5 +10,11 @@ export class UserObjects {
   open(caller: Identity): ObjectClient {
     const user = getVisibleOwner(caller);
     return user === undefined ? this.all : this.all.restrictTo(user);
+  }
+
+  /** Reads an object for a caller who may see the job. A worker can write any digest into a result, so the job must hold the object. */
+  async *readOfJob(job: JobId, sha256: string): AsyncGenerator<Uint8Array, void> {
+    if (!(await this.all.isHeld(sha256, job))) throw createObjectNotFoundFault(sha256);
+    yield* this.all.read(sha256);
   }
 }

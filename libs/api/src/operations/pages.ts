@@ -4,17 +4,17 @@ import type { Response } from 'express';
 import { type Observable, mergeMap } from 'rxjs';
 import { type BytesPage, readPages } from '../shared/read-pages.js';
 import { endAtRestart } from '../shared/restarts.js';
-import { sendLines } from '../shared/streaming.js';
+import { type ToText, sendLines } from '../shared/streaming.js';
 
 /**
  * The reply of a paged operation: NDJSON of any length. The handler runs once for a REST request, so `last` means the same job on all
  * pages.
  */
 export class Pages {
-  /** `read` returns the page at a cursor, or the first page. With `hasText`, a REST client can ask for plain text instead of JSON. */
+  /** `read` returns the page at a cursor, or the first page. With `toText`, a REST client can ask for plain text instead of JSON. */
   constructor(
     readonly read: (cursor: string | undefined) => Promise<BytesPage<string>>,
-    readonly options: { readonly hasText?: boolean } = {},
+    readonly options: { readonly toText?: ToText } = {},
   ) {}
 }
 

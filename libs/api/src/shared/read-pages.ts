@@ -24,15 +24,3 @@ export async function* readPages<Position>(
     page = await store.retry(apiLimits.storeAwayMaxMs, () => readPage(next));
   }
 }
-
-/** Yields the complete lines of each page, without their line ends. A line can begin on an earlier page. */
-export async function* splitPages(pages: AsyncIterable<Uint8Array>): AsyncGenerator<string[], void> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const page of pages) {
-    const lines = decoder.decode(page, { stream: true }).split('\n');
-    lines[0] = rest + lines[0];
-    rest = lines.pop() ?? '';
-    yield lines;
-  }
-}

@@ -1,6 +1,8 @@
 import type { Writable } from 'node:stream';
 import type { Request, Response } from 'express';
-import { toTextPages } from './text-results.js';
+
+/** Returns the plain text of a response in place of its pages of JSON lines. */
+export type ToText = (pages: AsyncIterable<Uint8Array> | Iterable<Uint8Array>) => AsyncIterable<Uint8Array>;
 
 /** The destination of streamed text: the response of a request. */
 export interface TextSink {
@@ -44,18 +46,18 @@ export async function sendPages(
 }
 
 /**
- * Sends NDJSON, and returns the number of bytes sent. With `hasText`, a client that prefers plain text gets it. The headers are sent with
+ * Sends NDJSON, and returns the number of bytes sent. With `toText`, a client that prefers plain text gets it. The headers are sent with
  * the first page, so that an error before that page can still set another status. With `isLive`, they are sent at once.
  */
 export async function sendLines(
   response: Response,
   pages: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  { hasText = false, isLive = false },
+  { toText, isLive = false }: { readonly toText?: ToText | undefined; readonly isLive?: boolean },
 ): Promise<number> {
-  const isText = hasText && prefersText(response.req);
+  const isText = toText !== undefined && prefersText(response.req);
   response.status(200).type(isText ? 'text/plain' : 'application/x-ndjson');
   if (isLive && !startStream(response)) return 0;
-  return sendPages(response, isText ? toTextPages(pages) : pages);
+  return sendPages(response, isText ? toText(pages) : pages);
 }
 
 /**

@@ -12,8 +12,8 @@ export async function* toTextPages(
 }
 
 /**
- * Converts results from JSON to plain text. Strings, such as the lines that a command wrote, lose their quotes and escapes. `null`, the
- * result of a command that printed nothing, has no line. Other values, such as errors, stay JSON.
+ * Converts results from JSON to plain text. Strings lose their quotes and escapes, and `null` has no line.
+ * Other values, such as errors, stay JSON.
  */
 export class TextResults {
   #rest: Buffer = Buffer.alloc(0);

@@ -8,7 +8,9 @@ import { defineApiOperation, defineRoute } from './define.js';
 import { binary, bytes, flag, limit, ofJob, text, waitMs, wholeNumber } from './fields.js';
 
 const follow = flag('continue until the job ends');
-const partial = flag('in any state of the job, return {"item":…,"value":…} for each item that is done');
+const partial = flag(
+  'in any state of the job, return {"item":…,"value":…} for each item that is done; for a command also {"item":…,"error":{…}}',
+);
 
 export const getResults = defineApiOperation('jobs.results', {
   summary: 'Get the result of a job: one value per line, in input order.',
@@ -22,7 +24,7 @@ export const getResults = defineApiOperation('jobs.results', {
       .describe('continue until the job ends; only over REST'),
   }),
   paged: true,
-  download: { 'text/plain': text.describe('strings without quotes') },
+  download: { 'text/plain': text.describe('strings without quotes; for a command, the bytes of its standard output') },
 });
 
 const after = text.max(100).optional();
@@ -36,7 +38,9 @@ export const followResults = defineRoute({
   http: 'GET /v1/jobs/{id}/results?follow=1',
   scope: 'read',
   request: ofJob.extend({
-    partial: partial.refine((isSet) => !isSet, 'cannot be used with follow'),
+    partial: flag(
+      'return {"item":…,"value":…} or {"item":…,"error":{…}} as soon as all earlier items have ended; after the end of the job, whatever its state, also for the items behind a gap',
+    ),
     unordered: flag('with follow, return the result of each item as soon as it is stored'),
     after: after.describe('with unordered, the last `cursor` received from any node'),
   }),
@@ -132,6 +136,7 @@ export const followEvents = defineRoute({
     follow: z.boolean().default(true).describe('continue until the job ends; with 0, return only the events so far'),
     stderr: z.boolean().default(false).describe('also send the `log` events of standard error'),
     logs: z.boolean().default(false).describe('also send all `log` events'),
+    output: z.boolean().default(false).describe('also send the `output` events'),
   }),
   headers: z.object({ 'Last-Event-ID': text.optional().describe('`id` of the last event received') }),
   download: { 'text/event-stream': jobEventSchema },
@@ -150,7 +155,7 @@ export const listEvents = defineApiOperation('jobs.events', {
 
 export const getLogs = defineRoute({
   summary:
-    'Get the output that the script printed, as lines of the form `[node items] line`, such as `[node-1 items 0-15] text`.',
+    'Get the output that the script printed, as lines of the form `[node items] line`, such as `[node-1 items 1-16] text`.',
   http: 'GET /v1/jobs/{id}/logs',
   scope: 'read',
   request: ofJob.extend({ follow }),
@@ -178,7 +183,7 @@ const ofOutput = ofJob.extend({
 
 export const getOutput = defineRoute({
   summary:
-    'Get the output of a command that runs once, also while it runs. With `Accept: ' +
+    'Get the output of a command, also while it runs. With items, it is the output of those that have ended, in input order. With `Accept: ' +
     `${outputFramesType}\`, each part of the output has a header with its stream, as in the API of Docker.`,
   http: 'GET /v1/jobs/{id}/output',
   scope: 'read',

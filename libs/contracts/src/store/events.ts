@@ -9,11 +9,11 @@ import { count, jobIdSchema } from '../values/ids.js';
 /** Maximum number of events in one request or reply. */
 export const eventsPerMessageMax = 1_000;
 
-/** A worker writes only the logs and notes of its jobs. They can arrive after its attempts have ended. */
+/** A worker writes only the logs, output and notes of its jobs. They can arrive after its attempts have ended. */
 const claimEvent = (event: JobEvent): Claim => ({
   ran: event.job,
-  node: event.event === 'log' ? event.node : undefined,
-  needsControl: event.job === clusterEvents || !['log', 'note'].includes(event.event),
+  node: 'node' in event ? event.node : undefined,
+  needsControl: event.job === clusterEvents || !['log', 'output', 'note'].includes(event.event),
 });
 
 /**

@@ -105,7 +105,8 @@ export const readObjectPage = defineOperation(
 
 /**
  * Reports that a copy is damaged or incomplete. Clients can then upload the object again, and the new copy replaces this one if the store
- * finds the damage too. If the copy is an unfinished upload, clients can no longer continue it. A wrong report only causes one unnecessary upload.
+ * finds the damage too. If the copy is an unfinished upload, clients can no longer continue it, and one
+ * without a digest is deleted. A wrong report only causes one unnecessary upload.
  */
 export const doubtObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}), {
   from: 'worker',

@@ -4,6 +4,7 @@ import { failureSchema, jobStateSchema, openPartSchema } from '../job.js';
 import { limits } from '../values/limits.js';
 import { packPlaceSchema } from '../objects.js';
 import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
+import { itemOutputSchema } from '../values/output/item-output.js';
 import { sandboxSchema } from '../values/sandbox.js';
 import { type Range, attemptRefSchema, attemptTimingSchema, generation, rangeSchema } from './attempt.js';
 
@@ -128,6 +129,7 @@ const commitNumber = count('position of a commit among the commits of its job th
 const itemFailureSchema = failureSchema.extend({
   item: count('number of the item'),
   retry: retryWishSchema.optional(),
+  output: itemOutputSchema.optional().describe('for a command; it is stored only if the item is not tried again'),
 });
 export type ItemFailure = z.infer<typeof itemFailureSchema>;
 

@@ -107,7 +107,11 @@ export class ObjectClient {
     const hash = createHash('sha256');
     const key = `o-${this.createId()}`;
     const all = partial === undefined ? bytes : this.#continue(partial, bytes);
-    const size = await this.#putAll(key, all, options, (page) => hash.update(page));
+    const size = await this.#putAll(key, all, options, (page) => hash.update(page)).catch((error: unknown) => {
+      // Nobody can continue an upload without a digest, and it may be what has filled the disk.
+      if (options.sha256 === undefined) this.ask(doubtObject, { key }).catch(() => undefined);
+      throw error;
+    });
     const digest = hash.digest('hex');
     if (options.sha256 !== undefined && options.sha256 !== digest) {
       // Mark the uploaded pages as damaged. Otherwise the next upload of this object would continue with them.

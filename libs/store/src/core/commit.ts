@@ -198,7 +198,7 @@ function settle(
     settled,
     children: createChildren(job, part, request, now),
     failed,
-    errorLines: hasResults ? failed.map(toErrorLine) : [],
+    errorLines: hasResults ? request.failures.filter((one) => !isRetried(job, part, one)).map(toErrorLine) : [],
     sealed: request.sealed?.items,
     hasResults,
   };
@@ -219,7 +219,7 @@ function replace(
   const attempts = part.attempts.map((a) =>
     a.state === 'committed' ? { ...a, division: { items, outcome } as const } : a,
   );
-  const kept = isTraced === true ? failures.slice(0, tracedFailuresMax).map(({ retry: _, ...rest }) => rest) : [];
+  const kept = isTraced === true ? failures.slice(0, tracedFailuresMax).map(toFailure) : [];
   return { ...part, state: 'replaced', attempts, ...(kept.length > 0 && { failures: kept }) };
 }
 
@@ -265,8 +265,11 @@ const isRetried = (job: JobFacts, part: StoredPart, { retry }: ItemFailure): boo
 
 function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitRequest): FinalFailure[] {
   const final = request.failures.filter((failure) => !isRetried(job, part, failure));
-  return final.map(({ retry: _, ...failure }) => ({ ...failure, part: part.part, node: request.node }));
+  return final.map((failure) => ({ ...toFailure(failure), part: part.part, node: request.node }));
 }
+
+/** The output of an item belongs only in its error line. Parts and messages to the leader must stay small. */
+const toFailure = ({ retry: _, output: __, ...failure }: ItemFailure): FinalFailure => failure;
 
 function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest, now: number): StoredPart[] {
   const again = request.failures.filter((failure) => isRetried(job, part, failure));
@@ -285,6 +288,6 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
   ];
 }
 
-function toErrorLine({ item, code, message }: FinalFailure): ErrorLine {
-  return { item, text: `${JSON.stringify({ $error: { code, message, item } })}\n` };
+function toErrorLine({ item, code, message, output }: ItemFailure): ErrorLine {
+  return { item, text: `${JSON.stringify({ $error: { code, message, item, output } })}\n` };
 }

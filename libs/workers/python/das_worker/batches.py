@@ -131,7 +131,7 @@ class Batch:
         words = 'the command wrote %d line%s for %s' % (
             self._received,
             '' if self._received == 1 else 's',
-            '1 item' if given == 1 else 'items %d to %d, %d of them' % (self._first, self._first + given - 1, given),
+            '1 item' if given == 1 else 'items %d to %d, %d of them' % (self._first + 1, self._first + given, given),
         )
         if given > 1:
             raise Hopeless(words, LINES_HINT)

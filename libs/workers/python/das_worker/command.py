@@ -12,7 +12,7 @@ from .in_place import enter_folder
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
-from .stderr import FAILURE_LINES, choose_headline, create_logger, split_lines
+from .stderr import FAILURE_LINES, choose_headline, split_lines, write_all
 from .temp_folders import TempFolders
 
 TYPE_CHECKING = False
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from .state import State
 
-NOT_EXECUTABLE = 126
+NOT_EXECUTABLE, NOT_FOUND = 126, 127
 # The kernel converts the limit of CPU time to nanoseconds, in 64 bits.
 CPU_S_MAX = 2**31
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file', 128 + signal.SIGXFSZ: 'file'}
@@ -47,6 +47,7 @@ class Command:
         self.program = Program(head)
         self._noexec_hint = explain_noexec(head.get('folder'))
         self.as_json = self.spec['results'] == 'json'
+        self.output_bytes_max = (head.get('limits') or {}).get('commandOutputBytes') or float('inf')
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
@@ -67,6 +68,7 @@ class Command:
         self,
         source: Callable[[], bytes] | None,
         on_output: Callable[[bytes], None],
+        log: Callable[[bytes], None] = write_all,
         item: bytes | None = None,
         number: int | None = None,
         path: str | None = None,
@@ -76,7 +78,6 @@ class Command:
         BadItem, or Hopeless if the command cannot be started."""
         argv, variables = self.program.prepare(item or b'', number or 0, path)
         env = self.env if number is None else {**self.env, **variables}
-        log = create_logger(number, item or b'')
         env = {**env, **self.temp_folders.take()}
         cpu_s = self.cpu_s and min(self.cpu_s * items, CPU_S_MAX)
         try:
@@ -94,21 +95,24 @@ class Command:
         finally:
             self.temp_folders.release(run.env)
 
-    def failure_of(self, run: Run) -> JsonObject:
-        """Returns the failure of a run, with a message for the user."""
-        lines = split_lines(run.tail)
-        words = choose_headline(lines)
+    def failure_of(self, run: Run, output: bytes = b'') -> JsonObject:
+        """Returns the failure of a run, with a message for the user. `output`: the end of its standard output."""
+        errors = split_lines(run.tail)
+        lines = errors or ([] if b'\0' in output else split_lines(output))
+        words = choose_headline(errors)
         message = 'the command %s%s' % (how_it_ended(run.exit), ': ' + words if words else '')
         failure = failures.by_limit(self._limit_of(run), message)
         if failure is None:
             # The reason is unknown. For example, a process that the kernel killed for its memory use prints no message.
             # The executor then searches for the reason in the counters of the reaper.
             failure = {**failed(message), 'unexplained': True}
+            if run.exit in (NOT_EXECUTABLE, NOT_FOUND):
+                failure['code'] = 'COMMAND_NOT_RUN'
             if run.exit in failures.KILLED:
                 failure['retry'] = 'memory'
             if run.exit == NOT_EXECUTABLE and self._noexec_hint:
                 failure['hint'] = failures.scrub(self._noexec_hint)
-        if len(lines) > 1:
+        if len(lines) > (1 if errors else 0):
             failure['traceback'] = failures.scrub('\n'.join(lines[-FAILURE_LINES:]))
         return failure
 

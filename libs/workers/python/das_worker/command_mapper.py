@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+from bisect import bisect_right
 from contextlib import ExitStack
 from functools import partial
 from time import monotonic
@@ -15,8 +16,10 @@ from .encode import check_result
 from .failures import Limit
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
+from .output_relay import OutputRelay
 from .piping import Run
 from .program import BadItem
+from .started import Outcome
 from .state import FINISH
 from .time_slice import begin_slice
 
@@ -30,31 +33,6 @@ PIECE = 64 * 1024
 TICK_MS = int(FLUSH_S * 1000)
 # Errors that fail only the item for which the command runs.
 ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
-
-
-class Whole:
-    """Sends one item to the command. The complete output is the result of the item."""
-
-    def __init__(self, item: bytes) -> None:
-        self._left = [item + b'\n']
-        self._received, self._size = [], 0
-
-    def source(self) -> bytes:
-        return self._left.pop() if self._left else b''
-
-    def on_output(self, piece: bytes) -> None:
-        self._received.append(piece)
-        self._size += len(piece)
-        check_result(self._size)
-
-    @property
-    def is_empty(self) -> bool:
-        return self._size == 0
-
-    @property
-    def text(self) -> bytes:
-        text = b''.join(self._received)
-        return text[:-1] if text.endswith(b'\n') else text
 
 
 class CommandMapper:
@@ -72,6 +50,7 @@ class CommandMapper:
         self.flushed_at = monotonic()
         self._slice_end = begin_slice(head, self.state)
         self._has_rate = bool(head.get('startsAhead'))
+        self._skipped = [bound for bounds in command.spec.get('skip', ()) for bound in bounds]
 
     def run(self, step: Callable[[bytes], None]) -> None:
         """`step` receives the next item, and reports at least that item or prepares another try."""
@@ -92,12 +71,17 @@ class CommandMapper:
             return self.fail(failed(fault))
         self._add_line(line)
 
-    def report_output(self, out: Whole) -> None:
-        """Reports the output of a command that ran for one item. In place, a command that prints nothing has the result
-        null, because `das` would print an empty line for an empty text, and a shell prints none."""
-        if out.is_empty and self.command.is_in_place and not self.command.as_json:
-            return self._add_line(b'null')
-        self.result(out.text)
+    def _succeed(self, ending: JsonObject) -> None:
+        """Reports the success of the next item, whose output the executor already has."""
+        self.channel.send_json('Z', ending)
+        self._advance()
+        self.sent = self.at
+
+    def skip(self) -> None:
+        self._succeed({'skipped': True})
+
+    def is_skipped(self, number: int) -> bool:
+        return bisect_right(self._skipped, number) % 2 == 1
 
     def _add_line(self, line: bytes) -> None:
         self.lines.append(line)
@@ -114,7 +98,7 @@ class CommandMapper:
         shown = failures.short(given[:1000].decode('utf-8', 'replace'), failures.ITEM_CHARS)
         report = {**failure, 'item': self.at, 'itemText': shown}
         if failure.get('code') == 'ITEM_LIMIT':
-            report['message'] = 'item %d: %s' % (self.at, failure['message'])
+            report['message'] = 'item %d: %s' % (self.at + 1, failure['message'])
         self.channel.send_json('F', report)
         self._advance()
         self.sent = self.at
@@ -151,29 +135,40 @@ class CommandMapper:
         self.state.view[0] = self.at
 
     def run_one_item(self, item: bytes) -> None:
+        if self.is_skipped(self.at):
+            return self.skip()
         if self._has_rate:
-            self.flush()
             self.channel.wait_for_start()
-        try:
-            with ExitStack() as cleanup:
-                run, out = self._start(self.at, item, cleanup)
-                if self.lines:
-                    run.tick, run.tick_ms = self.tick, TICK_MS
-                self.command.finish(run)
-        except ITEM_ERRORS as fault:
-            self.fail(failed(fault))
-        else:
-            if run.exit != 0:
-                self.fail(self.command.failure_of(run))
-            else:
-                self.report_output(out)
-                self.tick()
-        if self.command.files is not None and self.command.files.is_provided:
-            # The executor removes an input file only after it has received the result.
-            self.flush()
+        self.start_item(self.at, item)().report()
         self.return_rest_after_slice()
 
-    def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, Whole]:
+    def start_item(self, number: int, item: bytes) -> Callable[[], Outcome]:
+        """Starts the command for an item. Returns a function that waits for its end, which any thread may call."""
+        cleanup = ExitStack()
+        try:
+            return partial(self._finish, *self._start(number, item, cleanup), cleanup)
+        except ITEM_ERRORS as fault:
+            cleanup.close()
+            return partial(Outcome, partial(self.fail, failed(fault)), True)
+
+    def _finish(self, run: Run, out: OutputRelay, cleanup: ExitStack) -> Outcome:
+        try:
+            with cleanup:
+                self.command.finish(run)
+        except ITEM_ERRORS as fault:
+            return Outcome(partial(self.fail, failed(fault)), True)
+        ending = out.describe(run)
+        if run.exit != 0:
+            return Outcome(partial(self.fail, {**self.command.failure_of(run, out.tail), 'ending': ending}), True)
+        if self.command.as_json:
+            return Outcome(partial(self._report_value, b''.join(out.pieces)), False)
+        return Outcome(partial(self._succeed, ending), False)
+
+    def _report_value(self, text: bytes) -> None:
+        self.result(text)
+        self.flush()
+
+    def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, OutputRelay]:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
         from standard input. Close `cleanup` when the command has ended."""
         files, path, source = self.command.files, None, None
@@ -184,8 +179,8 @@ class CommandMapper:
             item = os.fsencode(path if self.command.is_in_place else file['name'])
             if not self.command.program.has_placeholder:
                 source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
-        out = Whole(item)
-        source = None if self.command.program.has_placeholder else source or out.source
+        out = OutputRelay(self.channel, self.command, number)
+        source = None if self.command.program.has_placeholder else source or partial(next, iter([item + b'\n']), b'')
         if self.state.output:
             self.state.output.enter(number, item if path is None else {'name': item.decode('utf-8', 'replace')})
-        return self.command.start(source, out.on_output, item, number, path), out
+        return self.command.start(source, out.on_output, out.on_error, item, number, path), out

@@ -4,6 +4,7 @@ JSON."""
 from __future__ import annotations
 
 import json
+from binascii import b2a_base64
 
 from . import failures
 from .channel import U32, Channel
@@ -117,10 +118,9 @@ def result_of(text: bytes, as_json: bool) -> bytes:
     try:
         words = text.decode()
     except UnicodeDecodeError as fault:
-        raise NotAResult(
-            'the command wrote bytes that are not UTF-8 (0x%02x at %d); write binary data to a file (with --sandbox, --output-dir returns it)'
-            % (text[fault.start], fault.start)
-        ) from None
+        if not as_json:
+            return b'{"$bytes":%d,"base64":"%s"}' % (len(text), b2a_base64(text, newline=False))
+        raise NotAResult('the command wrote invalid JSON: the byte at %d is not UTF-8' % fault.start) from None
     if not as_json:
         return to_bytes(encode(words))
     try:

@@ -245,7 +245,7 @@ class Mapper:
     def _report(self, item: int, failure: JsonObject, text: str | None) -> None:
         failure['item'] = item
         if failure.get('code') == 'ITEM_LIMIT':
-            failure['message'] = 'item %d: %s' % (item, failure['message'])
+            failure['message'] = 'item %d: %s' % (item + 1, failure['message'])
         if text is not None:
             failure['itemText'] = failures.scrub(failures.short(text, failures.ITEM_CHARS))
         self.channel.send_json('F', failure)

@@ -9,7 +9,8 @@ import signal
 import threading
 
 from .channel import Channel, dumps
-from .command import NOT_EXECUTABLE
+from .command import NOT_EXECUTABLE, NOT_FOUND
+from .piping import describe_ending
 from .steps import receive
 
 TYPE_CHECKING = False
@@ -18,8 +19,6 @@ if TYPE_CHECKING:
 
     from .command import Command
     from .state import State
-
-NOT_FOUND = 127
 
 
 def run_once(command: Command, channel: Channel) -> JsonObject:
@@ -83,13 +82,5 @@ def wait_for(pid: int, state: State) -> JsonObject:
     except (ProcessLookupError, PermissionError):
         pass
     _, status, usage = os.wait4(pid, 0)
-    code = os.waitstatus_to_exitcode(status)
-    ended = {'exitCode': code} if code >= 0 else {'signal': signal_name(-code)}
+    ended = describe_ending(os.waitstatus_to_exitcode(status))
     return {**ended, 'cpuMs': round((usage.ru_utime + usage.ru_stime) * 1000), 'memoryBytes': usage.ru_maxrss * 1024}
-
-
-def signal_name(number: int) -> str:
-    try:
-        return signal.Signals(number).name
-    except ValueError:
-        return 'SIG%d' % number

@@ -15,8 +15,8 @@ from threading import get_ident
 from das_sandbox.limits import allow_cpu
 
 from . import failures
-from .command import Command, Hopeless, failed
-from .command_mapper import ITEM_ERRORS, CommandMapper, Whole
+from .command import Command, Hopeless
+from .command_mapper import CommandMapper
 from .encode import decode_lines
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
@@ -34,7 +34,6 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
     from .channel import Channel
-    from .piping import Run
     from .script import Script
     from .state import State
 
@@ -89,8 +88,12 @@ def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[],
 
 
 def fail_at_once(loop: asyncio.AbstractEventLoop, report: Callable[[], None]) -> asyncio.Future[Outcome]:
+    return end_at_once(loop, Outcome(report, True))
+
+
+def end_at_once(loop: asyncio.AbstractEventLoop, outcome: Outcome) -> asyncio.Future[Outcome]:
     future = loop.create_future()
-    future.set_result(Outcome(report, True))
+    future.set_result(outcome)
     return future
 
 
@@ -186,23 +189,9 @@ class CommandItems(CommandMapper):
         item = self.items.get(number)
         if isinstance(item, Refused):
             return fail_at_once(self.loop, partial(self.fail, item.failure))
-        cleanup = ExitStack()
-        try:
-            run, out = self._start(number, item, cleanup)
-        except ITEM_ERRORS as fault:
-            cleanup.close()
-            return fail_at_once(self.loop, partial(self.fail, failed(fault)))
-        return run_in_thread(self.loop, self._threads, partial(self._finish, run, out, cleanup))
-
-    def _finish(self, run: Run, out: Whole, cleanup: ExitStack) -> Outcome:
-        try:
-            with cleanup:
-                self.command.finish(run)
-        except ITEM_ERRORS as fault:
-            return Outcome(partial(self.fail, failed(fault)), True)
-        if run.exit != 0:
-            return Outcome(partial(self.fail, self.command.failure_of(run)), True)
-        return Outcome(partial(self.report_output, out), False)
+        if self.is_skipped(number):
+            return end_at_once(self.loop, Outcome(self.skip, False))
+        return run_in_thread(self.loop, self._threads, self.start_item(number, item))
 
     def fail_next(self, failure: JsonObject) -> None:
         self.fail(failure)

@@ -3,6 +3,7 @@ could wait for each other forever."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import select
 import signal
@@ -12,13 +13,19 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from resource import struct_rusage
 
+    from das_sandbox.json_types import JsonObject
+
     from .program import Program
     from .state import State
 
 PIECE = 64 * 1024
-# The end of standard error is kept for a failure. It is long enough for an exception of Java with its stack.
-STDERR_TAIL_BYTES = 32 * 1024
+# The size of a pipe, and of one read, for a command that writes faster than this process reads.
+LARGE_PIECE = 1024 * 1024
+# The end of a stream is kept for a failure. It is long enough for an exception of Java with its stack.
+TAIL_BYTES = 32 * 1024
 NO_PIDFD_MS = 20
+# Python names this constant only since 3.10.
+F_SETPIPE_SZ = 1031
 READ = select.POLLIN | select.POLLHUP | select.POLLERR
 WRITE = select.POLLOUT | select.POLLERR
 
@@ -48,6 +55,7 @@ class Run:
         self.tail = b''
         self.tick: Callable[[], None] | None = None
         self.tick_ms: int | None = None
+        self._enlarged: set[int] = set()
         self._pidfd = None
         self._is_reaped = self._is_finished = False
         theirs = self._open(source is not None)
@@ -157,15 +165,18 @@ class Run:
     def _take(self, handle: int, on_output: Callable[[bytes], None], until_empty: bool = False) -> bool:
         """Reads a piece of output. Returns whether more data can follow."""
         try:
-            piece = os.read(handle, PIECE)
+            piece = os.read(handle, LARGE_PIECE if handle in self._enlarged else PIECE)
         except BlockingIOError:
             return not until_empty
+        if len(piece) == PIECE and handle not in self._enlarged:
+            self._enlarged.add(handle)
+            enlarge_pipe(handle)
         if piece:
             on_output(piece)
         return bool(piece)
 
     def _errors(self, piece: bytes) -> None:
-        self.tail = (self.tail + piece)[-STDERR_TAIL_BYTES:]
+        self.tail = (self.tail + piece)[-TAIL_BYTES:]
         self.log(piece)
 
     def _has_ended(self) -> bool:
@@ -189,10 +200,25 @@ class Run:
                 os.close(handle)
 
 
+def enlarge_pipe(handle: int) -> None:
+    """Fewer and larger reads save CPU time. The kernel refuses this if the user has many large pipes."""
+    import fcntl
+
+    with contextlib.suppress(OSError):
+        fcntl.fcntl(handle, F_SETPIPE_SZ, LARGE_PIECE)
+
+
+def describe_ending(exit_code: int) -> JsonObject:
+    """`exit_code` is negative for a signal."""
+    return {'exitCode': exit_code} if exit_code >= 0 else {'signal': name_signal(-exit_code)}
+
+
 def how_it_ended(exit_code: int) -> str:
-    if exit_code >= 0:
-        return 'ended with exit code %d' % exit_code
+    return 'ended with exit code %d' % exit_code if exit_code >= 0 else 'was killed by %s' % name_signal(-exit_code)
+
+
+def name_signal(number: int) -> str:
     try:
-        return 'was killed by %s' % signal.Signals(-exit_code).name
+        return signal.Signals(number).name
     except ValueError:
-        return 'was killed by signal %d' % -exit_code
+        return 'SIG%d' % number

@@ -72,7 +72,7 @@ class Blocks:
 
     def add(self, line: bytes) -> None:
         if len(line) > ITEM_BYTES_MAX:
-            raise ValueError('item %d has %d bytes; the limit is %d' % (self.items, len(line), ITEM_BYTES_MAX))
+            raise ValueError('item %d has %d bytes; the limit is %d' % (self.items + 1, len(line), ITEM_BYTES_MAX))
         with self._lock:
             if self._no < len(self._stored):
                 self._lines.append(line)
@@ -107,7 +107,7 @@ class Blocks:
         head, _ = self._take()
         if head['digest'] != stored['digest']:
             raise Differs(
-                'items %d to %d differ from those that an earlier attempt yielded' % (head['from'], head['to'] - 1)
+                'items %d to %d differ from those that an earlier attempt yielded' % (head['from'] + 1, head['to'])
             )
 
     def _flush_regularly(self) -> None:

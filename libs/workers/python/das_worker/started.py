@@ -1,4 +1,4 @@
-"""The start and the end of an item, if several items run at once."""
+"""The start and the end of an item."""
 
 from __future__ import annotations
 

@@ -8,6 +8,8 @@ export interface EffectiveLimits extends NodeLimits {
   readonly cpuMs: number | undefined;
   readonly wallMs: number | undefined;
   readonly itemOutputBytes: number;
+  /** The output of a command is not a value in memory, so it has no limit by default. */
+  readonly commandOutputBytes: number | undefined;
   readonly stepOutputBytes: number | undefined;
   readonly outputFileBytes: number;
   readonly logBytes: number;
@@ -42,6 +44,7 @@ export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): E
     cpuMs: wanted.cpuMs,
     wallMs: wanted.wallMs,
     itemOutputBytes: wanted.itemOutputBytes ?? limits.resultBytesMax,
+    commandOutputBytes: wanted.itemOutputBytes,
     stepOutputBytes: wanted.stepOutputBytes,
     outputFileBytes: wanted.outputFileBytes ?? limits.filesPerItemBytes,
     logBytes: wanted.logBytes ?? logLimits.charsPerAttemptMax,

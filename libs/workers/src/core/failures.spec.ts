@@ -16,10 +16,10 @@ const words = Object.fromEntries(
 
 describe('the message of a failure', () => {
   it.each([
-    [{ code: null, signal: 'SIGKILL' }, 'item 5: the worker process was killed by SIGKILL (out of memory?)'],
-    [{ code: null, signal: 'SIGSEGV' }, 'item 5: the worker process was killed by SIGSEGV'],
-    [{ code: 3, signal: null }, 'item 5: the worker process ended with exit code 3'],
-    [{ code: null, signal: null }, 'item 5: the worker process ended with exit code ?'],
+    [{ code: null, signal: 'SIGKILL' }, 'item 6: the worker process was killed by SIGKILL (out of memory?)'],
+    [{ code: null, signal: 'SIGSEGV' }, 'item 6: the worker process was killed by SIGSEGV'],
+    [{ code: 3, signal: null }, 'item 6: the worker process ended with exit code 3'],
+    [{ code: null, signal: null }, 'item 6: the worker process ended with exit code ?'],
   ])('describes the exit of a worker: %j', (exit, message) => {
     expect(createCrashFailure('map', 5, exit)).toMatchObject({ code: 'ITEM_CRASHED', message });
   });
@@ -27,7 +27,7 @@ describe('the message of a failure', () => {
   it('names a step by its kind, and an item by its number', () => {
     expect(createTimeoutFailure('map', 17, 10_000)).toMatchObject({
       code: 'ITEM_TIMEOUT',
-      message: 'item 17: no progress for 10 s; raise --timeout',
+      message: 'item 18: no progress for 10 s; raise --timeout',
     });
     expect(createTimeoutFailure('split', 0, 1_500).message).toBe('split: no progress for 1.5 s; raise --timeout');
     expect(createImportTimeoutFailure(60_000).message).toContain('within 60 s');
@@ -51,16 +51,16 @@ describe('the failure of an item whose worker ended', () => {
     );
 
   it.each([
-    ['the limit that the executor enforced', fail('SIGKILL', { ended: 'cpu' }), 'item 3: cpu exceeded'],
-    ['the memory limit of the cgroup', fail('SIGKILL', { memory: true }), 'item 3: memory exceeded'],
-    ['the limit of the kernel', fail('SIGXFSZ'), 'item 3: file exceeded'],
-    ['the timeout', fail('SIGKILL', { ended: 'stuck' }), 'item 3: no progress for 2 s; raise --timeout'],
-    ['the signal', fail('SIGBUS'), 'item 3: the worker process was killed by SIGBUS'],
+    ['the limit that the executor enforced', fail('SIGKILL', { ended: 'cpu' }), 'item 4: cpu exceeded'],
+    ['the memory limit of the cgroup', fail('SIGKILL', { memory: true }), 'item 4: memory exceeded'],
+    ['the limit of the kernel', fail('SIGXFSZ'), 'item 4: file exceeded'],
+    ['the timeout', fail('SIGKILL', { ended: 'stuck' }), 'item 4: no progress for 2 s; raise --timeout'],
+    ['the signal', fail('SIGBUS'), 'item 4: the worker process was killed by SIGBUS'],
   ])('names %s', (_, { message }, expected) => expect(message).toBe(expected));
 
   it('explains an invalid frame', () => {
     const { message, hint } = createCrashFailure('map', 3, createProtocolViolation('unknown frame'));
-    expect(message).toBe('item 3: the worker process was ended: protocol fault: unknown frame');
+    expect(message).toBe('item 4: the worker process was ended: protocol fault: unknown frame');
     expect(hint).toContain('file descriptor 3');
   });
 });
@@ -72,7 +72,7 @@ describe('a failure that a limit of the cgroup has caused', () => {
     const found = explainFailure(1, failure, { memory: false, processes: true }, words);
     expect(found).toEqual({
       code: 'ITEM_LIMIT',
-      message: 'item 1: processes exceeded: cannot fork',
+      message: 'item 2: processes exceeded: cannot fork',
       hint: 'raise processes',
     });
     expect(explainFailure(1, failure, { memory: true, processes: true }, words).hint).toBe('raise memory');

@@ -1,4 +1,4 @@
-import type { Failure, ItemFailure, PartKind } from '@das/contracts';
+import { type Failure, type ItemEnding, type ItemFailure, type PartKind, nameItem } from '@das/contracts';
 import type { EffectiveLimits, LimitKind, LimitMessage } from './effective-limits.js';
 import type { Exit } from '@das/sandbox';
 
@@ -18,6 +18,7 @@ const isProtocolViolation = (signal: string | null): boolean => signal?.startsWi
 export const scriptFailureCodes = [
   'COMMAND_FAILED',
   'COMMAND_INVALID',
+  'COMMAND_NOT_RUN',
   'ITEM_LIMIT',
   'ITEM_TIMEOUT',
   'ITEM_INTERRUPTED',
@@ -42,12 +43,14 @@ export interface ScriptFailure {
   readonly unexplained?: boolean | undefined;
   /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `memory`: a child process was killed. */
   readonly retry?: ItemFailure['retry'];
+  /** Set if the process of a command has ended by itself. */
+  readonly ending?: ItemEnding | undefined;
 }
 
 /** The name of a part in messages: its kind or, for a hook, the name of the function. */
 export type PartLabel = Exclude<PartKind, 'hook'> | 'on_success' | 'on_failure';
 
-const getStepName = (kind: PartLabel, item: number): string => (kind === 'map' ? `item ${item}` : kind);
+const getStepName = (kind: PartLabel, item: number): string => (kind === 'map' ? nameItem(item) : kind);
 
 /** Returns the failure of an item during which the worker exited or was killed by the system. */
 export function createCrashFailure(kind: PartLabel, item: number, exit: Exit): Failure {

@@ -39,7 +39,7 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
       perItem: true,
     });
     const message = expect.stringMatching(
-      /^item 3: needed more than 1 s of CPU time \(limit of the job; raise --limit cpu-time\): /,
+      /^item 4: needed more than 1 s of CPU time \(limit of the job; raise --limit cpu-time\): /,
     );
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
     expect(lines).toEqual(['"0"', '"1"', '"2"', '"4"', '"5"']);

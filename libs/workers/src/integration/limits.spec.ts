@@ -8,8 +8,8 @@ import { launchModes } from '../testing/worker-bench.js';
 const mib = 1024 * 1024;
 const file: ResourceLimits = { fileBytes: mib };
 const result: ResourceLimits = { itemOutputBytes: 4096 };
-const fileWords = 'item 3: wrote a file of more than 1 MiB (limit of the job; raise --limit file-size)';
-const resultWords = 'item 3: returned a result of more than 4 KiB (limit of the job; raise --limit item-output)';
+const fileWords = 'item 4: wrote a file of more than 1 MiB (limit of the job; raise --limit file-size)';
+const resultWords = 'item 4: returned a result of more than 4 KiB (limit of the job; raise --limit item-output)';
 
 describe.each(launchModes)('the limits of a worker (%s)', (how) => {
   let jobs: Limited;
@@ -51,7 +51,7 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
     const many = at3('[threading.Thread(target=time.sleep, args=(60,)).start() for _ in range(200)]');
     const { failures, lines } = await jobs.ran(many, { processes: 32 });
     expect(lines.length).toBe(5);
-    const message = expect.stringContaining('item 3: needed more than 32 processes and threads (limit of the job');
+    const message = expect.stringContaining('item 4: needed more than 32 processes and threads (limit of the job');
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
     const bomb = await jobs.ran(shellAt3('b() { b | b & }; b; sleep 0.2'), { processes: 24 }, plainCommand);
     expect(bomb.end.kind).toBe('ended');

@@ -4,7 +4,9 @@ import type {
   FieldUse,
   Functions,
   InspectedParams,
+  ItemEnding,
   Language,
+  OutputStream,
   PartKind,
   Range,
 } from '@das/contracts';
@@ -247,6 +249,10 @@ export interface WorkSink {
     items: number,
     buckets: ReadonlyArray<{ readonly bucket: number; readonly lines: Uint8Array }>,
   ): void | Promise<void>;
+  /** Receives bytes that the command of an item has written. Items that run at once take turns. */
+  addOutput(item: number, stream: OutputStream, bytes: Uint8Array): void | Promise<void>;
+  /** Receives the success of the next item of a command. Its result is its output. */
+  addSuccess(ending: ItemEnding): void | Promise<void>;
   /** Receives the failure of the next item. */
   addFailure(item: number, failure: ScriptFailure): void | Promise<void>;
   /** Receives lines of the result of a step. */

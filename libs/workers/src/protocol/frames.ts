@@ -23,6 +23,8 @@ const questionBytesMax = 4 * 1024;
  */
 const jsonHeadBytesMax = 64 * 1024;
 const headBytes = 5;
+/** A frame with output of a command begins with its item (u64) and its descriptor (u8). */
+export const outputHeadBytes = 9;
 
 /**
  * Maximum size of each type of frame that a worker can send (bytes). Only frames with results can be large. All others are parsed as a
@@ -32,7 +34,8 @@ const bytesMaxByType: ReadonlyMap<string, number> = new Map([
   ...['O', 'W', 'Q', 'K'].map((type) => [type, frameBytesMax] as const),
   ...['F', 'X', 'I', 'L'].map((type) => [type, failureBytesMax] as const),
   ['U', limits.pageBytesMax],
-  ...['C', 'T', 'R'].map((type) => [type, questionBytesMax] as const),
+  ['Y', limits.pageBytesMax + outputHeadBytes],
+  ...['C', 'T', 'R', 'Z'].map((type) => [type, questionBytesMax] as const),
 ]);
 
 export function createFrame(type: string, ...chunks: readonly Uint8Array[]): Buffer[] {

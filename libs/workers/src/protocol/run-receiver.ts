@@ -1,9 +1,10 @@
 import { isUtf8 } from 'node:buffer';
+import { itemEndingSchema, outputStreams } from '@das/contracts';
 import { type Exit } from '@das/sandbox';
 import { createProtocolViolation } from '../core/failures.js';
 import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/runtime.js';
 import { countLines } from './count-lines.js';
-import { type Frame, splitHead } from './frames.js';
+import { type Frame, outputHeadBytes, splitHead } from './frames.js';
 import { blockSchema, endSchema, itemFailedSchema, callSchema, pairsHeadSchema } from './schemas.js';
 
 interface Controls {
@@ -67,6 +68,10 @@ export class RunReceiver {
         return this.#handlePairs(payload);
       case 'F':
         return this.#handleItemFailure(payload);
+      case 'Y':
+        return this.#handleOutput(payload);
+      case 'Z':
+        return this.#handleSuccess(payload);
       case 'W':
         return this.#wait(this.sink.addLines(payload));
       case 'K':
@@ -109,6 +114,21 @@ export class RunReceiver {
     if (item !== this.#next) throw new RangeError(`item ${item} reported instead of ${this.#next}`);
     this.#advance(1);
     this.#wait(this.sink.addFailure(item, failure));
+  }
+
+  #handleOutput(payload: Buffer): void {
+    const item = Number(payload.readBigUInt64LE(0));
+    const stream = outputStreams[payload.readUInt8(8) - 1];
+    const running = this.work.kind === 'map' ? (this.work.overlap?.startedMax ?? 1) : 0;
+    if (stream === undefined || item < this.#next || item >= this.#next + running)
+      throw new RangeError(`output of item ${item}, which does not run`);
+    this.#wait(this.sink.addOutput(item, stream, payload.subarray(outputHeadBytes)));
+  }
+
+  #handleSuccess(payload: Buffer): void {
+    const ending = itemEndingSchema.parse(JSON.parse(payload.toString()));
+    this.#advance(1);
+    this.#wait(this.sink.addSuccess(ending));
   }
 
   #handleBlock(payload: Buffer): void {

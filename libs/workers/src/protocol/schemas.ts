@@ -2,6 +2,7 @@ import {
   digestSchema,
   fenceSchema,
   functionsSchema,
+  itemEndingSchema,
   limits,
   lockTtlMsSchema,
   lockLimits,
@@ -25,7 +26,7 @@ const scriptFailureSchema = z.object({
   unexplained: z.boolean().optional(),
   retry: retryWishSchema.optional(),
 });
-export const itemFailedSchema = scriptFailureSchema.extend({ item: count });
+export const itemFailedSchema = scriptFailureSchema.extend({ item: count, ending: itemEndingSchema.optional() });
 export const loadedSchema = z.object({ failure: scriptFailureSchema.nullable() });
 export const inspectedSchema = z.object({
   functions: functionsSchema.optional(),

@@ -87,14 +87,11 @@ describe('a command', () => {
     expect([lines, failures, end.kind]).toEqual([['"1"', '"2"'], [], 'ended']);
   });
 
-  it('fails only the items that contain a line break, or whose result is not UTF-8', async () => {
+  it('fails only the items that contain a line break, and returns a line that is not UTF-8 as bytes', async () => {
     const two = await ran('cat', toJsonItems('a', 'b\nc', 'd'));
     expect([two.lines, messages(two)]).toEqual([['"a"', '"d"'], [[1, expect.stringContaining('line break')]]]);
     const latin = await ran(`printf 'a\\nb\\344\\nc\\n'`, mapRange(0, 3));
-    expect([latin.lines, messages(latin)]).toEqual([
-      ['"a"', '"c"'],
-      [[1, expect.stringMatching(/0xe4 at 1.*--output-dir/)]],
-    ]);
+    expect([latin.lines, messages(latin)]).toEqual([['"a"', '{"$bytes":2,"base64":"YuQ="}', '"c"'], []]);
   });
 
   it.each(['sort -n | cat', 'all=$(cat); echo "$all"', `yes x | head -n 4; cat >/dev/null`, `cat; printf ''`])(
@@ -108,11 +105,11 @@ describe('a command', () => {
   it('fails with the numbers of lines and items if it does not write one line per item', async () => {
     expect((await ran('grep 1', mapRange(0, 20))).end).toMatchObject({
       kind: 'fatal',
-      failure: { message: expect.stringContaining('wrote 11 lines for items 0 to 19, 20 of them') },
+      failure: { message: expect.stringContaining('wrote 11 lines for items 1 to 20, 20 of them') },
     });
     expect((await ran('head -n 3', mapRange(0, 200_000))).end).toMatchObject({
       kind: 'fatal',
-      failure: { message: expect.stringContaining('wrote 3 lines for items 0 to 199999') },
+      failure: { message: expect.stringContaining('wrote 3 lines for items 1 to 200000') },
     });
     expect((await ran('yes', mapRange(0, 20))).end.kind).toBe('fatal');
     expect(messages(await ran('echo a; echo b', mapRange(7, 8)))).toEqual([
@@ -123,7 +120,7 @@ describe('a command', () => {
   it('blames no item for a surplus line that is too long to be a result', async () => {
     const text = 'cat; head -c 17000000 /dev/zero';
     expect((await ran(text, toJsonItems('a', 'b', '\ud800'))).end).toMatchObject({
-      failure: { message: expect.stringContaining('wrote 3 lines for items 0 to 1') },
+      failure: { message: expect.stringContaining('wrote 3 lines for items 1 to 2') },
     });
     expect(messages(await ran(text, mapRange(7, 8)))).toEqual([[7, 'the command wrote 2 lines for 1 item']]);
   });
@@ -232,16 +229,37 @@ describe('a command', () => {
     });
     const shell = await ran('no-such-tool', mapRange(0, 1));
     expect(shell.failures[0]).toMatchObject({
+      code: 'COMMAND_NOT_RUN',
       message: expect.stringMatching(/exit code 127: .*no-such-tool: command not found/),
     });
   });
 
-  it('gets the number of its item once in each line of the log, even if it writes a line in pieces', async () => {
-    const script = await load(`head -c 100000 /dev/zero | tr '\\0' a >&2; printf '\\nb\\n' >&2`, { perItem: true });
-    await runPart(script.worker, mapRange(0, 1));
-    while (!script.prints().includes('b\n')) await new Promise(setImmediate);
-    expect(script.prints().replace(/a+/, 'a')).toBe('item 0: a\nitem 0: b\n');
+  it('passes on both streams of each item as bytes, and says how a failed one has ended', async () => {
+    const text = `printf '\\377%s' {}; head -c 100000 /dev/zero >&2; [ {} = 0 ] || { [ {} = 1 ] && exit 3 || kill -TERM $$; }`;
+    const { streams, failures } = await ran(text, mapRange(0, 3));
+    expect([streams.stdout, streams.stderr.map(({ length }) => length)]).toEqual([
+      ['ÿ0', 'ÿ1', 'ÿ2'],
+      [1e5, 1e5, 1e5],
+    ]);
+    expect(failures).toMatchObject([{ ending: { exitCode: 3 } }, { ending: { signal: 'SIGTERM' } }]);
   });
+
+  it('explains a failure without standard error by the end of its output', async () =>
+    expect((await ran('echo "< a"; exit 1', mapRange(0, 1), { perItem: true })).failures).toMatchObject([
+      { code: 'COMMAND_FAILED', message: 'the command ended with exit code 1', traceback: '< a' },
+    ]));
+
+  it('does not run the items of `skip`, which keep their numbers', async () =>
+    expect(
+      (
+        await ran('echo {#}', mapRange(0, 5), {
+          skip: [
+            [0, 1],
+            [2, 4],
+          ],
+        })
+      ).lines,
+    ).toEqual(['""', '"2"', '""', '""', '"5"']));
 
   it.each([
     ['a.c:1: \\e[31merror\\e[m: no type\\n 1 | error x\\n   | ^\\n1 error generated.', 'a.c:1: error: no type'],

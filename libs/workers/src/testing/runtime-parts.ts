@@ -1,4 +1,4 @@
-import type { BlockHead } from '@das/contracts';
+import type { BlockHead, OutputStream } from '@das/contracts';
 import { drainEventLoop } from '@das/sandbox';
 import type { ScriptFailure } from '../core/failures.js';
 import type { Page, RunResult, RuntimeWorker, ScriptJob, Work, WorkSink } from '../ports/runtime.js';
@@ -11,6 +11,8 @@ export interface ReceivedOutput {
   pairs: Array<[bucket: number, line: string]>;
   blocks: Array<BlockHead & { text: string }>;
   received: number;
+  /** What the items of a command have written, as Latin-1. `lines` has the standard output of each success as `$(…)` would. */
+  streams: Record<OutputStream, string[]>;
 }
 
 const toLines = (raw: Uint8Array): string[] => Buffer.from(raw).toString().split('\n').slice(0, -1);
@@ -27,6 +29,7 @@ export async function runPart(
     pairs: [],
     blocks: [],
     received: work.range.from,
+    streams: { stdout: [], stderr: [] },
   } as unknown as ReceivedOutput;
   output.end = await worker.run(work, {
     addResults: (items, lines) => {
@@ -37,6 +40,13 @@ export async function runPart(
       output.received += items;
       for (const { bucket, lines } of buckets)
         output.pairs.push(...toLines(lines).map((line): [number, string] => [bucket, line]));
+    },
+    addOutput: (item, stream, bytes) => {
+      output.streams[stream][item] = (output.streams[stream][item] ?? '') + Buffer.from(bytes).toString('latin1');
+    },
+    addSuccess: () => {
+      const text = Buffer.from(output.streams.stdout[output.received++] ?? '', 'latin1').toString();
+      output.lines.push(JSON.stringify(text.replace(/\n$/, '')));
     },
     addFailure: (item, failure) => {
       output.received = item + 1;

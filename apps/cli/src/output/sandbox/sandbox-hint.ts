@@ -4,7 +4,7 @@ const hint =
   'a sandbox job has only what you send (--include, --read, --env, --network, --set venv); --no-sandbox runs it in your own environment';
 
 /** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
-const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED']);
+const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED', 'COMMAND_NOT_RUN']);
 
 /** Returns the failure of a job. If the code of a sandbox job has failed without a hint, adds what such a job lacks. */
 export function withSandboxHint({ failure, workspace, code }: JobView): Failure | undefined {

@@ -51,7 +51,7 @@ export abstract class PartCommits {
   protected readonly failures: ItemFailure[] = [];
   /** The first item whose result has not been received. */
   protected next: number;
-  /** True while an item before `next` has failed, but is not in `failures` yet. */
+  /** True while the worker has reported an item whose result or failure is not recorded yet. */
   protected isExplaining = false;
   /** Limits the output of a step. The worker limits the result of each item. */
   protected readonly limit: OutputLimit;

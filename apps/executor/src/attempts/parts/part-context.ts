@@ -3,6 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { EffectiveLimits, LimitKind } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
+import type { ItemOutputs } from '../../commands/item-outputs.js';
 import type { ScriptObjects } from '../../files/script-objects.js';
 import type { OutputBudget } from '../../output/output-budget.js';
 import type { StartPermits } from '../../rate/start-times.js';
@@ -44,6 +45,8 @@ export interface PartContext {
   readonly signal: AbortSignal;
   /** Set if the part is a command that runs once. */
   readonly command: CommandRun | undefined;
+  /** Returns the output of the items of a command. Must not be called before the attempt has its worker. */
+  readonly getOutputs: () => ItemOutputs;
   /** Hides the values of the job's variables. */
   readonly hideSecrets: <F extends Failure>(failure: F) => F;
 }

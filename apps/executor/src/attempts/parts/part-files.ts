@@ -1,4 +1,4 @@
-import type { Assignment, JobSpec } from '@das/contracts';
+import { type Assignment, type JobSpec, nameItem } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/execution';
@@ -67,7 +67,7 @@ export class PartFiles {
     const reason = exceeded
       ? this.bounds.words[exceeded.limit].message
       : 'the worker ended before its files were stored';
-    return new OutputFilesError(`${kind === 'map' ? `item ${item}` : kind}: ${reason}`, item);
+    return new OutputFilesError(`${kind === 'map' ? nameItem(item) : kind}: ${reason}`, item);
   }
 
   #note(path: string, reason: DiscardReason): void {

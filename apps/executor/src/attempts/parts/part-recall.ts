@@ -67,6 +67,8 @@ export class PartRecall {
     return {
       addResults: (items, lines) => pass((part) => part.addResults(items, lines)),
       addPairs: (items, buckets) => pass((part) => part.addPairs(items, buckets)),
+      addOutput: (item, stream, bytes) => this.current.part.addOutput(item, stream, bytes),
+      addSuccess: (ending) => pass((part) => part.addSuccess(ending)),
       addFailure: (item, failure) => pass((part) => part.addFailure(item, failure)),
       lock: async (call) => pass((part) => part.lock(call)),
       addLines: (lines) => this.current.part.addLines(lines),

@@ -1,5 +1,15 @@
-import { type Assignment, type BlockHead, type JobSpec, appendBlock } from '@das/contracts';
 import {
+  type Assignment,
+  type BlockHead,
+  type ItemEnding,
+  type ItemFailure,
+  type ItemOutput,
+  type JobSpec,
+  type OutputStream,
+  appendBlock,
+} from '@das/contracts';
+import {
+  type RunResult,
   type ScriptLockReply,
   type ScriptLockRequest,
   type ScriptObjectReply,
@@ -11,10 +21,11 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import { MapRows, PairRows, type Rows, StepRows } from '@das/execution';
+import { type Commit, MapRows, PairRows, type Rows, StepRows } from '@das/execution';
+import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits } from './part-commits.js';
-import type { PartContext } from './part-context.js';
+import type { PartContext, RunDetails } from './part-context.js';
 
 /** Receives the output of a worker for one part. */
 export class PartRun extends PartCommits implements WorkSink {
@@ -45,20 +56,48 @@ export class PartRun extends PartCommits implements WorkSink {
     return this.output.takeRows();
   }
 
+  addOutput(item: number, stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
+    if (this.spec.command === undefined) throw new TypeError('output of a part that runs no command');
+    return this.context.getOutputs().add(item, stream, bytes);
+  }
+
+  addSuccess(ending: ItemEnding): void | Promise<void> {
+    const item = this.next;
+    const add = (output: ItemOutput) => this.addResults(1, Buffer.from(`${JSON.stringify(output)}\n`));
+    const output = this.context.getOutputs().take(item, ending, false);
+    if (!(output instanceof Promise)) return add(output);
+    return this.#complete(async () => {
+      const stored = await output.catch(toLostOutputFailure);
+      if ('stdout' in stored) return add(stored);
+      this.#skip(item);
+      this.failures.push({ ...this.withOrigin(stored), item, itemText: this.context.findItemText?.(item) });
+    });
+  }
+
   addFailure(item: number, failure: ScriptFailure): void | Promise<void> {
-    if (this.#rows instanceof StepRows) throw new TypeError('a failed item of a part that has none');
     if (item >= this.part.to) return rejectSurplus();
+    this.#skip(item);
+    if (this.spec.command === undefined && failure.unexplained !== true)
+      return void this.failures.push(this.#describe(item, failure));
+    return this.#complete(async () => {
+      const described =
+        failure.unexplained === true ? await this.#explain(item, failure) : this.#describe(item, failure);
+      this.failures.push(await this.#withOutput(described, failure.ending));
+    });
+  }
+
+  /** An item that was killed together with its worker keeps what it has written until then. */
+  override async toCommit(end: RunResult, about: RunDetails): Promise<Commit> {
+    const commit = await super.toCommit(end, about);
+    if (end.kind !== 'gone') return commit;
+    const failures = await Promise.all(commit.request.failures.map((failure) => this.#withOutput(failure)));
+    return { ...commit, request: { ...commit.request, failures } };
+  }
+
+  #skip(item: number): void {
+    if (this.#rows instanceof StepRows) throw new TypeError('a failed item of a part that has none');
     this.#rows.skip();
     this.#advance(item + 1);
-    if (failure.unexplained === true) return this.#addExplained(item, failure);
-    const { retry } = failure;
-    const timeout =
-      failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
-    this.failures.push({
-      ...this.withOrigin({ ...createScriptFailure(failure), ...timeout }),
-      item,
-      ...(retry !== undefined && { retry }),
-    });
   }
 
   #advance(next: number): void {
@@ -66,14 +105,40 @@ export class PartRun extends PartCommits implements WorkSink {
     this.context.onFinished(next);
   }
 
-  /** Stores the failure of an item. Adds a reason that the worker cannot see, such as a limit of its cgroup. */
-  async #addExplained(item: number, failure: ScriptFailure): Promise<void> {
+  /** Records an item whose outcome needs a wait. The part cannot be divided meanwhile. */
+  async #complete(record: () => Promise<void>): Promise<void> {
     this.isExplaining = true;
-    const limitHits = await this.context.readLimitHits();
+    await record();
     this.isExplaining = false;
+  }
+
+  #describe(item: number, failure: ScriptFailure): ItemFailure {
+    const { retry } = failure;
+    const timeout =
+      failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
+    return {
+      ...this.withOrigin({ ...createScriptFailure(failure), ...timeout }),
+      item,
+      ...(retry !== undefined && { retry }),
+    };
+  }
+
+  /** Adds a reason that the worker cannot see, such as a limit of its cgroup. */
+  async #explain(item: number, failure: ScriptFailure): Promise<ItemFailure> {
+    const limitHits = await this.context.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
-    this.failures.push({ ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item });
+    return { ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item };
+  }
+
+  async #withOutput(failure: ItemFailure, ending?: ItemEnding): Promise<ItemFailure> {
+    const outputs = this.context.getOutputs();
+    if (ending === undefined && !outputs.has(failure.item)) return failure;
+    try {
+      return { ...failure, output: await outputs.take(failure.item, ending, true) };
+    } catch (error) {
+      return { ...failure, ...toLostOutputFailure(error) };
+    }
   }
 
   addLines(lines: Uint8Array): void | Promise<void> {

@@ -3,10 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   Fault,
   type FileItem,
+  type ItemOutput,
   type JobRecord,
   type JobSpec,
   type Range,
   type StoredOptions,
+  itemOutputSchema,
   numberPlaceholder,
   optionFields,
 } from '@das/contracts';
@@ -95,6 +97,12 @@ export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }
+
+/** Returns the output in the result of an item, if the job is a command that has one. */
+export const findItemOutput = ({ command }: JobSpec, result: string): ItemOutput | undefined =>
+  command?.results === 'text' && result.startsWith('{')
+    ? itemOutputSchema.safeParse(JSON.parse(result)).data
+    : undefined;
 
 /** Removes the time and the place of a file. A file in a pack equals the same file as an object. */
 function normalizeFile(text: string): string {

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { JobFiles, PartialResults, apiLimits, readItemLines } from '@das/api';
-import { type JobRecord, type JobSpec, getOwner, keepResults, listJobs } from '@das/contracts';
+import { type JobRecord, type JobSpec, getOwner, keepResults, listJobs, listOutputObjects } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { NewJob } from '../job-creator.js';
@@ -10,6 +10,7 @@ import {
   checkReusingJob,
   createItemKey,
   createReuseFault,
+  findItemOutput,
   findObstacle,
   hasSameCode,
   isInPlace,
@@ -145,11 +146,14 @@ export class Reuser {
     for await (const page of this.results.readAll(source)) {
       for (const { item, result } of page) {
         for (; next <= item; next++) text = (await texts.next()).value ?? '';
+        const output = findItemOutput(source.spec, result);
+        if (output?.skipped === true) continue;
         // Equal items can have different results, for example the repetitions of a random trial. So each result is used only once.
         const target = wanted.get(toKey(text, item))?.pop();
         if (target === undefined) continue;
         moves.set(item, target);
         await rows.add(target, `${result}\n`);
+        for (const object of output ? listOutputObjects(output) : []) await rows.addObject(object);
       }
       await rows.send();
     }

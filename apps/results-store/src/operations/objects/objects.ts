@@ -195,10 +195,22 @@ export async function readObjectPage(
   return { body: { found: raw !== undefined }, raw: raw ?? new Uint8Array() };
 }
 
-export const doubtObject: StoreOperation<'doubtObject'> = async (db, { key }) => {
+export async function doubtObject(
+  db: Database,
+  storage: ObjectStorage,
+  { key }: StoreRequest<'doubtObject'>,
+): StoreReply<'doubtObject'> {
   await db.useEntities((entities) => entities.update(ObjectEntity, { key }, { doubted: true }));
+  const isDiscarded = await db.runTransaction(async (query) => {
+    const nameless = await query(
+      sql`select 1 from objects where key = ${key} and not sealed and sha256 is null for update`,
+    );
+    if (nameless.length > 0) await discard(query, [key]);
+    return nameless.length > 0;
+  });
+  if (isDiscarded) await storage.delete(key);
   return {};
-};
+}
 
 /** Time for which the objects of a deleted job are kept (ms). Another job may have found one of them, and may not refer to it yet. */
 const deletedGraceMs = 30_000;

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type JobRecord, getResultKind, isJobEnded } from '@das/contracts';
+import { type JobRecord, type JobState, getResultKind, isJobEnded } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
@@ -8,7 +8,8 @@ import { apiLimits } from '../../shared/config.js';
 import { type JobEndSignal, JobSignals } from '../job-end-signals.js';
 import { JobLeases } from '../job-leases.js';
 import { createRestartFault, formatFailure } from '../../shared/restarts.js';
-import { Results } from './results.js';
+import { type LinePosition, labelLines } from '../item-lines.js';
+import { Results, type RowsPage } from './results.js';
 import { toFailure } from '../view.js';
 
 /** Streams the result of a running job in order. Rows are provisional until the job succeeds. */
@@ -28,27 +29,50 @@ export class FollowResults {
    * If the job does not succeed, or restarts with a new generation, the last line is `{"$failed":{…}}`.
    */
   async *follow(record: JobRecord, gone: () => boolean): AsyncGenerator<Uint8Array, void> {
+    const state = yield* this.readInOrder(record, { gone, passesGaps: false }, (_, raw) => raw);
+    if (state !== undefined && state !== 'succeeded')
+      yield formatFailure(toFailure((await this.store.readJob(record.spec.job)).record));
+  }
+
+  /**
+   * Yields `{"item":…,"value":…}` or `{"item":…,"error":{…}}` for each item as soon as all earlier items have ended. After the end of the
+   * job, yields the remaining items that have ended. Without `gone`, yields them at once.
+   */
+  async *followItems(record: JobRecord, gone?: () => boolean): AsyncGenerator<Uint8Array, void> {
+    let line: LinePosition = { item: 0, isOpen: false };
+    yield* this.readInOrder(record, { gone, passesGaps: true }, (rows, raw) => {
+      const { bytes, position } = labelLines(rows, raw, line);
+      line = position;
+      return bytes;
+    });
+  }
+
+  /** Returns the state in which the job has ended, or undefined if the stream ends for another reason. */
+  private async *readInOrder(
+    record: JobRecord,
+    { gone, passesGaps }: { readonly gone: (() => boolean) | undefined; readonly passesGaps: boolean },
+    format: (rows: RowsPage['body']['rows'], raw: Uint8Array) => Uint8Array,
+  ): AsyncGenerator<Uint8Array, JobState | undefined> {
     const signal = this.signals.expectOutput(record.spec.job);
     const release = this.leases.hold(record.spec);
     const byItem = getResultKind(record.spec.functions) === 'map';
+    let isFinal = passesGaps && (gone === undefined || isJobEnded(record.state));
     try {
-      let known: ReadPosition = { bytes: 0, last: undefined, reach: 0 };
-      while (!gone()) {
+      for (let known: ReadPosition = { bytes: 0, last: undefined, reach: 0 }; gone?.() !== true;) {
         const { last, reach } = known;
-        const { body, raw } = await this.store.retry(apiLimits.storeAwayMaxMs, () =>
-          this.results.readRows(record, last, reach),
-        );
-        if (body.generation !== record.generation) {
-          const { code, message } = createRestartFault(body.generation);
-          yield formatFailure({ code, message });
-          return;
-        }
-        known = takeContiguousRows(body.rows, known, byItem);
-        if (known.bytes > 0) yield raw.subarray(0, known.bytes);
+        const read = () => this.results.readRows(record, last, isFinal ? undefined : reach);
+        const { body, raw } = await this.store.retry(apiLimits.storeAwayMaxMs, read);
+        if (body.generation !== record.generation) return void (yield formatRestart(body.generation));
+        known = takeContiguousRows(body.rows, known, byItem && !isFinal);
+        if (known.bytes > 0) yield format(body.rows, raw.subarray(0, known.bytes));
         if (known.bytes > 0 && body.more) continue;
-        if (isJobEnded(body.state)) return yield* this.readLastLine(record, body.state);
-        await this.waitForItem(signal, byItem ? known.reach : -1);
+        if (!isJobEnded(body.state)) {
+          if (gone === undefined) return undefined;
+          await this.waitForItem(signal, byItem ? known.reach : -1);
+        } else if (isFinal || !passesGaps || body.state === 'succeeded') return body.state;
+        else isFinal = true;
       }
+      return undefined;
     } finally {
       signal.close();
       release();
@@ -65,8 +89,9 @@ export class FollowResults {
         return;
     }
   }
+}
 
-  private async *readLastLine({ spec }: JobRecord, state: string): AsyncGenerator<Uint8Array, void> {
-    if (state !== 'succeeded') yield formatFailure(toFailure((await this.store.readJob(spec.job)).record));
-  }
+function formatRestart(generation: number): Uint8Array {
+  const { code, message } = createRestartFault(generation);
+  return formatFailure({ code, message });
 }

@@ -8,6 +8,7 @@ import {
   limits,
   outputFileSchema,
   readOutput,
+  nameItem,
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
@@ -83,7 +84,7 @@ export class JobFiles {
       if (item !== undefined && (file.item === undefined || file.item > item)) break;
       if (file.path === path && (item === undefined || file.item === item)) return file;
     }
-    const whose = item === undefined ? `job ${job}` : `item ${item} of job ${job}`;
+    const whose = item === undefined ? `job ${job}` : `${nameItem(item)} of job ${job}`;
     const { workspace } = (await this.store.readJob(job)).record.spec;
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
       field: 'path',

@@ -1,8 +1,8 @@
 import { Injectable } from '@nestjs/common';
-import { Fault, type JobRecord, readOutput } from '@das/contracts';
+import { Fault, type JobRecord, hasOutput, readOutput, splitPages } from '@das/contracts';
 import type { RowPosition } from '@das/store';
 import { StoreClient } from '@das/store-client';
-import { type BytesPage, readPages, splitPages } from '../../shared/read-pages.js';
+import { type BytesPage, readPages } from '../../shared/read-pages.js';
 import { type LinePosition, labelLines } from '../item-lines.js';
 import { createRestartFault } from '../../shared/restarts.js';
 import { parseCursor } from './cursor.js';
@@ -24,15 +24,19 @@ export class PartialResults {
   constructor(private readonly store: StoreClient) {}
 
   /**
-   * Returns one page of the results of single items.
+   * Returns one page of the results of single items. The failed items of a command have output, so they are included by default.
    * @throws Fault REQUEST_INVALID if the job does not run `map`, or if `reduce` merges the results of the items; JOB_RESTARTED if the
    * position belongs to an earlier generation.
    */
-  async readPage({ spec }: JobRecord, cursor: string | undefined): Promise<BytesPage<string>> {
+  async readPage(
+    { spec }: JobRecord,
+    cursor: string | undefined,
+    skipFailed = !hasOutput(spec),
+  ): Promise<BytesPage<string>> {
     const after = cursor === undefined ? undefined : parsePosition(cursor);
     checkItemResults(spec, 'partial');
     const position = after && { from: after.from, seq: after.seq };
-    const request = { job: spec.job, kind: 'map' as const, bucket: 0, skipFailed: true, after: position };
+    const request = { job: spec.job, kind: 'map' as const, bucket: 0, skipFailed, after: position };
     const { body, raw } = await this.store.ask(readOutput, request);
     const { generation } = body;
     if (after !== undefined && after.generation !== generation) throw createRestartFault(generation);
@@ -45,9 +49,9 @@ export class PartialResults {
     return { bytes: labelled.bytes, next };
   }
 
-  /** Yields the results of all items that are done, page by page. @throws the faults of {@link readPage}. */
+  /** Yields the results of all items that have succeeded, page by page. @throws the faults of {@link readPage}. */
   async *readAll(record: JobRecord): AsyncGenerator<ItemResult[], void> {
-    const pages = readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor));
+    const pages = readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor, true));
     for await (const lines of splitPages(pages)) yield lines.map(parseLine);
   }
 }

@@ -9,7 +9,8 @@ import { sendLines } from '../../shared/streaming.js';
 import { JobSignals } from '../job-end-signals.js';
 import { Jobs } from '../jobs.js';
 import { FollowResults } from './follow-results.js';
-import { PartialResults } from './partial-results.js';
+import { ItemOutputs } from './item-outputs.js';
+import { PartialResults, checkItemResults } from './partial-results.js';
 import { Results, withResult } from './results.js';
 import { UnorderedResults } from './unordered-results.js';
 
@@ -24,22 +25,30 @@ export class ResultsController {
     private readonly following: FollowResults,
     private readonly unordered: UnorderedResults,
     private readonly partial: PartialResults,
+    private readonly output: ItemOutputs,
     private readonly metrics: Metrics,
   ) {}
 
   @Serves(api.followResults)
   async follow(
-    { job, unordered, after }: RequestOf<typeof api.followResults>,
+    { job, unordered, partial, after }: RequestOf<typeof api.followResults>,
     @Res() response: Response,
   ): Promise<void> {
     if (after !== undefined && !unordered)
       throw new Fault('REQUEST_INVALID', 'after can be used only with unordered', { field: 'after' });
+    if (partial && unordered)
+      throw new Fault('REQUEST_INVALID', 'partial cannot be used with unordered', { field: 'partial' });
     const { record } = await this.store.readJob(job);
-    if (isJobEnded(record.state) && !unordered) withResult(record);
+    if (partial) checkItemResults(record.spec, 'partial');
+    else if (isJobEnded(record.state) && !unordered) withResult(record);
+    const gone = (): boolean => response.destroyed;
     const pages = unordered
       ? this.unordered.follow(record, this.unordered.findStart(record, after))
-      : this.following.follow(record, () => response.destroyed);
-    const bytes = await sendLines(response, pages, { hasText: !unordered, isLive: true });
+      : partial
+        ? this.following.followItems(record, gone)
+        : this.following.follow(record, gone);
+    const toText = unordered || partial ? undefined : this.output.chooseText(record, gone);
+    const bytes = await sendLines(response, pages, { toText, isLive: true });
     this.metrics.count('das_results_bytes_total', bytes);
   }
 
@@ -61,7 +70,7 @@ export class ResultsController {
       this.metrics.count('das_results_bytes_total', page.bytes.length);
       return page;
     };
-    return new Pages(read, { hasText: true });
+    return new Pages(read, { toText: (pages) => this.output.chooseText(withResult(record))(pages) });
   }
 
   private async waitForEnd(id: string, waitMs: number): Promise<JobRecord> {

@@ -1,4 +1,14 @@
-import { Fault, type JobRecord, type RequestOf, api, getResultKind, isJobEnded } from '@das/contracts';
+import {
+  Fault,
+  type JobRecord,
+  type RequestOf,
+  api,
+  getResultKind,
+  hasOutput,
+  isJobEnded,
+  splitPages,
+  toOutcomeRow,
+} from '@das/contracts';
 import { type Pair, TableError, formatRow, writeTable } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
@@ -7,11 +17,11 @@ import { Controller, Inject, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { Serves } from '../../operations/serves.js';
 import { apiLimits } from '../../shared/config.js';
-import { splitPages } from '../../shared/read-pages.js';
 import { endAtRestart } from '../../shared/restarts.js';
 import { sendLines, sendPages } from '../../shared/streaming.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { FollowResults } from './follow-results.js';
+import { ItemOutputs } from './item-outputs.js';
 import { type ItemResult, PartialResults } from './partial-results.js';
 import { Results, withResult } from './results.js';
 
@@ -33,6 +43,7 @@ export class RowsController {
     private readonly results: Results,
     private readonly following: FollowResults,
     private readonly partial: PartialResults,
+    private readonly output: ItemOutputs,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
@@ -67,6 +78,12 @@ export class RowsController {
 
   /** Partial results contain the numbers of their items. Other results are counted. */
   async *#readResults(record: JobRecord, { follow, partial }: Request, response: Response): Pages {
+    if (hasOutput(record.spec)) {
+      const gone = follow ? () => response.destroyed : undefined;
+      for await (const outcomes of this.output.readOutcomes(record, gone))
+        yield outcomes.map((outcome) => ({ item: outcome.item, result: JSON.stringify(toOutcomeRow(outcome)) }));
+      return;
+    }
     if (partial) return yield* this.partial.readAll(record);
     const bytes = follow ? this.following.follow(record, () => response.destroyed) : this.results.readAll(record);
     let count = 0;
@@ -93,8 +110,10 @@ const isFailure = (line: string): boolean => line.startsWith(failureStart);
 /** @throws Fault REQUEST_INVALID, JOB_UNFINISHED; NoResultFault. */
 function checkRequest({ format, follow, partial }: Request, record: JobRecord): void {
   const hasEnded = isJobEnded(record.state);
-  if (follow && (partial || format !== 'ndjson'))
-    throw new Fault('REQUEST_INVALID', 'follow cannot be used with partial or a table', { field: 'follow' });
+  if (follow && ((partial && !hasOutput(record.spec)) || format !== 'ndjson'))
+    throw new Fault('REQUEST_INVALID', 'follow cannot be used with a table, or with partial for a script', {
+      field: 'follow',
+    });
   if (!partial && (hasEnded || !follow)) withResult(record);
   if (partial && format !== 'ndjson' && !hasEnded)
     throw new Fault(

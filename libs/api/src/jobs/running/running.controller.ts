@@ -8,6 +8,7 @@ import {
   isJobEnded,
   listNodeItems,
   takeStack,
+  nameItem,
 } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -59,7 +60,7 @@ export class RunningController {
     });
     const [shown] = await this.#addInputs(found === undefined ? [] : [found]);
     if (shown !== undefined) return shown;
-    const what = query.item === undefined ? query.part && `part ${query.part}` : `item ${query.item}`;
+    const what = query.item === undefined ? query.part && `part ${query.part}` : nameItem(query.item);
     const message = what === undefined ? `no item of job ${job} is running` : `${what} of job ${job} is not running`;
     throw new Fault('ITEM_NOT_RUNNING', `${message} at the moment`, { hint: `das job ${job} lists the running items` });
   }

@@ -6,6 +6,7 @@ import {
   type OutputStream,
   type ReplyOf,
   graceMsDefault,
+  hasOutput,
   isJobEnded,
   parseFrames,
   readCommandOutput,
@@ -44,14 +45,14 @@ export class CommandOutput {
     private readonly signals: JobSignals,
   ) {}
 
-  /** Returns the job. @throws Fault JOB_NOT_FOUND; REQUEST_INVALID if the job is not a command that runs once. */
-  async readJob(id: string): Promise<JobRecord> {
+  /** Returns the job. @throws Fault JOB_NOT_FOUND; REQUEST_INVALID if the job is not a command that runs once, or `mayHaveItems` either. */
+  async readJob(id: string, mayHaveItems = false): Promise<JobRecord> {
     const { record } = await this.store.readJob(id);
-    if (record.spec.command?.once === true) return record;
+    if (record.spec.command?.once === true || (mayHaveItems && hasOutput(record.spec))) return record;
     throw new Fault('REQUEST_INVALID', `job ${record.spec.job} is not a command that runs once`, {
       field: 'id',
       expected: 'a job with command.once',
-      hint: 'GET /v1/jobs/{id}/results returns the result of a job, and /logs what its script printed',
+      hint: 'GET /v1/jobs/{id}/results returns the result of a job, /output over REST the bytes of a command with items, and /logs what a script printed',
     });
   }
 

@@ -40,12 +40,13 @@ export class EventsController {
    */
   @Serves(api.followEvents)
   async followEvents(
-    { job: id, follow, stderr, logs }: RequestOf<typeof api.followEvents>,
+    { job: id, follow, stderr, logs, output }: RequestOf<typeof api.followEvents>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
     const after = parseLastEventId(request);
-    const kinds = [...eventKinds, ...(logs ? logKinds : []), ...(stderr ? (['stderr'] as const) : [])];
+    const wanted = { log: logs, stderr, output };
+    const kinds = [...eventKinds, ...(['log', 'stderr', 'output'] as const).filter((kind) => wanted[kind])];
     const { job } = (await this.store.readJob(id)).record.spec;
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
     if (!follow) {

@@ -1,14 +1,18 @@
 import { Controller, Req, Res } from '@nestjs/common';
-import { type OutputFrame, type RequestOf, api, formatFrameHeader, outputFramesType } from '@das/contracts';
+import { type OutputFrame, type RequestOf, api, formatFrameHeader, hasOutput, outputFramesType } from '@das/contracts';
 import type { Request, Response } from 'express';
+import { ItemOutputs } from '../results/item-outputs.js';
 import { CommandOutput } from './command-output.js';
 import { sendPages, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
-/** The output of commands that run once, over REST and NATS. */
+/** The output of commands. NATS has only that of a command that runs once. */
 @Controller()
 export class OutputController {
-  constructor(private readonly output: CommandOutput) {}
+  constructor(
+    private readonly output: CommandOutput,
+    private readonly items: ItemOutputs,
+  ) {}
 
   /**
    * Sends the output of a command. By default, sends only its bytes. If the client accepts frames, each frame names its stream (`stdout` or
@@ -20,12 +24,15 @@ export class OutputController {
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const record = await this.output.readJob(job);
+    const record = await this.output.readJob(job, true);
     const isFramed = (request.get('accept') ?? '').includes(outputFramesType);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
     response.type(isFramed ? outputFramesType : 'application/octet-stream');
     if (!startStream(response)) return;
-    const pages = this.output.read(record, wanted, follow, () => response.destroyed);
+    const gone = (): boolean => response.destroyed;
+    const pages = hasOutput(record.spec)
+      ? this.items.readFrames(record, wanted, follow ? gone : undefined)
+      : this.output.read(record, wanted, follow, gone);
     await sendPages(response, toBytes(pages, isFramed));
   }
 

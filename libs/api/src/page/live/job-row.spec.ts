@@ -52,7 +52,7 @@ describe('toRow', () => {
     ['All slots are busy', {}, { slots: 0 }],
     ['Its next items start soon', {}, { slots: 0, freeSlots: 1 }],
     ['Its input is being uploaded', { state: 'submitted' }, { slots: 0 }],
-    ['ValueError: bad luck, item 1,124 and 2 more', { state: 'failed', failed: 3, failure }, {}],
+    ['ValueError: bad luck, item 1,125 and 2 more', { state: 'failed', failed: 3, failure }, {}],
     ['The job failed', { state: 'failed' }, {}],
     ['Cancelled by its owner', { state: 'cancelled', failure: { code: 'x', message: 'cancelled by its owner' } }, {}],
     ['512 bytes of results', { state: 'succeeded', result: { bytes: 512, complete: true } }, {}],

@@ -124,7 +124,7 @@ function describeSlowItems(timeline: StoredTimeline, { slots, wallMs }: Facts): 
   if (best === none || toExtraMs(best) / Math.min(best.items, slots) < costShare * wallMs) return [];
   const factor = (best.ms / best.items / itemMs).toFixed(1);
   const name =
-    best.items === 1 ? `Item ${best.from} takes` : `Items ${best.from} to ${best.from + best.items - 1} take`;
+    best.items === 1 ? `Item ${best.from + 1} takes` : `Items ${best.from + 1} to ${best.from + best.items} take`;
   const advice = best.from > 0 && slots > 1 ? ' The job ends sooner if such items are first in the input.' : '';
   return [{ text: `${name} ${factor} times as long as the median.${advice}` }];
 }

@@ -102,7 +102,7 @@ describe('the notes of a report', () => {
       ran('node-1', i, 0, 1_000, { item: 10 * i, phases: [0, 0, 0, 500 * factor] }),
     );
     expect(toTexts(createJobReport(1_000, parts))[0]).toMatch(
-      /^Items 30 to 49 take 2\.0 times as long as the median\./,
+      /^Items 31 to 50 take 2\.0 times as long as the median\./,
     );
   });
 
@@ -115,7 +115,7 @@ describe('the notes of a report', () => {
     const describeFirst = (change: Partial<RunningItem>) =>
       toTexts(createReport({ ...timeline, oldest: { ...oldest, ...change } }))[0];
     expect(describeFirst({})).toBe(
-      'node-2 has been running item 7 for 3 min 50 s; a typical item takes at most 0.3 s.',
+      'node-2 has been running item 8 for 3 min 50 s; a typical item takes at most 0.3 s.',
     );
     expect(describeFirst({ ms: 11_000 })).toMatch(/^node-1 was unavailable/);
   });
@@ -132,7 +132,7 @@ describe('the notes of a report', () => {
       ran(item < 4 ? 'node-1' : 'node-2', item, 0, ms, { item, items: 1 }),
     );
     expect(toTexts(createJobReport(9_000, parts))).toEqual([
-      'Item 7 takes 90.0 times as long as the median. The job ends sooner if such items are first in the input.',
+      'Item 8 takes 90.0 times as long as the median. The job ends sooner if such items are first in the input.',
       expect.stringMatching(/^The last items ran alone/),
     ]);
   });

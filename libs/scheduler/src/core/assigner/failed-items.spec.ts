@@ -1,4 +1,4 @@
-import type { JobSpec } from '@das/contracts';
+import { type JobSpec, commandSchema } from '@das/contracts';
 import { Scenario, createJobRecord, openPart } from '../../testing/assigner.scenario.js';
 
 const failure = (item: number) => ({ code: 'ITEM_RAISED', message: 'ValueError: no', item });
@@ -63,6 +63,36 @@ describe('a job with failed items', () => {
     );
     expect(advances).toMatchObject(ends ? [{ to: 'failed', unlessDone: true }] : []);
     if (ends) expect(advances[0]?.failure?.hint).toMatch(/none succeeded/);
+  });
+
+  it.each([
+    ['continues after ordinary failures', 0, 'COMMAND_FAILED', false],
+    ['ends early if its first 20 items could not run', 0, 'COMMAND_NOT_RUN', true],
+    ['continues if later items could not run', 1, 'COMMAND_NOT_RUN', false],
+  ])('of a command %s', (_rule, part, code, ends) => {
+    const cluster = Scenario.withNode(2);
+    const spec = { ...optionsWith({ itemsPerPart: 20 }), command: commandSchema.parse({}) };
+    const { attempts } = cluster.load(createJobRecord('j', 100, { spec }));
+    const failed = failures(20).map((one) => ({ ...one, code, item: one.item + 20 * part }));
+    expect(cluster.finish(attempts[part]!, { items: 0, failed }).advances).toMatchObject(
+      ends ? [{ to: 'failed' }] : [],
+    );
+  });
+
+  it('starts no further part if output cannot be stored', () => {
+    const cluster = Scenario.withNode(1);
+    const [first] = cluster.load(twoParts({ tolerate: '100%' })).attempts;
+    const planned = cluster.finish(first!, { items: 49, failed: [{ ...failure(0), code: 'OUTPUT_LOST' }] });
+    expect([planned.attempts, planned.advances]).toMatchObject([[], [{ failure: { code: 'OUTPUT_LOST' } }]]);
+  });
+
+  it('fails with the failure of its first item, whichever was reported first', () => {
+    const cluster = Scenario.withNode(2);
+    const [first, second] = cluster.load(twoParts({})).attempts;
+    cluster.finish(second!, { items: 49, failed: [failure(70)] });
+    expect(cluster.finish(first!, { items: 49, failed: [failure(3)] }).advances).toMatchObject([
+      { failure: { item: 3 } },
+    ]);
   });
 
   it('waits once for the report of a success that only the store knows, before it reloads the job', () => {

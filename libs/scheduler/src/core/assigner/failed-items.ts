@@ -6,7 +6,10 @@ import { type TrackedJob, countFailedItems } from './state.js';
  * succeeds.
  */
 
-/** Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. */
+/**
+ * Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. For a command such
+ * as `grep`, a failure is an ordinary answer. So there, only its first items count, and only if the shell could not run them.
+ */
 export const hopelessFailures = 20;
 
 /** The failure of a job that fails because of its items. */
@@ -14,6 +17,17 @@ export interface ItemFailure {
   readonly failure: Failure;
   /** If true, the store must first check that no item has succeeded. This leader possibly does not know about a success. */
   readonly unlessDone?: boolean;
+}
+
+/** Records failures that a commit has reported. */
+export function noteFailures(job: TrackedJob, failures: readonly Failure[]): void {
+  for (const failure of failures) {
+    const { code, item = Infinity } = failure;
+    if (job.firstFailure === undefined || item < (job.firstFailure.item ?? 0)) job.firstFailure = failure;
+    if (code === 'COMMAND_NOT_RUN' && item < hopelessFailures) job.notRun += 1;
+    // Further items would have their effects, and lose their output too.
+    if (code === 'OUTPUT_LOST') job.fatal ??= failure;
+  }
 }
 
 /** Returns the failure of the job if the job must fail now because of failed items. */
@@ -72,7 +86,8 @@ function countAllowed({ record }: TrackedJob): number {
 export const mustRetryFirst = (job: TrackedJob): boolean =>
   job.retrying > 0 && isHopeless(job, countFailedItems(job) + job.retrying);
 
-function isHopeless({ counts, record }: TrackedJob, failed: number): boolean {
+function isHopeless({ counts, record, notRun }: TrackedJob, failed: number): boolean {
+  if (record.spec.command !== undefined && notRun < hopelessFailures) return false;
   if (failed < hopelessFailures || counts.committed > (record.kept ?? 0)) return false;
   // The items of an open job are separate calls, so the first ones say nothing about the next.
   if (getOpenInput(record.spec) !== undefined) return false;

@@ -24,6 +24,7 @@ import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
+import { noteFailures } from './failed-items.js';
 import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
@@ -250,7 +251,7 @@ export function updateCounts(job: TrackedJob, finished: AttemptFinished, isTypic
     };
     if (isTypical) recordItemCost(job, finished.items, finished.busyMs);
   } else if (finished.failed[0] !== undefined) job.fatal ??= finished.failed[0];
-  job.firstFailure ??= finished.failed[0];
+  noteFailures(job, finished.failed);
   job.fatal ??= finished.fatal;
   if (finished.sealed !== undefined) {
     job.record = { ...job.record, sealed: true, items: finished.sealed.items, state: 'running' };

@@ -116,6 +116,8 @@ export class TrackedJob {
   /** Steps whose part was saved or loaded. If the job has no open part, these steps have ended. */
   readonly ensured = new Set<PartKind>();
   firstFailure: Failure | undefined;
+  /** How many of the first items of a command have not run. A new leader starts at 0, which only lets a wrong command run longer. */
+  notRun = 0;
   fatal: Failure | undefined;
   /** Time at which the job fails if it has not ended. Infinity if it has no deadline. */
   deadline = Number.POSITIVE_INFINITY;

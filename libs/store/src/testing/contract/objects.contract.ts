@@ -76,6 +76,18 @@ export function objectRules(given: NewScenario): void {
       expect(await create()).toMatchObject({ existed: true });
     });
 
+    it('lose the pages of a doubted upload at once, unless a client could continue it by its digest', async () => {
+      const { store } = await given();
+      for (const [key, name] of [
+        ['o-1', undefined],
+        ['o-2', sha256('a')],
+      ] as const) {
+        await store.putObjectPage({ key, page: 0, confirmed: 0, sha256: name }, encodeText('a'));
+        await store.doubtObject({ key });
+        expect((await store.readObjectPage({ key, page: 0 })).body.found).toBe(name !== undefined);
+      }
+    });
+
     it('are held by the jobs that refer to them, and by the jobs that continue these jobs', async () => {
       const { store } = await given();
       const [first, other] = [createJobSpec({}), createJobSpec({})];

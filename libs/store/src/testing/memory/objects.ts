@@ -79,6 +79,7 @@ export const readObjectPage: MemoryOperation<'readObjectPage'> = ({ data }, { ke
 export const doubtObject: MemoryOperation<'doubtObject'> = ({ data }, { key }) => {
   const copy = data.objects.get(key);
   if (copy?.stored) copy.stored = { ...copy.stored, doubted: true };
-  else if (copy) copy.isDoubted = true;
+  else if (copy?.sha256 === undefined) data.objects.delete(key);
+  else copy.isDoubted = true;
   return {};
 };

@@ -115,7 +115,7 @@ describe('the reason why a job waits', () => {
     cluster.load(createJobRecord('j', 10, { cut: 10, spec: { options } }), {}, [pending]);
     expect(find(cluster)).toEqual({
       code: 'retry',
-      text: `Item 7 is tried again in ${pause} (try 3 of 3).`,
+      text: `Item 8 is tried again in ${pause} (try 3 of 3).`,
       until: 5_000_000 + cooldownMs,
     });
   });
@@ -129,7 +129,7 @@ describe('the reason why a job waits', () => {
     expect(cluster.finish(first!, { items: 0, children }).attempts).toEqual([]);
     expect(find(cluster)).toEqual({
       code: 'retry',
-      text: 'Item 0 is tried again in 30 s (try 2 of 3).',
+      text: 'Item 1 is tried again in 30 s (try 2 of 3).',
       until: 5_030_000,
     });
   });

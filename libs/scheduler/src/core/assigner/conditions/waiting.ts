@@ -141,7 +141,7 @@ function explainRetry({ pending, record }: TrackedJob, now: number, epochMs: num
   const part = pending.nextCooling;
   if (part === undefined || part.cooldownUntil <= now) return undefined;
   const pauseMs = part.cooldownUntil - now;
-  const name = part.kind === 'map' ? `Item ${part.from}` : part.kind;
+  const name = part.kind === 'map' ? `Item ${part.from + 1}` : part.kind;
   const tries = part.kind === 'map' ? ` (try ${part.tries + 1} of ${record.spec.options.retries + 1})` : '';
   const pause = pauseMs < 60_000 ? `${Math.ceil(pauseMs / 1_000)} s` : formatDuration(pauseMs);
   const text = `${name} is tried again in ${pause}${tries}.`;

@@ -54,7 +54,7 @@ describe('a slow item', () => {
     expect(attempts).toMatchObject([{ part: 'map:1-2', attempt: 2, node: 'node-2' }]);
     expect(sends[0]?.assignments).toMatchObject([{ second: true }]);
     expect(sends[0]?.assignments[0]?.timeSlice).toBeUndefined();
-    expect(notes[0]?.message).toMatch(/^item 1 has run for 2 s on node-1, so it also starts on node-2/);
+    expect(notes[0]?.message).toMatch(/^item 2 has run for 2 s on node-1, so it also starts on node-2/);
     expect([ended, drops]).toEqual([[], []]);
     expect(job.runFor(99_000, { itemMs: 99_000 }, { slots: 4 }).attempts).toEqual([]);
   });

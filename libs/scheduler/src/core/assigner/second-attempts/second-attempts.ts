@@ -1,4 +1,4 @@
-import { type NodeAttempt, spareReasons } from '@das/contracts';
+import { type NodeAttempt, spareReasons, nameItem } from '@das/contracts';
 import { getBudgetMs } from '../capacity/budget.js';
 import type { NodeChooser } from '../capacity/choose-node.js';
 import { canAssign, notify } from '../conditions/compatibility.js';
@@ -94,7 +94,7 @@ function startSecond(
   now: number,
 ): Located {
   const { job, part } = first;
-  const age = `item ${part.from + items} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
+  const age = `${nameItem(part.from + items)} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
   notify(state, job, `${age}, so it also starts on ${node.node}; the first result counts`);
   return { job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) };
 }

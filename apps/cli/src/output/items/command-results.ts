@@ -1,0 +1,107 @@
+/* Prints the results of a command with items, in the form that the options request (ADR 97). */
+import { type ClusterClient, followCompletedLines, readWithFailover } from '@das/client';
+import { type CommandOutcome, type JobView, api, parseCommandOutcome, splitPages } from '@das/contracts';
+import type { GlobalOptions } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { parseOutputName } from '../../core/output-name.js';
+import { BatchWriter, ItemPrinter, type Write } from './item-printer.js';
+
+export interface PrintOptions extends GlobalOptions {
+  readonly output?: string;
+  readonly withItems?: boolean;
+  readonly unordered?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** Returns whether the results of a job are the output of a command, and no JSON values. */
+export const printsBytes = ({ outputFormat }: JobView): boolean => outputFormat === 'text';
+
+/** Receives the number of further items that were printed, and those of them that were printed as bytes. */
+export type PrintListener = (count: number, outcomes: readonly CommandOutcome[]) => void;
+
+/** The results of one job. `isWatched`: this process has submitted the job, and a terminal shows its standard error while it runs. */
+export class CommandResults {
+  constructor(
+    private readonly context: Context<PrintOptions>,
+    private readonly client: ClusterClient,
+    private readonly job: JobView,
+    private readonly isWatched: boolean,
+  ) {}
+
+  /** Whether the results go to standard output. A file gets them when the job has ended, see {@link copy}. */
+  get isOnStandardOutput(): boolean {
+    return (this.context.options.output ?? '-') === '-';
+  }
+
+  /** Whether {@link follow} prints the standard error of the items. */
+  get printsErrors(): boolean {
+    const { io, options } = this.context;
+    return options.quiet !== true && options.json !== true && !(this.isWatched && io.terminal);
+  }
+
+  /** Prints each item as soon as it can. Resolves when the job has ended, whatever its state. @throws OutputClosedError, OutputError. */
+  async follow(signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
+    const { io } = this.context;
+    // The output of strangers must not control a terminal.
+    const isTrusted = this.isWatched && this.job.workspace !== undefined;
+    const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
+    const stdout: Write | undefined = this.isOnStandardOutput
+      ? (bytes) => io.write('stdout', bytes, isTrusted)
+      : undefined;
+    const lines = stdout && this.#readJson(signal);
+    if (lines === undefined) return this.#printBytes({ stdout, stderr }, signal, onPrinted);
+    await Promise.all([this.#printLines(lines, io.out, onPrinted), stderr && this.#printBytes({ stderr }, signal)]);
+  }
+
+  /** Writes the results of the ended job, in the form that the name of the file requests. */
+  async copy(output: string, write: Write, signal: AbortSignal): Promise<void> {
+    const format = parseOutputName(output).table;
+    const bytes = format
+      ? readWithFailover(this.client, api.getRows, { job: this.job.id, format, partial: true }, { signal })
+      : this.#readJson(signal);
+    if (bytes === undefined) return this.#printBytes({ stdout: write }, signal);
+    for await (const piece of bytes) await write(piece);
+  }
+
+  async #printBytes(into: BatchWriter['into'], signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
+    const readObject = (sha256: string) => readWithFailover(this.client, api.getObject, { sha256 }, { signal });
+    const printer = new ItemPrinter(new BatchWriter(into), readObject);
+    for await (const outcomes of this.#readOutcomes(signal)) {
+      await printer.print(outcomes);
+      onPrinted?.(outcomes.length, outcomes);
+    }
+  }
+
+  async #printLines(lines: AsyncIterable<Uint8Array>, write: Write, onPrinted?: PrintListener): Promise<void> {
+    for await (const bytes of lines) {
+      await write(bytes);
+      onPrinted?.(
+        bytes.reduce((count, byte) => count + Number(byte === 0x0a), 0),
+        [],
+      );
+    }
+  }
+
+  /** Returns the results as JSON lines, or undefined if the options request their bytes. */
+  #readJson(signal: AbortSignal): AsyncIterable<Uint8Array> | undefined {
+    const { client, job } = this;
+    const { withItems, unordered, json } = this.context.options;
+    if (unordered === true)
+      return toBytes(followCompletedLines(client, job.id, signal), (line) =>
+        line.startsWith('{"item":') ? `${line}\n` : '',
+      );
+    if (withItems === true)
+      return readWithFailover(client, api.getRows, { job: job.id, follow: true, partial: true }, { signal });
+    if (json !== true) return undefined;
+    return toBytes(this.#readOutcomes(signal), ({ output, error }) => `${JSON.stringify({ ...output, error })}\n`);
+  }
+
+  async *#readOutcomes(signal: AbortSignal): AsyncGenerator<CommandOutcome[], void> {
+    const body = readWithFailover(this.client, api.followResults, { job: this.job.id, partial: true }, { signal });
+    for await (const lines of splitPages(body)) yield lines.map(parseCommandOutcome);
+  }
+}
+
+async function* toBytes<T>(batches: AsyncIterable<T[]>, format: (one: T) => string): AsyncGenerator<Uint8Array, void> {
+  for await (const batch of batches) yield Buffer.from(batch.map(format).join(''));
+}

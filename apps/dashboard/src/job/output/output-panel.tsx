@@ -1,0 +1,114 @@
+import type { CommandOutcome, JobView, OutputBytes, OutputStream } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import { useQuery } from '@tanstack/react-query';
+import { client, toSessionUrl } from '../../api.js';
+import { formatCount, formatNumber } from '../../format.js';
+import { readLines } from '../../live/read-lines.js';
+import { hasEnded } from '../../live/use-job.js';
+import { Failed, Loading, Panel } from '../../ui/panel.js';
+import ui from '../../ui/ui.module.css';
+import styles from '../job.module.css';
+import { RowLinks } from '../results-panel.js';
+import { describeEnding, shortenText, toOutcomes } from './outcomes.js';
+
+const shownMax = 200;
+/** Maximum number of items in the overview. */
+const shortMax = 4;
+const pollMs = 5_000;
+
+const streamNames = { stdout: 'Standard output', stderr: 'Standard error' } as const;
+const smallButton = `${ui.button} ${ui.small}`;
+
+/** What the first items of a command have written and how they ended, and all output as a download. */
+export function OutputPanel({ job, isShort = false }: { readonly job: JobView; readonly isShort?: boolean }) {
+  const max = isShort ? shortMax : shownMax;
+  const open = () => client.open('GET /v1/jobs/{id}/results', { job: job.id, partial: true });
+  const { data, error, refetch } = useQuery({
+    queryKey: ['output', job.id, max, hasEnded(job)],
+    queryFn: async () => toOutcomes(await readLines(await open(), max, Infinity)),
+    staleTime: hasEnded(job) ? Infinity : 0,
+    refetchInterval: hasEnded(job) ? false : pollMs,
+  });
+  const count = formatCount(data?.outcomes.length ?? 0, 'item');
+  return (
+    <Panel
+      title="Output"
+      note={data && (data.isComplete ? count : `the first ${count}`)}
+      actions={<Downloads job={job} isShort={isShort} />}
+    >
+      {data === undefined && (error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />)}
+      {data?.outcomes.length === 0 && data.isComplete && <p className={ui.message}>No item has ended.</p>}
+      <ul>
+        {data?.outcomes.map((outcome) => (
+          <Item key={outcome.item} name={job.name} outcome={outcome} />
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+function Downloads({ job, isShort }: { readonly job: JobView; readonly isShort: boolean }) {
+  const toUrl = (stream: OutputStream) => toSessionUrl('GET /v1/jobs/{id}/output', { job: job.id, stream });
+  return (
+    <div className={`${ui.end} ${styles.actions}`}>
+      <a className={smallButton} href={toUrl('stdout')} download={`${job.name}.stdout`}>
+        Download
+      </a>
+      {!isShort && (
+        <a className={smallButton} href={toUrl('stderr')} download={`${job.name}.stderr`}>
+          {streamNames.stderr}
+        </a>
+      )}
+      {!isShort && <RowLinks job={job} />}
+    </div>
+  );
+}
+
+function Item({ name, outcome }: { readonly name: string; readonly outcome: CommandOutcome }) {
+  const { item, output, error } = outcome;
+  return (
+    <li className={styles.failure}>
+      <p>
+        <b>Item {formatNumber(item + 1)}</b>
+        <span className={error && styles.error}>{describeEnding(outcome)}</span>
+      </p>
+      {(['stdout', 'stderr'] as const).map((stream) => (
+        <Stream key={stream} stream={stream} bytes={output[stream]} file={`${name}-${item + 1}.${stream}`} />
+      ))}
+    </li>
+  );
+}
+
+/** Shows text, and offers any other bytes as a file. */
+function Stream({
+  stream,
+  bytes,
+  file,
+}: {
+  readonly stream: OutputStream;
+  readonly bytes: OutputBytes;
+  readonly file: string;
+}) {
+  if (bytes === '') return null;
+  if (typeof bytes === 'string')
+    return (
+      <>
+        {stream === 'stderr' && <p className={ui.quiet}>{streamNames.stderr}</p>}
+        <pre className={styles.traceback} tabIndex={0} role="group" aria-label={streamNames[stream]}>
+          {shortenText(bytes)}
+        </pre>
+      </>
+    );
+  const isObject = 'sha256' in bytes;
+  const href = isObject
+    ? toSessionUrl('GET /v1/objects/{sha256}', { sha256: bytes.sha256 })
+    : `data:application/octet-stream;base64,${bytes.base64}`;
+  return (
+    <p className={ui.quiet}>
+      {streamNames[stream]}: {formatBytes(bytes.$bytes)}, {isObject ? 'too large to show' : 'not text'}.{' '}
+      <a href={href} download={file}>
+        Download {file}
+      </a>
+    </p>
+  );
+}

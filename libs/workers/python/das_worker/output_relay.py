@@ -1,0 +1,54 @@
+"""Passes the output of one item to the executor while the command writes it. The executor stores it, so the output needs
+no memory or disk here, and it survives this worker."""
+
+from __future__ import annotations
+
+import struct
+from time import monotonic, time
+
+from .encode import check_result
+from .failures import Limit
+from .piping import TAIL_BYTES, describe_ending
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+    from .command import Command
+    from .piping import Run
+
+# The number of the item, and the descriptor of its stream.
+HEAD = struct.Struct('<QB')
+
+
+class OutputRelay:
+    def __init__(self, channel: Channel, command: Command, item: int) -> None:
+        self._channel, self._command, self._item = channel, command, item
+        self._size = 0
+        self._started_at, self._began = time(), monotonic()
+        # The end of standard output, which explains a failure without standard error.
+        self.tail = b''
+        # For a command that returns JSON, standard output is a value, which the worker must check as a whole.
+        self.pieces: list[bytes] = []
+
+    def on_output(self, piece: bytes) -> None:
+        """Raises Limit."""
+        self._size += len(piece)
+        self.tail = piece[-TAIL_BYTES:] if len(piece) >= TAIL_BYTES else (self.tail + piece)[-TAIL_BYTES:]
+        if self._command.as_json:
+            check_result(self._size)
+            return self.pieces.append(piece)
+        if self._size > self._command.output_bytes_max:
+            raise Limit('itemOutput', 'the output has more than %d bytes' % self._command.output_bytes_max)
+        self._channel.send('Y', HEAD.pack(self._item, 1), piece)
+
+    def on_error(self, piece: bytes) -> None:
+        self._channel.send('Y', HEAD.pack(self._item, 2), piece)
+
+    def describe(self, run: Run) -> JsonObject:
+        """Returns how the run has ended. Call it at that time."""
+        if not self._command.spec.get('timed'):
+            return describe_ending(run.exit)
+        times = {'startedAt': round(self._started_at * 1000), 'runMs': round((monotonic() - self._began) * 1000)}
+        return {**describe_ending(run.exit), **times}
