@@ -93,8 +93,9 @@ export const projects = {
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
   'apps/node': { das: ['kernel', 'platform', 'authority'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
-    // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
+    // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`. `--dry-run` reads commands as `workers` does.
     das: [
+      'workers',
       'kernel',
       'contracts',
       'client',

@@ -28,6 +28,8 @@ export interface ProcessIo {
   readonly streamed?: boolean;
   /** True if standard error is a terminal, so that a progress bar can be shown. */
   readonly terminal: boolean;
+  /** True if standard output is a terminal. */
+  readonly isOutputTerminal?: boolean;
   /** The terminal, if both standard input and standard output are connected to one. */
   readonly screen?: Terminal | undefined;
   /** Writes results to standard output. Resolves when they are written. @throws OutputClosedError, OutputError. */
@@ -178,6 +180,7 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
     env,
     callerVariables: encoded ? Buffer.from(encoded, 'base64') : undefined,
     cwd: process.cwd(),
+    isOutputTerminal: process.stdout.isTTY,
     program: process.argv[1],
     stdin: process.stdin,
     ...describeStdin(),

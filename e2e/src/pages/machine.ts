@@ -71,7 +71,7 @@ export function machineForTests(firstLine = 'das up --nodes 2 --detach', options
   const open = (): Terminal => openTerminal(root, `work-${count++}`, options);
   beforeAll(async () => {
     const program = join(root, 'clone', relative(repository, dasProgram));
-    await writeFiles(root, { 'bin/das': `#!/bin/sh\nexec node -- '${program}' "$@"\n` });
+    await writeFiles(root, { 'bin/das': `#!/bin/bash\nexec node -- '${program}' "$@"\n` });
     for (const path of [root, join(root, 'bin/das')]) chmodSync(path, 0o755);
     for (const name of ['clone', 'home']) createUserFolder(join(root, name));
     expect(await open().shell(`test $UID != 0 && ${firstLine}`)).toMatchObject({ code: 0 });

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { digestSchema } from './values/ids.js';
 import { defineOption } from './values/option.js';
+import { valueRulesSchema } from './values/placeholders.js';
 
 /**
  * Maximum length of one argument of a command (characters). Linux accepts 128 KiB. The difference is reserved for the values that replace
@@ -89,6 +90,7 @@ export const commandSchema = z
       .max(skippedRangesMax)
       .optional()
       .describe('ascending ranges [from, to) of items that keep their numbers, but do not run'),
+    values: valueRulesSchema.optional(),
     items: items.default('text'),
     results: results.default('text'),
   })

@@ -140,7 +140,7 @@ export const notesSchema = z
   .max(noteLimits.count)
   .readonly()
   .describe(
-    'parts of the submission that possibly have no effect, such as a placeholder in single quotes or an unknown node',
+    'parts of the submission that possibly have no effect, such as a placeholder that is not replaced or an unknown node',
   );
 
 /** The properties of a job. After its creation, only some options, `paused`, `cancelling` and `revision` change. */

@@ -1,55 +1,108 @@
 import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/client';
-import { type CommandSpec, type NodeView, api, isPermitted, toLabelledNode } from '@das/contracts';
+import { type NodeView, api, isPermitted, toLabelledNode } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../context.js';
-import { previewCommand } from '../core/command-line/preview.js';
 import { formatCount, formatNumber } from '../core/format.js';
+import { createItemRenderer } from '../core/items/render-item.js';
+import { parseRange } from '../core/parse.js';
 import { parsePlacement } from '../core/placement.js';
-import { previewItems } from '../input/command/read-items.js';
-import { type LineOptions, withItems } from '../input/command/run-line.js';
-import { type Upload, openLists, openPipe, parseFormat } from '../input/input.js';
+import type { Work } from '../input/command/open-values.js';
+import { describeCommand } from '../input/command/place-items.js';
+import { readAllItems } from '../input/command/read-items.js';
+import { type Upload, openPipe, parseFormat } from '../input/input.js';
 import { type Program, isCommand, resolveProgram } from '../input/program.js';
 import { needsSandbox } from '../modes/choose-mode.js';
 import { resolveLocalProgram } from '../modes/local-program.js';
 import type { ModeOptions } from '../modes/mode.js';
-import type { InputOptions } from './submit-run.js';
+import type { InputOptions } from './open-input.js';
+import { type NamedInput, openWork } from './open-work.js';
 
-type DryContext = Context<InputOptions & ModeOptions & LineOptions>;
+type DryContext = Context<InputOptions & ModeOptions>;
 
 /** Maximum number of names in the line about the nodes. */
 const namesMax = 8;
+/** Number of items that a terminal shows. */
+const shownMax = 10;
+/** Number of commands in one write to a pipe. */
+const batchLines = 256;
 
-/** `das run --dry-run`: prints what the job would do. Creates no job, and starts no cluster. */
+/** `das run --dry-run`: prints what the job would do. A pipe gets all commands, and nothing else. Creates no job, and starts no cluster. */
 export async function printDryRun(
   context: DryContext,
   words: readonly string[],
-  named: Upload | undefined,
+  named: NamedInput,
   sample = Infinity,
 ): Promise<void> {
   const { options, io } = context;
   const cluster = await readCluster(context);
   const sandbox = needsSandbox(context, options.script) || (options.sandbox ?? cluster?.sandbox ?? false);
-  const found = withItems(await (sandbox ? resolveProgram : resolveLocalProgram)(words, options, io), options.itemUse);
-  const program = (found.isExecutable === true && found.fallback) || found;
+  const found = await (sandbox ? resolveProgram : resolveLocalProgram)(words, options, io);
+  const chosen = (found.isExecutable === true && found.fallback) || found;
   // Only a node can say which functions a file defines.
-  if (program !== found) context.note(`if ${found.code.filename} defines map, that function gets the items instead`);
-  const command = getCommand(program);
-  const upload = named ?? (await openOtherInput(context, program));
-  const source = { ...options, upload, command: command && [command].flat().join(' ') };
-  const { first, count } = await previewItems(source, sample).finally(upload?.close);
-  const commands = first.map((item, at) =>
-    command === undefined ? `${program.code.filename}: map(${item})` : previewCommand(command, item, at + 1),
+  if (chosen !== found) context.note(`if ${found.code.filename} defines map, that function gets the items instead`);
+  const { program, upload: opened } = await openWork(context, { ...chosen, shown: options.script }, named);
+  const upload = opened ?? (isCommand(program) ? undefined : await openScriptPipe(context));
+  const printsAll = isCommand(program) && options.json !== true && io.isOutputTerminal !== true;
+  const { commands, count } = await listCommands(context, { program, upload }, sample, printsAll).finally(
+    upload?.close,
   );
   const nodes = cluster?.nodes.map(({ name, slots }) => ({ name, slots }));
   const sent = describeSent(program, upload, sandbox);
   const summary = [
-    `${formatCount(count, 'item')}${count > first.length ? `; these are the first ${first.length}` : ''}`,
+    `${formatCount(count, 'item')}${count > commands.length && !printsAll ? `; these are the first ${commands.length}` : ''}`,
     `nodes: ${describeNodes(nodes)}`,
     `sent: ${sent}`,
-  ];
-  const text = [...commands, ...summary.map((line) => `# ${line}`)].join('\n');
-  await context.print({ commands, items: count, nodes, sandbox, sent }, text);
+  ].map((line) => `# ${line}`);
+  if (printsAll) return io.err(summary.join('\n'));
+  await context.print({ commands, items: count, nodes, sandbox, sent }, [...commands, ...summary].join('\n'));
+}
+
+/** Returns the first commands and the number of items. With `printsAll`, prints all commands instead of returning any. */
+async function listCommands(
+  { options, io }: DryContext,
+  { program, upload }: Work,
+  sample: number,
+  printsAll: boolean,
+) {
+  const command = isCommand(program) ? describeCommand(program) : undefined;
+  const format = createFormat(program, upload);
+  const commands: string[] = [];
+  const flush = () =>
+    io.out(
+      commands
+        .splice(0)
+        .map((line) => `${line}\n`)
+        .join(''),
+    );
+  // A range can be too long to count its items.
+  const range = options.range === undefined || printsAll ? undefined : parseRange(options.range);
+  const countMax = Math.min(sample, range === undefined ? Infinity : shownMax);
+  let count = 0;
+  for await (const item of upload?.listBlocks?.() ?? readAllItems({ ...options, upload, command })) {
+    count += 1;
+    if (printsAll || count <= shownMax) commands.push(format(item, count));
+    if (printsAll && commands.length === batchLines) await flush();
+    if (count >= countMax) break;
+  }
+  if (printsAll) await flush();
+  return { commands, count: range === undefined ? count : Math.min(range[1] - range[0], sample) };
+}
+
+/** Returns the function that writes what runs for an item. `number` counts from 1. */
+function createFormat(program: Program, upload: Upload | undefined): (item: string, number: number) => string {
+  if (!isCommand(program)) return (item) => `${program.code.filename}: map(${item})`;
+  const command = describeCommand(program);
+  const inputFiles = upload?.list !== undefined;
+  const renderer = createItemRenderer({ ...command, inputFiles });
+  return (given, number) => {
+    const item = inputFiles ? `{"path":${given}}` : given;
+    const text = renderer.formatCommand(item, number);
+    if (command.values?.blocks !== undefined || renderer.hasPlaceholder(item)) return text;
+    const source = `${inputFiles ? 'cat --' : "printf '%s\\n'"} ${quoteWord(renderer.listValues(item).join(' '))}`;
+    return `${source} | ${/[;&|\n]/.test(text) ? `(${text})` : text}`;
+  };
 }
 
 /** Returns the nodes that match the job, and the default mode. Returns undefined if the job would start a cluster. */
@@ -71,17 +124,9 @@ async function readCluster({ io, options }: DryContext) {
   }
 }
 
-async function openOtherInput({ options, io }: DryContext, program: Program): Promise<Upload | undefined> {
-  if (options.lists !== undefined) return openLists(options.lists, isCommand(program));
+async function openScriptPipe({ options, io }: DryContext): Promise<Upload | undefined> {
   const readsPipe = io.piped && (options.range ?? options.grid) === undefined;
   return readsPipe ? openPipe(io.stdin as Readable, parseFormat(options)) : undefined;
-}
-
-/** Returns shell text, or a program with its arguments. Returns undefined for a script with functions. */
-function getCommand({ spec, code }: Program): string | readonly string[] | undefined {
-  const { run, words = [] } = (spec['command'] ?? {}) as Partial<CommandSpec>;
-  if (run === 'shell') return new TextDecoder().decode(code.bytes);
-  return run && (run === 'file' ? [code.filename, ...words] : words);
 }
 
 function describeNodes(nodes: readonly Pick<NodeView, 'name' | 'slots'>[] | undefined): string {

@@ -9,7 +9,12 @@ import type { CommandResults } from '../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../output/result-window.js';
 import { type ResultsOptions, printFollowed } from './results.js';
 
-type PipeContext = Context<FormatFlags & ResultsOptions> & { readonly mode: Pick<JobMode, 'headers'> };
+export interface LiveSource {
+  /** Returns the items of a typed command as NDJSON. Without them, the items are the lines of standard input. */
+  readonly getLiveItems?: () => AsyncIterable<Uint8Array> | undefined;
+}
+
+type PipeContext = Context<FormatFlags & ResultsOptions> & LiveSource & { readonly mode: Pick<JobMode, 'headers'> };
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -128,7 +133,9 @@ class Pipe {
   async *#readItems(): AsyncGenerator<string, void> {
     const { io, options } = this.context;
     try {
-      yield* readLiveItems(io.stdin as Readable, parseFormat(options) ?? { format: 'lines' });
+      const own = this.context.getLiveItems?.();
+      const format = own ? ({ format: 'ndjson' } as const) : parseFormat(options);
+      yield* readLiveItems(own ?? (io.stdin as Readable), format ?? { format: 'lines' });
     } catch (thrown) {
       // The result of `reduce` or `gather` would look complete, although items are missing.
       if (!this.hasItemResults) throw thrown;

@@ -10,9 +10,10 @@ import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseInteger, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { readRunLine, withItems } from '../input/command/run-line.js';
+import { readLists } from '../input/command/open-lists.js';
+import { readRunLine } from '../input/command/run-line.js';
 import { createOrigin } from '../input/origin.js';
-import { parseFormat } from '../input/input.js';
+import { type Upload, parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
@@ -28,10 +29,11 @@ import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { deliverFiles, saveFiles } from './files.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
+import { type InputOptions, checkFormatFlags, openNamedInput } from './open-input.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
-import { runPipe } from './run-pipe.js';
-import { type InputOptions, checkFormatFlags, openNamedInput, submitRun } from './submit-run.js';
+import { type LiveSource, runPipe } from './run-pipe.js';
+import { submitRun } from './submit-run.js';
 import { watchJob } from './watch-job.js';
 
 export interface RunOptions
@@ -59,20 +61,26 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   await checkProgram(context, words, script);
   const sample = options.sample === undefined ? undefined : parseInteger(options.sample, '--sample', 1);
   const spec = { ...(await createSpec(context)), sample, origin: createOrigin(context, script) };
-  const upload = await openNamedInput(context);
+  const { lists, itemOptions = {} } = options;
+  const named = {
+    upload: await openNamedInput(context),
+    lists: lists && itemOptions.blocks === undefined ? await readLists(lists, itemOptions, context.io) : undefined,
+  };
   await checkOutput(options.output, context.io);
   await checkOutputFolder(options, context.io);
-  if (options.dryRun === true) return (await import('./dry-run.js')).printDryRun(context, words, upload, sample);
+  if (options.dryRun === true) return (await import('./dry-run.js')).printDryRun(context, words, named, sample);
   const mode = await chooseMode(context, script);
-  const program = withItems(await mode.resolveProgram(words, options), options.itemUse);
-  return runJob({ ...context, mode }, (client, interrupt) =>
-    submitRun({ context, mode, client, interrupt, spec }, program, upload),
+  const program = await mode.resolveProgram(words, options);
+  let opened: Upload | undefined;
+  const onInput = (upload: Upload | undefined): void => void (opened = upload);
+  return runJob({ ...context, mode, getLiveItems: () => opened?.liveItems?.() }, (client, interrupt) =>
+    submitRun({ context, mode, client, interrupt, spec, onInput }, program, named),
   );
 }
 
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
 export async function runJob(
-  given: Context<RunOptions> & { readonly mode: JobMode },
+  given: Context<RunOptions> & LiveSource & { readonly mode: JobMode },
   submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
 ): Promise<void> {
   const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };

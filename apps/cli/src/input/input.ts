@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { relative } from 'node:path';
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { decodeFileName, isOutside } from '@das/bundles';
 import type { OpenInput } from '@das/contracts';
@@ -15,7 +15,6 @@ import {
   standardInputName,
 } from '@das/input';
 import type { InputPart } from '../client/multipart.js';
-import { type Lists, formatListItems } from '../core/command-line/lists.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import type { FileItem } from './find-files.js';
@@ -29,6 +28,10 @@ export interface Upload {
   readonly parts: readonly InputPart[];
   /** Closes standard input, which would otherwise keep this process running. Undefined if the input consists of files. */
   readonly close?: () => void;
+  /** For an open job: yields lines with the JSON texts of its items, if they are not in a format of `--input`. */
+  readonly liveItems?: InputPart['open'] | undefined;
+  /** For the blocks of `--pipe`: reads them, and yields the JSON text of the name of each. */
+  readonly listBlocks?: () => AsyncIterable<string>;
   /** Set if each file is one item. The mode of the job turns this list into `parts`. */
   readonly list?: FileList;
   /** Skipped files, with the reason. */
@@ -118,24 +121,6 @@ async function readNames(stdin: Readable): Promise<string[]> {
   const names = await text(stdin);
   return names.split(names.includes('\0') ? '\0' : '\n').filter((name) => name !== '');
 }
-
-/** Returns the combinations of the lists after `:::` as an input. */
-export function openLists(lists: Lists, isCommand: boolean): Upload {
-  function* readChunks(): Generator<Uint8Array, void> {
-    let text = '';
-    for (const item of formatListItems(lists, isCommand)) {
-      if ((text += `${item}\n`).length < chunkCharsMin) continue;
-      yield Buffer.from(text);
-      text = '';
-    }
-    yield Buffer.from(text);
-  }
-  const part = { name: 'the command line', open: () => Readable.from(readChunks()) };
-  return { input: { format: 'ndjson' }, parts: [part], skipped: [] };
-}
-
-/** Size of one write to the connection. */
-const chunkCharsMin = 65_536;
 
 /** Opens piped input after its first bytes have arrived. Returns undefined if the input is empty. */
 export async function openPipe(stdin: Readable, format: FormatOptions | undefined): Promise<Upload | undefined> {

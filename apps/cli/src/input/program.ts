@@ -29,6 +29,8 @@ export interface Program {
   readonly fallback?: Program | undefined;
   /** True for a script with `#!` and execute permission. It is a program unless it defines `map`, even if it defines `main`. */
   readonly isExecutable?: boolean | undefined;
+  /** The path of a program as the person has typed it. */
+  readonly shown?: string | undefined;
   /** In place: the real folder to which the name of the script or program is relative. */
   readonly folder?: string | undefined;
 }

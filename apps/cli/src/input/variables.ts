@@ -15,10 +15,10 @@ type Entry = readonly [name: string, value?: string | undefined];
 /** Returns the variables of `--env NAME[=VALUE]` and `--env @FILE`, or undefined if there are none. Later values win. @throws UsageError. */
 export async function readVariables(
   { env = [] }: VariableOptions,
-  io: Pick<ProcessIo, 'env' | 'cwd'>,
+  io: Pick<ProcessIo, 'env' | 'cwd' | 'callerVariables'>,
 ): Promise<Variables | undefined> {
   const entries: [string, string][] = [];
-  for (const given of env) {
+  for (const given of env.flatMap((word) => listNames(word, io))) {
     const file = given.startsWith('@') ? given.slice(1) : undefined;
     const [name = '', value] = given.split(/=(.*)/s);
     const read: Entry[] =
@@ -28,6 +28,14 @@ export async function readVariables(
     entries.push(...read.map((entry) => completeEntry(entry, io.env, file === undefined ? '--env' : `--env ${given}`)));
   }
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+/** As in GNU parallel, commas separate names. `_` and exported functions are omitted, because a command in place has them anyway. */
+function listNames(word: string, { env, callerVariables }: Pick<ProcessIo, 'env' | 'callerVariables'>): string[] {
+  if (/^@|=/.test(word)) return [word];
+  const isFunction = (variable: string): boolean =>
+    variable in env || callerVariables?.includes(`${variable}=`) === true;
+  return word.split(',').filter((name) => name !== '_' && !isFunction(`BASH_FUNC_${name}%%`));
 }
 
 /** Checks `--env` of `das up` and `das join`, which takes only the names of variables that are set. @throws UsageError. */

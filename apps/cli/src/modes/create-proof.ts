@@ -95,12 +95,12 @@ function describeProgram(
 
 /** As in the cluster, a corrected program keeps the arguments of the old one. */
 function describeCommand(given: unknown, old: ProvenCode['command']): ProvenCode['command'] {
-  const { run, words, once, stdin } = {
+  const { run, words, once, stdin, values } = {
     ...old,
     words: undefined,
     ...(given as Pick<CommandSpec, 'run'> & Partial<CommandSpec>),
   };
-  return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin };
+  return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin, values };
 }
 
 function toGrantedPath(given: string, io: ProcessIo): string {

@@ -54,8 +54,10 @@ export class CodeInspector {
       : { language, filename: entry, code: sha256Hex(submission.code.text) };
     // Notes and fields concern placeholders, and a command that runs once has none.
     const { notes = [], fieldUses = [] } = submission.command?.once === true ? {} : inspected;
+    // The notes concern single quotes, which protect no placeholder by the rules of GNU parallel.
+    const ownNotes = submission.command?.values === undefined ? notes : [];
     const objects = bundle?.objects.map(({ digest }) => digest) ?? [];
-    return { submission, known, defined, code, objects, schema, notes, fieldUses };
+    return { submission, known, defined, code, objects, schema, notes: ownNotes, fieldUses };
   }
 
   private async resolveBundle(

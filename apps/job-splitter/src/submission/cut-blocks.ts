@@ -29,13 +29,15 @@ export function cutBlocks(
   objects: ObjectClient,
   clock: Clock,
 ): InputBlocks {
-  const { input, workspace } = submission;
+  const { input, sample } = submission;
+  // The blocks of standard input are no files of the submitter, so they arrive as in a sandbox job.
+  const workspace = submission.command?.values?.blocks === undefined ? submission.workspace : undefined;
   if (input !== undefined && ('items' in input || 'files' in input || 'grid' in input)) {
     if (upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the items were sent twice: in the submission and as the part `input`', {
         field: 'input',
       });
-    if ('files' in input) return cutFiles([input.files], objects, submission);
+    if ('files' in input) return cutFiles([input.files], objects, { sample, workspace });
     if ('items' in input) return inlineBlocks(input.items.map(formatItem));
     const axes = parseGrid(input.grid, submission.command !== undefined && submission.command.items !== 'json');
     summary.addList(describeGrid(axes));
@@ -49,7 +51,7 @@ export function cutBlocks(
     });
   }
   if (input.format === 'files')
-    return cutFiles(readFileItems(upload, summary, objects, clock, workspace), objects, submission);
+    return cutFiles(readFileItems(upload, summary, objects, clock, workspace), objects, { sample, workspace });
   return cutInput(upload, {
     ...input,
     format: input.format,

@@ -110,7 +110,7 @@ export function toRetry(
 const pick = {
   code: ({ code, bundle, filename, command, commandText, options }: JobSpec) => [
     [code, bundle && filename, commandText, options.venv],
-    [command?.words, command?.items],
+    [command?.words, command?.items, command?.values],
   ],
   parameters: ({ params, exactParams }: JobSpec) => exactParams ?? { ...params },
 };

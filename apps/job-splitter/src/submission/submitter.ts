@@ -33,7 +33,7 @@ import { completeParams } from './params/params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './submission.js';
-import { listFields, peekItems, resolveFields } from './input/fields.js';
+import { listFields, peekItems, resolveFields, selectFieldUses } from './input/fields.js';
 import { takeItems } from './input/take-items.js';
 import { type InputBlocks, Uploads } from './input/uploads.js';
 import { permitSubmission } from './access/permit-submission.js';
@@ -125,12 +125,13 @@ export class Submitter {
     await this.checkEnvFrom(given);
     const { names, sealedEnv, digest } = await this.variables.seal(options.job, given);
     const inspected = await this.inspector.inspect({ ...given, env: names }, options.archive, options.caller);
-    const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
+    const { submission, known, defined, code, schema, notes } = inspected;
     checkMode(known);
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) || 4) : 1);
     const plan = planJob(known, defined, buckets, old);
+    const fieldUses = selectFieldUses(inspected.fieldUses, submission.command, plan.input);
     const keyed =
       options.key === undefined
         ? undefined

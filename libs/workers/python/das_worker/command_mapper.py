@@ -14,11 +14,11 @@ from .channel import U32, Channel
 from .command import Command, failed
 from .encode import check_result
 from .failures import Limit
+from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .output_relay import OutputRelay
 from .piping import Run
-from .program import BadItem
 from .started import Outcome
 from .state import FINISH
 from .time_slice import begin_slice
@@ -173,10 +173,11 @@ class CommandMapper:
         from standard input. Close `cleanup` when the command has ended."""
         files, path, source = self.command.files, None, None
         if files is not None:
-            file = files.open(number, json.loads(item))
+            given = json.loads(item)
+            file = files.open(number, given)
             files.keep_last(cleanup)
             path = file['path']
-            item = os.fsencode(path if self.command.is_in_place else file['name'])
+            item = os.fsencode(given.get('path', file['name']))
             if not self.command.program.has_placeholder:
                 source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
         out = OutputRelay(self.channel, self.command, number)

@@ -103,7 +103,7 @@ class Items:
 
 def to_text(value: str) -> bytes | Refused:
     try:
-        return value.encode()
+        return value.encode(errors='surrogateescape')
     except UnicodeEncodeError:
         reason = 'the item contains a lone surrogate, which is not valid text; send items to the command as JSON (--set item-format=json)'
         return Refused({'message': reason}, to_bytes(encode(value)))

@@ -5,14 +5,13 @@ from __future__ import annotations
 
 import os
 import re
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable
+from functools import lru_cache
 
 PROGRAM = '[A-Za-z0-9_./][A-Za-z0-9_./+-]*'
 # A character without a meaning for the shell, or a text in single quotes.
 LITERAL = "[A-Za-z0-9_./,:@%+=-]|'[^']*'"
+# The variable with the value of a placeholder.
+VALUE = r'\$\{DAS_V[0-9_]+\+"\$DAS_V[0-9_]+"\}'
 # The keywords and built-in commands of bash and dash. A program of the same name can behave differently.
 OF_THE_SHELL = """. alias bg bind break builtin caller case cd chdir command compgen complete compopt continue coproc
 declare dirs disown do done echo elif else enable esac eval exec exit export false fc fg fi for function getopts hash
@@ -22,11 +21,10 @@ shift shopt source suspend test then time times trap true type typeset ulimit um
 SHELL_SETTINGS = ('BASH', 'SHELLOPTS', 'EXECIGNORE', 'POSIXLY_CORRECT')
 
 
-def parse_plain(text: str, variables: Iterable[str]) -> list[list[str]] | None:
-    """Returns the program and its arguments, each as a list of pieces. Returns None if the text needs a shell.
-    `variables`: the names of the variables that contain the values of placeholders."""
-    values = [re.escape('${%s+"$%s"}' % (name, name)) for name in variables]
-    piece = '|'.join([LITERAL, *values, *('"%s"' % value for value in values)])
+@lru_cache(maxsize=1)
+def parse_plain(text: str) -> list[list[str]] | None:
+    """Returns the program and its arguments, each as a list of pieces. Returns None if the text needs a shell."""
+    piece = '|'.join([LITERAL, VALUE, '"%s"' % VALUE])
     word = '(?:%s)+' % piece
     found = re.fullmatch(r'[ \t]*(%s)((?:[ \t]+%s)*)[ \t\n]*' % (PROGRAM, word), text)
     if not found or found[1] in OF_THE_SHELL.split() or any(name.startswith(SHELL_SETTINGS) for name in os.environ):

@@ -1,5 +1,5 @@
 """Builds the program and the arguments with which a command runs. The executor has parsed the placeholders
-(src/command). An item is never inserted into shell text, so the shell cannot execute parts of it."""
+(src/command). An item is not inserted into shell text, so the shell cannot execute parts of it."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import signal
 
 from das_sandbox.limits import format_cpu_limit
 
-from .files import File
 from .in_place import find_code_folder, read_first_line, read_shebang
+from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
 from .plain_command import expand_plain, parse_plain
 from .typed_json import format_typed, parse_typed
 
@@ -33,21 +33,9 @@ INTERPRETERS = {
     '.rb': ['ruby'],
     '.zsh': ['zsh'],
 }
-# Maximum length of an item for a placeholder (bytes). The kernel limits an argument or a variable with its name to
-# 128 KiB (MAX_ARG_STRLEN).
-ITEM_BYTES_MAX = 127 * 1024
-# Shells read a number with a leading zero as octal, and calculate with 64 bits.
-INTEGER = re.compile(r'(0|-?[1-9][0-9]{0,18})\Z')
-INTEGER_MAX = 2**63 - 1
-# Arithmetic runs programs only in the subscript of an array: a[$(program)]. Since bash 5.3, also a[${ program; }].
-SUBSTITUTION = re.compile(r'\$[({]|`')
 VARIABLE = re.compile(r'[A-Za-z_][A-Za-z0-9_]{0,99}\Z')
 # Python ignores or handles these signals, but programs expect the default action.
 DEFAULT_SIGNALS = [getattr(signal, name) for name in ('SIGPIPE', 'SIGXFSZ', 'SIGTERM', 'SIGINT', 'SIGHUP', 'SIGCHLD')]
-
-
-class BadItem(ValueError):
-    """The command cannot receive the item as an argument."""
 
 
 class Program:
@@ -56,36 +44,34 @@ class Program:
 
     def __init__(self, head: JsonObject) -> None:
         self.run = head['command']['run']
+        self._head = head
         self.text, self.variables, self.words = head['text'], head['variables'], head['words']
-        self.has_placeholder = bool(self.variables) or any(len(word) > 1 for word in self.words)
-        self.has_fields = bool(head.get('fields'))
+        rules = head['command'].get('values') or {}
+        # Without a placeholder, the command reads the item from standard input. It always reads a block from there.
+        self.has_placeholder = rules.get('blocks') != 'input' and (
+            bool(self.variables) or any(len(word) > 1 for word in self.words)
+        )
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = locate(head) if self.run == 'file' else None
         self._is_in_place = find_code_folder(head) is not None
         if self.path is not None and self._is_in_place:
             self.text = read_first_line(self.path)
         self.shell = find_shell()
-        self._plain = parse_plain(self.text, self.variables) if self.run == 'shell' and self.per_item else None
+        self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
 
     def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
         file, if the item is the name of a file. Raises BadItem."""
-        row = parse_row(item) if self.has_fields else None
-
-        def fill(piece: str | JsonObject) -> str:
-            if isinstance(piece, str):
-                return piece
-            name, field = piece['name'], piece.get('field')
-            if field is not None:
-                return format_field(field_of(row, field), piece)
-            if name == '#':
-                return str(number + 1)
-            value = path if path is not None and not name else modify(to_argument(item, 'the item'), name)
-            return format_value(value, piece, path is not None)
-
+        values = ItemValues(self._head, item, {'#': str(number + 1)}, path)
+        if self._head.get('runsItems'):
+            # After a space, the shell cannot take the item for its own option.
+            return [self.shell, '-c', ' ' + values.join(), 'das'], {}
         if self.run == 'shell':
-            return [self.shell, '-c', self.text, 'das'], {name: fill(piece) for name, piece in self.variables.items()}
-        words = [''.join(map(fill, word)) for word in self.words]
+            text, variables = values.fill_shell(self._head.get('groups', [self.text]), self.variables)
+            if len(os.fsencode(text)) > ITEM_BYTES_MAX and text != self.text:
+                raise BadItem('the item has too many values for one command')
+            return [self.shell, '-c', text, 'das'], variables
+        words = [filled for word in self.words for filled in values.fill_word(word)]
         if self.path is None:
             return words, {}
         return [*self._list_interpreter(self.path), self.path, *words], {}
@@ -105,15 +91,16 @@ class Program:
         # Closes descriptor 3, because the program must not inherit the connection to the executor.
         actions.append((os.POSIX_SPAWN_CLOSE, 3))
         options = {'file_actions': actions, 'setpgroup': 0, 'setsigmask': (), 'setsigdef': DEFAULT_SIGNALS}
-        if self._plain is not None and cpu_s is None:
+        plain = parse_plain(argv[2]) if self._may_be_plain and cpu_s is None else None
+        if plain is not None:
             try:
-                words = expand_plain(self._plain, env)
+                words = expand_plain(plain, env)
                 return os.posix_spawnp(
                     words[0], words, {**env, 'PWD': find_working_folder(env.get('PWD', ''))}, **options
                 )
-            except OSError:
+            except (OSError, KeyError):
                 # The shell explains why a program cannot start, and runs a script without `#!`.
-                self._plain = None
+                self._may_be_plain = False
         return os.posix_spawnp(argv[0], argv, env, **options)
 
     def _limit(self, argv: list[str], env: dict[str, str], cpu_s: float) -> list[str]:
@@ -153,69 +140,6 @@ def find_working_folder(inherited: str) -> str:
 def find_shell() -> str:
     """Returns the path of the shell. Prefers bash, because /bin/sh often lacks `set -o pipefail`."""
     return next((path for path in BASH_PATHS if os.access(path, os.X_OK)), '/bin/sh')
-
-
-def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
-    """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
-    if placeholder['use'] == 'integer' and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
-        reason = 'the shell uses {%s} as a number, so it must be an integer of at most 64 bits without leading zeros, but it is %r'
-        raise BadItem(reason % (placeholder['name'], value[:100]))
-    if placeholder.get('mayBeEvaluated') and SUBSTITUTION.search(value.partition('[')[2]):
-        reason = 'the shell calculates with values that may come from {%s}, so it could run a part of %r; calculate with expr instead'
-        raise BadItem(reason % (placeholder['name'], value[:100]))
-    return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
-
-
-def format_field(value: object, placeholder: JsonObject) -> str:
-    """Returns the text for a placeholder that names a field. A file gives its path, and modifiers apply to its name."""
-    field = placeholder['field']
-    modifier = placeholder['name'][len(field) :]
-    if isinstance(value, File):
-        return format_value(modify(value['name'], modifier) if modifier else value['path'], placeholder, True)
-    return format_value(modify(to_argument(value, 'the field ' + field), modifier), placeholder, False)
-
-
-def parse_row(item: bytes) -> object:
-    """Returns the value of an item, or None if the item is text."""
-    try:
-        return parse_typed(item.decode())
-    except ValueError:
-        return None
-
-
-def field_of(row: object, field: str) -> object:
-    """Returns a field of an item. Null is an empty text, like the cell of a table that it stands for. Raises BadItem."""
-    if not isinstance(row, dict) or field not in row:
-        raise BadItem('the command uses {%s}, but the item has no such field' % field)
-    return '' if row[field] is None else row[field]
-
-
-def to_argument(value: object, what: str) -> str:
-    """Returns a text unchanged, and another value as JSON. Raises BadItem if an argument cannot contain it."""
-    try:
-        data = (
-            value if isinstance(value, bytes) else (value if isinstance(value, str) else format_typed(value)).encode()
-        )
-    except UnicodeEncodeError:
-        raise BadItem('%s contains a lone surrogate, which is not valid text' % what) from None
-    if b'\0' in data:
-        reason = '%s contains a NUL character, which is not possible in an argument; let the command read the item from standard input'
-        raise BadItem(reason % what)
-    if len(data) > ITEM_BYTES_MAX:
-        reason = '%s has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
-        raise BadItem(reason % (what, len(data), ITEM_BYTES_MAX))
-    # A path in place can contain any bytes.
-    return os.fsdecode(data)
-
-
-def modify(text: str, modifier: str) -> str:
-    """Applies a modifier such as `/.` to the value of a placeholder, as GNU parallel does."""
-    name = text.rpartition('/')[2]
-    stem, dot, _ = name.rpartition('.')
-    base = stem if dot else name
-    bare = text[: len(text) - len(name)] + base
-    folder = text.rstrip('/').rpartition('/')[0].rstrip('/') or ('/' if text.startswith('/') else '.')
-    return {'': text, '.': bare, '/': name, '//': folder, '/.': base}[modifier]
 
 
 def locate(head: JsonObject) -> str:

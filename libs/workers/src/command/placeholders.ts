@@ -1,17 +1,14 @@
-import { findField, isPlaceholder, placeholderPattern } from '@das/contracts';
+import { type PlaceholderMeaning, type PlaceholderRules, findPlaceholders, runPlaceholders } from '@das/contracts';
 
 /** One occurrence of a placeholder in a command. */
-export interface Placeholder {
-  /** The text between the braces. */
-  readonly name: string;
-  /** The field of the item, with which `name` begins. Omitted for the whole item and for its number. */
-  readonly field?: string | undefined;
+export interface Placeholder extends PlaceholderMeaning {
   /**
    * - `text`: the value is used unchanged.
    * - `argument`: the value begins an argument. A program could mistake a file name such as `-rf.txt` for an option.
    * - `integer`: the shell evaluates the value, so every other value could run a program.
+   * - `bound`: the value begins or ends a sequence such as `{1..9}`, which bash expands before any variable. See {@link isBound}.
    */
-  readonly use: 'text' | 'argument' | 'integer';
+  readonly use: 'text' | 'argument' | 'integer' | 'bound';
   /** True if the value may reach arithmetic through a variable or a command. It must then have no subscript that runs a program. */
   readonly mayBeEvaluated?: boolean;
 }
@@ -26,25 +23,23 @@ export const printsArguments = (program: string | undefined): boolean => program
 export function parseWords(
   words: readonly string[],
   program: string | undefined,
-  fields: readonly string[],
+  rules: PlaceholderRules,
 ): WordTemplate[] {
   return words.map((word) => {
     const pieces: Array<string | Placeholder> = [];
     let end = 0;
-    for (const { 0: text, 1: field = '', 2: modifier = '', index } of word.matchAll(placeholderPattern)) {
-      const isVariable = field !== '' && word[index - 1] === '$';
-      if (isVariable || !isPlaceholder(field, modifier, fields)) continue;
+    for (const { text, index, ...meaning } of findPlaceholders(word, rules, 'word')) {
       const use = index === 0 && !printsArguments(program) ? 'argument' : 'text';
-      pieces.push(word.slice(end, index), { ...namePlaceholder(field, modifier, fields), use });
+      pieces.push(word.slice(end, index), { ...meaning, use });
       end = index + text.length;
     }
     return [...pieces, word.slice(end)];
   });
 }
 
-/** Returns the properties that tell the worker which value a placeholder has. */
-export const namePlaceholder = (
-  field: string,
-  modifier: string,
-  fields: readonly string[],
-): Pick<Placeholder, 'name' | 'field'> => ({ name: field + modifier, field: findField(field, modifier, fields) });
+/** Returns whether a placeholder stands for each value of the item. */
+export const meansAllValues = ({ name, field, position }: PlaceholderMeaning): boolean =>
+  (field ?? position) === undefined && !runPlaceholders.includes(name);
+
+/** Returns whether a value can be the bound of a sequence. Such a value is written into the text, where it cannot run anything. */
+export const isBound = (value: string): boolean => /^(?:-?\d+|[A-Za-z])$/.test(value);

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import fc from 'fast-check';
+import { createRenderer } from './render.js';
 import { compileShell, findShellFields } from './shell-template.js';
 
 type Shell = 'dash' | 'bash';
@@ -31,6 +32,8 @@ const bashPrinters: readonly Form[] = [
   (word) => `: $'\\''; printf '<%s>' ${word}`,
 ];
 const words = ['{}', '"{}"', "''{}", '{}""', '${unset:-{}}', '"${unset:-{}}"', '"${unset:-"{}"}"', '${unset-"{}"}'];
+/** Single quotes protect a placeholder only without the rules of GNU parallel. */
+const values = { count: 1 };
 
 const toBackticks: Form = (command) => `\`${command.replaceAll(/[\\`]/g, '\\$&')}\``;
 /** Each form runs a command and keeps its output. */
@@ -55,7 +58,7 @@ const createTemplates = (shell: Shell): fc.Arbitrary<string> =>
   fc
     .tuple(
       fc.constantFrom(...printers, ...(shell === 'bash' ? bashPrinters : [])),
-      fc.constantFrom(...words),
+      fc.constantFrom(...words, "'{}'", "${unset:-'{}'}"),
       fc.shuffledSubarray([...wrappers], { maxLength: 3 }),
     )
     .map(([print, word, around]) => around.reduce((command, wrap) => wrap(command), print(word)));
@@ -64,7 +67,7 @@ describe('shell text with placeholders', () => {
   const folder = createTestFolder();
 
   function run(shell: Shell, source: string, item: string) {
-    const { text, variables, fault } = compileShell(source);
+    const { text, variables, fault } = compileShell(source, { values });
     const env = { PATH: '/usr/bin:/bin', ...Object.fromEntries(Object.keys(variables).map((name) => [name, item])) };
     const { stdout, stderr } = spawnSync(shell, ['-c', text], {
       cwd: folder,
@@ -88,6 +91,16 @@ describe('shell text with placeholders', () => {
     },
     120_000,
   );
+
+  it('is shown as a text that does the same', () => {
+    const property = fc.property(createTemplates('bash'), items, (source, item) => {
+      fc.pre(run('bash', source.replaceAll('{}', 'word'), '').stdout === '<word>');
+      const text = createRenderer({ run: 'shell', text: source, values }).render({ values: [item], run: {} });
+      const { stdout } = spawnSync('bash', ['-c', text], { cwd: folder, stdio: ['ignore'], encoding: 'utf8' });
+      expect([stdout, existsSync(join(folder, 'ran'))]).toEqual([`<${item}>`, false]);
+    });
+    fc.assert(property, { numRuns: 100, maxSkipsPerRun: 1 });
+  }, 120_000);
 
   it.each([
     'echo $(( {} ))',
@@ -136,13 +149,13 @@ describe('shell text with placeholders', () => {
     'keeps the quoted placeholder in %j, with a note',
     (text) => {
       const notes = [expect.stringMatching(/^\{\} in line \d is not replaced/)];
-      expect(compileShell(text)).toEqual({ text, variables: {}, notes });
+      expect(compileShell(text)).toMatchObject({ text, variables: {}, notes });
     },
   );
 
   it.each(['find . -exec rm \\{} +', 'echo ${#} ${x:-${#}}', 'true # {}', "awk '{print}'", 'if'])(
     'leaves %j unchanged, without a note',
-    (text) => expect(compileShell(text)).toEqual({ text, variables: {}, notes: [] }),
+    (text) => expect(compileShell(text)).toMatchObject({ text, variables: {}, notes: [] }),
   );
 
   it.each([

@@ -1,12 +1,23 @@
 /** Replaces the placeholders in shell text by variables. An item never becomes shell text. The reasons are in ADR 29. */
-import { type FieldUse, isPlaceholder, mayBeOther, numberPlaceholder, placeholderPattern } from '@das/contracts';
+import {
+  type FieldUse,
+  type FoundPlaceholder,
+  type PlaceholderRules,
+  findPlaceholders,
+  mayBeOther,
+  runPlaceholders,
+  shellBracePattern,
+} from '@das/contracts';
 import type { ScriptSyntaxError } from '../ports/runtime.js';
-import { type Placeholder, namePlaceholder } from './placeholders.js';
+import { type Group, type Slot, formatGroup, groupPieces } from './groups.js';
+import type { Placeholder } from './placeholders.js';
 import { findShellUses } from './shell-uses.js';
 
 export interface ShellTemplate {
   /** The text for the shell. It has the same lines as the original. */
   readonly text: string;
+  /** The same text in parts. */
+  readonly groups: readonly Group[];
   /** The environment variables that the text needs. */
   readonly variables: Readonly<Record<string, Placeholder>>;
   /** Messages for the user about placeholders that were not replaced. */
@@ -15,8 +26,6 @@ export interface ShellTemplate {
   readonly fault?: ScriptSyntaxError;
 }
 
-/** Also matches `\{`, `${` and the pairs that cancel them (`\\`, `\$`, `$$`), because such a brace does not begin a placeholder. */
-const candidatePattern = new RegExp(String.raw`\\.|\$[{$]|${placeholderPattern.source}`, 'gu');
 const markerPattern = /DAS_MARKER_\d+/g;
 /** Maximum number of placeholders. With this limit, the replaced text stays small enough to parse it at once. */
 const placeholdersMax = 2_000;
@@ -30,7 +39,7 @@ interface Candidate {
 }
 
 const listCandidates = (source: string): Candidate[] =>
-  [...source.matchAll(candidatePattern)].flatMap(({ 0: text, 1: field, 2: modifier = '', index }) =>
+  [...source.matchAll(shellBracePattern)].flatMap(({ 0: text, 1: field, 2: modifier = '', index }) =>
     field === undefined ? [] : [{ text, field, modifier, index }],
   );
 
@@ -43,7 +52,7 @@ export function findShellFields(source: string): FieldUse[] {
   // Two unrelated braces can enclose a part of the syntax, as in `tr '{' "}"`. The text is then not valid without that part.
   const withAll = all.length > placeholdersMax ? undefined : findShellUses(mark(source, all));
   if (withAll !== undefined && withAll.error === undefined) return classify(source, all, withAll);
-  const words = all.filter(({ text, field }) => text === numberPlaceholder || !hasShellSyntax(field));
+  const words = all.filter(({ field }) => runPlaceholders.includes(field) || !hasShellSyntax(field));
   const named = words.length > placeholdersMax ? certain : words;
   return classify(source, named, findShellUses(mark(source, named)));
 }
@@ -61,7 +70,7 @@ function classify(
 ): FieldUse[] {
   const quoted = findMarkers(literals);
   const uses = named.flatMap(({ text, field: name, modifier, index }): FieldUse[] => {
-    if (text === numberPlaceholder) return [];
+    if (runPlaceholders.includes(name + modifier)) return [];
     const marker = toMarker(index);
     if (quoted.has(marker)) return [{ name, modifier, kind: 'quoted' }];
     // In `{fd}>file`, bash assigns a file descriptor to a variable.
@@ -75,30 +84,62 @@ function classify(
   return [...uses, ...variables.map((name) => ({ name, modifier: '', kind: 'quoted' as const }))];
 }
 
-/** Returns the template for shell text. The text need not be valid. Names in braces other than `fields` stay as they are. */
-export function compileShell(source: string, fields: readonly string[] = []): ShellTemplate {
-  const candidates = listCandidates(source).filter(({ field, modifier }) => isPlaceholder(field, modifier, fields));
-  const unchanged = { text: source, variables: {}, notes: [] };
-  if (candidates.length === 0) return unchanged;
-  if (candidates.length > placeholdersMax)
+/** Returns the template for shell text. The text need not be valid. Unknown names in braces stay as they are. */
+export function compileShell(given: string, rules: PlaceholderRules = {}): ShellTemplate {
+  const all = findPlaceholders(given, rules, 'shell');
+  const unchanged = { text: given, groups: [[given]], variables: {}, notes: [] };
+  if (all.length === 0) return unchanged;
+  if (all.length > placeholdersMax)
     return { ...unchanged, fault: createFault(`the command has more than ${placeholdersMax} placeholders`) };
-  const { expanded, literals, evaluatesValues, error } = findShellUses(mark(source, candidates));
+  const [source, found] = rules.values === undefined ? [given, all] : leaveSingleQuotes(given, all);
+  const uses = findShellUses(mark(source, found));
   const variables: Record<string, Placeholder> = {};
-  const text = replace(source, candidates, ({ text, field, modifier, index }) => {
-    const use = expanded.get(toMarker(index));
-    if (use === undefined) return text;
-    const variable = addVariable(variables, {
-      ...namePlaceholder(field, modifier, fields),
-      use,
-      mayBeEvaluated: evaluatesValues,
-    });
-    // This form is one unchanged word outside of quotes, in double quotes, in a pattern and in a here-document.
-    return use === 'integer' ? `\${${variable}}` : `\${${variable}+"$${variable}"}`;
-  });
-  const quoted = findMarkers(literals);
-  const first = candidates.find(({ field, index }) => !fields.includes(field) && quoted.has(toMarker(index)));
+  const pieces = cutPieces(source, found, (one) => createSlot(source, one, uses, variables));
+  const groups = groupPieces(pieces, rules.values?.repeats === true);
+  const quoted = findMarkers(uses.literals);
+  const first = found.find(({ field, index }) => field === undefined && quoted.has(toMarker(index)));
   const notes = first === undefined ? [] : [formatNote(first.text, source.slice(0, first.index).split('\n').length)];
-  return { text, variables, notes, ...(error !== undefined && { fault: createFault(error) }) };
+  const fault = uses.error === undefined ? {} : { fault: createFault(uses.error) };
+  return { text: formatGroup(pieces), groups, variables, notes, ...fault };
+}
+
+/** Ends the single quotes before each placeholder, and begins them again after it. A field keeps its quotes, because `jq '{a}'` needs them. */
+function leaveSingleQuotes(source: string, found: readonly FoundPlaceholder[]): [string, FoundPlaceholder[]] {
+  const quotes = findShellUses(mark(source, found)).singleQuoted;
+  const openings = new Map(
+    quotes.flatMap((text) => [...findMarkers([text])].map((marker) => [marker, text.startsWith('$') ? "$'" : "'"])),
+  );
+  const moved: FoundPlaceholder[] = [];
+  let added = 0;
+  const pieces = cutPieces(source, found, (one) => {
+    const opening = one.field === undefined ? openings.get(toMarker(one.index)) : undefined;
+    moved.push({ ...one, index: one.index + added + Number(opening !== undefined) });
+    added += opening === undefined ? 0 : opening.length + 1;
+    return opening === undefined ? one.text : `'${one.text}${opening}`;
+  });
+  return [pieces.join(''), moved];
+}
+
+/** Returns the text of the placeholder if the shell would not expand a variable in its place. */
+function createSlot(
+  source: string,
+  { text, index, ...meaning }: FoundPlaceholder,
+  { expanded, quotings, scripts, evaluatesValues }: ReturnType<typeof findShellUses>,
+  variables: Record<string, Placeholder>,
+): Slot | string {
+  const marker = toMarker(index);
+  const [use, quoting = 'other'] = [expanded.get(marker), quotings.get(marker)];
+  if (use === undefined) return text;
+  const isInSequence = source.endsWith('..', index) || source.startsWith('..', index + text.length);
+  const placeholder = {
+    ...meaning,
+    use: use === 'text' && quoting === 'none' && isInSequence ? 'bound' : use,
+    mayBeEvaluated: evaluatesValues,
+  } as const;
+  // In `sh -c {}`, the item is meant as a command.
+  const isPart = (script: string): boolean => script.replaceAll(/['"]/g, '') !== `\${${marker}}`;
+  const isInScript = scripts.some((script) => script.includes(`{${marker}}`) && isPart(script));
+  return { placeholder, variable: addVariable(variables, placeholder), quoting, isInScript };
 }
 
 const toMarker = (position: number): string => `DAS_MARKER_${position}`;
@@ -107,23 +148,31 @@ const findMarkers = (texts: readonly string[]): Set<string> =>
   new Set(texts.flatMap((text) => text.match(markerPattern) ?? []));
 
 /** Replaces each candidate by a variable of its own. The parser then shows where the shell would expand it, and how. */
-const mark = (source: string, candidates: readonly Candidate[]): string =>
-  replace(source, candidates, ({ index }) => `\${${toMarker(index)}}`);
+const mark = (source: string, candidates: readonly Occurrence[]): string =>
+  cutPieces(source, candidates, ({ index }) => `\${${toMarker(index)}}`).join('');
 
-function replace(source: string, candidates: readonly Candidate[], toText: (candidate: Candidate) => string): string {
-  let [text, end] = ['', 0];
-  for (const candidate of candidates) {
-    text += source.slice(end, candidate.index) + toText(candidate);
-    end = candidate.index + candidate.text.length;
+type Occurrence = Pick<Candidate, 'text' | 'index'>;
+
+/** Returns the texts between the occurrences, and a piece for each of them. */
+function cutPieces<Found extends Occurrence, Piece>(
+  source: string,
+  found: readonly Found[],
+  toPiece: (one: Found) => Piece,
+): Array<string | Piece> {
+  const pieces: Array<string | Piece> = [];
+  let end = 0;
+  for (const one of found) {
+    pieces.push(source.slice(end, one.index), toPiece(one));
+    end = one.index + one.text.length;
   }
-  return text + source.slice(end);
+  return [...pieces, source.slice(end)];
 }
 
 /** Returns the name of the variable for a placeholder. Equal placeholders share one, because the size of the environment is limited. */
 function addVariable(variables: Record<string, Placeholder>, placeholder: Placeholder): string {
   const known = Object.entries(variables);
-  const equal = known.find(([, { name, use }]) => name === placeholder.name && use === placeholder.use);
-  const variable = equal?.[0] ?? `DAS_VALUE_${known.length}`;
+  const equal = known.find(([, other]) => JSON.stringify(other) === JSON.stringify(placeholder));
+  const variable = equal?.[0] ?? `DAS_V${known.length}`;
   variables[variable] = placeholder;
   return variable;
 }

@@ -2,13 +2,21 @@
 import { type Command, type SyntaxNode, forEachChild, parse } from 'unbash';
 import { type Placeholder, printsArguments } from './placeholders.js';
 
+/** The quotes around an expansion. `other` stands for backticks, here-documents and `${…}`, which have their own rules. */
+export type Quoting = 'none' | 'double' | 'other';
+
 export interface ShellUses {
   /** The variables that the shell expands in the form `${NAME}`, each with the use of its last expansion. */
   readonly expanded: ReadonlyMap<string, Placeholder['use']>;
+  readonly quotings: ReadonlyMap<string, Quoting>;
   /** Those of the expanded variables that are inside another `${…}`. */
   readonly nested: ReadonlySet<string>;
   /** The texts that the shell takes literally, for example in single quotes. Comments are omitted. */
   readonly literals: readonly string[];
+  /** The texts in single quotes, with these quotes. */
+  readonly singleQuoted: readonly string[];
+  /** The texts that a second shell runs, as after `eval` or `sh -c`. */
+  readonly scripts: readonly string[];
   /** True if the shell evaluates the value of a variable or the output of a command. Both can come from an item. */
   readonly evaluatesValues: boolean;
   /** The first syntax error. If there is one, the other fields are not reliable. */
@@ -28,8 +36,9 @@ export function findShellUses(text: string): ShellUses {
   const literals: string[] = [];
   const marked = new Map<SyntaxNode, Placeholder['use']>();
   let error: string | undefined;
+  const root = parse(text);
   // The loop also visits the entries that it appends. Recursion would overflow the stack for a long expression.
-  const queue: Array<readonly [SyntaxNode, isEvaluated: boolean, isNested: boolean]> = [[parse(text), false, false]];
+  const queue: Array<readonly [SyntaxNode, isEvaluated: boolean, isNested: boolean]> = [[root, false, false]];
   for (const [node, inherited, isNested] of queue) {
     // A command inside arithmetic has ordinary words again: $(( $(wc -l < {}) + 1 )).
     const isEvaluated = node.type !== 'Script' && (inherited || marked.get(node) === 'integer');
@@ -46,7 +55,39 @@ export function findShellUses(text: string): ShellUses {
   const evaluatesValues = queue.some(
     ([node, inherited]) => (inherited || marked.get(node) === 'integer') && isVariable(node),
   );
-  return { expanded, nested, literals, evaluatesValues, error };
+  const scripts = queue.flatMap(([node]) => (node.type === 'Command' ? listScripts(node) : []));
+  const singleQuoted = queue.flatMap(([node]) =>
+    node.type === 'SingleQuoted' || node.type === 'AnsiCQuoted' ? node.text : [],
+  );
+  return { expanded, quotings: findQuotings(root), nested, literals, singleQuoted, scripts, evaluatesValues, error };
+}
+
+function findQuotings(root: SyntaxNode): Map<string, Quoting> {
+  const quotings = new Map<string, Quoting>();
+  const queue: Array<readonly [SyntaxNode, Quoting]> = [[root, 'none']];
+  for (const [node, around] of queue) {
+    if (node.type === 'ParameterExpansion') quotings.set(node.parameter, around);
+    const inside = around === 'other' ? around : (findQuoting(node) ?? around);
+    forEachChild(node, (child) => queue.push([child, inside]));
+  }
+  return quotings;
+}
+
+/** Returns the quoting that a node begins. */
+function findQuoting(node: SyntaxNode): Quoting | undefined {
+  if (node.type === 'CommandExpansion') return node.text.startsWith('$(') ? 'none' : 'other';
+  if (node.type === 'DoubleQuoted') return 'double';
+  return ['ParameterExpansion', 'HereDoc', 'LocaleString'].includes(node.type) ? 'other' : undefined;
+}
+
+/** The result only leads to a warning, so the names of the usual programs suffice. */
+function listScripts({ name, args }: Command): string[] {
+  const words = [name?.text ?? '', ...args.map(({ text }) => text)];
+  const joined = words.findIndex((word) => /^(?:eval|ssh|trap)$/.test(word));
+  if (joined >= 0) return [words.slice(joined + 1).join(' ')];
+  const shell = words.findIndex((word) => /(?:^|\/)(?:ba|da|k|z)?sh$/.test(word));
+  const flag = words.findIndex((word, at) => shell >= 0 && at > shell && /^-[abd-z]*c[a-z]*$/.test(word));
+  return flag < 0 ? [] : words.slice(flag + 1, flag + 2);
 }
 
 /** Returns whether a node is more than a fixed number or an operator. */

@@ -1,4 +1,5 @@
-import type { FieldUse } from '@das/contracts';
+import { type FieldUse, runsItems } from '@das/contracts';
+import { formatGroup } from '../command/groups.js';
 import { type WordTemplate, parseWords } from '../command/placeholders.js';
 import { type ShellTemplate, compileShell, findShellFields, hasShellSyntax } from '../command/shell-template.js';
 import type { ScriptFailure } from '../core/failures.js';
@@ -8,6 +9,9 @@ import { FramedWorker } from '../protocol/framed-worker.js';
 /** A command with parsed placeholders. In the worker, python/das_worker/program.py reads it. */
 interface Template extends Pick<ShellTemplate, 'text' | 'variables' | 'fault'> {
   readonly words: readonly WordTemplate[];
+  /** The text in parts, which the worker repeats for the values of an item. */
+  readonly groups?: readonly string[];
+  readonly runsItems?: boolean;
 }
 
 /** A worker for Python scripts and commands. It gets commands with parsed placeholders, so it needs no parser for shell text. */
@@ -28,7 +32,7 @@ export class PythonWorker extends FramedWorker {
 
   async #inspectShell(code: ScriptText, fieldUses: readonly FieldUse[], folder?: string): Promise<Inspection> {
     const fields = fieldUses.flatMap(({ name, kind }) => (kind === 'required' ? [name] : []));
-    const { text, notes, fault } = compileShell(code.text, fields);
+    const { text, notes, fault } = compileShell(code.text, { fields });
     const inspection = await super.inspect({ ...code, text }, folder);
     // The message of the shell has priority, because it names the line.
     if (inspection.fault === undefined) return fault === undefined ? { ...inspection, notes, fieldUses } : { fault };
@@ -46,10 +50,13 @@ export class PythonWorker extends FramedWorker {
 
 function createTemplate(
   { text, fields = [] }: ScriptJob,
-  { run, words, once }: NonNullable<ScriptJob['command']>,
+  { run, words, once, values }: NonNullable<ScriptJob['command']>,
 ): Template {
   // A command that runs once has no items, so {} has no special meaning in it.
   if (once === true) return { text, variables: {}, words: words.map((word) => [word]) };
-  if (run === 'shell') return { ...compileShell(text, fields), words: [] };
-  return { text, variables: {}, words: parseWords(words, run === 'words' ? words[0] : undefined, fields) };
+  const rules = { fields, values };
+  if (run !== 'shell')
+    return { text, variables: {}, words: parseWords(words, run === 'words' ? words[0] : undefined, rules) };
+  const { groups, ...template } = compileShell(text, rules);
+  return { ...template, groups: groups.map(formatGroup), words: [], runsItems: runsItems(text, values) };
 }

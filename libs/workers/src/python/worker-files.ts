@@ -38,6 +38,7 @@ const modules = [
   'steps',
   'splitting',
   'plain_command',
+  'item_values',
   'program',
   'piping',
   'stderr',

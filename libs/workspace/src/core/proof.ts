@@ -8,7 +8,7 @@ export interface ProvenCode {
   readonly filename: string;
   /** The digest under which the cluster stores the text or the bundle. */
   readonly digest: string;
-  readonly command?: Pick<CommandSpec, 'run' | 'words' | 'once' | 'stdin'> | undefined;
+  readonly command?: Pick<CommandSpec, 'run' | 'words' | 'once' | 'stdin' | 'values'> | undefined;
 }
 
 /** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
@@ -89,9 +89,16 @@ export function findForgery(note: JobNote, job: ProvenJob): 'ID' | 'code' | 'par
 /** Returns a text that is equal for codes that run the same. A program runs from its own file, so its stored text does not count. */
 export function describeCode({ language, filename, digest, command }: ProvenCode): string {
   if (command === undefined) return JSON.stringify([language, filename, digest]);
-  const { run, words, once = false, stdin } = command;
-  return JSON.stringify([language, run, { shell: digest, file: filename, words: '' }[run], words, once, stdin]);
+  const { run, words, once = false, stdin, values } = command;
+  const program = { shell: digest, file: filename, words: '' }[run];
+  return JSON.stringify([language, run, program, words, once, stdin, values && listRules(values)]);
 }
+
+/** The order of the keys of an object can change on its way through the cluster. */
+const listRules = ({ spellings = [], ...rest }: NonNullable<CommandSpec['values']>): unknown[] => [
+  spellings.map(({ name, text }) => [name, text]),
+  JSON.stringify(rest, Object.keys(rest).toSorted()),
+];
 
 function parseParams(text: string): JobNote['params'] | undefined {
   return tryOr(() => ({ ...(JSON.parse(text) as object) }), undefined);

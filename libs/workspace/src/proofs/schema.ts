@@ -8,7 +8,7 @@ import type { Snapshot } from '../core/resume.js';
 const path = z.string().startsWith('/');
 const inode = z.object({ device: z.string(), inode: z.string() });
 const limit = z.number().min(0).nullable();
-const { run, words, once, stdin } = commandSchema.shape;
+const { run, words, once, stdin, values } = commandSchema.shape;
 
 /** Parsing a proof with this schema removes its key and its variables. */
 export const jobNoteSchema = z.object({
@@ -21,7 +21,7 @@ export const jobNoteSchema = z.object({
     language: languageSchema,
     filename: z.string(),
     digest: z.string(),
-    command: z.object({ run, words, once, stdin }).optional(),
+    command: z.object({ run, words, once, stdin, values }).optional(),
   }),
   params: z.record(z.string(), z.unknown()),
   resumable: z.object({ variables: z.string(), submittedAt: z.number(), shellText: z.string().optional() }).optional(),

@@ -1,7 +1,6 @@
-import { formatListItems, splitLists } from './lists.js';
+import { combineLists, formatScriptItems, splitLists } from './lists.js';
 import { markCommand } from './mark-command.js';
-import { hasPlaceholder, placeItemsInShell, placeItemsInWords } from './placeholders.js';
-import { previewCommand } from './preview.js';
+import { findMissingPosition, isPlain, placeItemsInShell, placeItemsInWords, quoteWords } from './placeholders.js';
 import type { Arity } from './read-flag.js';
 
 /** Splits a line into words. `_` stands for a space inside a word. */
@@ -53,7 +52,13 @@ describe('the flags of das run', () => {
     ['run --jl=a=b --RES -x --line-buf gzip', 'run -- gzip', { joblog: 'a=b', resultsDir: '-x', lineBuffer: true }],
     ['run --tagstring x --tag gzip', 'run -- gzip', { tagString: 'x' }],
     ['run f.py --bar --json ::: a', 'run f.py --json -- ::: a', { bar: true }],
-    ['run ./f.py --bar -v {}', 'run -- ./f.py --bar -v {}', {}],
+    ['run ./f.py --bar -v', 'run -- ./f.py --bar -v', {}],
+    ['run -l gzip', 'run -- gzip', { itemOptions: { lineCount: 1 } }],
+    [
+      'run -q0l 2 -I{} gzip',
+      'run -- gzip',
+      { itemOptions: { quotes: true, delimiter: '\0', lineCount: 2, spellings: [] } },
+    ],
   ])('include the habits of GNU parallel: %s', (line, args, options) =>
     expect(read(line)).toEqual({ args: split(args), options }),
   );
@@ -64,6 +69,9 @@ describe('the flags of das run', () => {
     ['run f.py ::: a -o x', '-o must come before'],
     ['run rm ::: a --dryrun', '--dryrun must come before'],
     ['run --plus -kS host --tmux gzip', 'does not have --plus, -S and --tmux of GNU parallel'],
+    ['run -n x gzip', '"x" is not valid'],
+    ['run --trim x gzip', '"x" is not valid'],
+    ['run --wd ... gzip', '"..." is not valid'],
     ['run --joblog', '--joblog needs a value'],
     ['run --bar=1 gzip', '--bar takes no value'],
     ...['--files', '--files -k', '-o', '--limit io_9'].map((flag) => [`run ${flag} gzip ::: a`, 'of GNU parallel']),
@@ -71,92 +79,76 @@ describe('the flags of das run', () => {
 });
 
 describe('the lists after :::', () => {
-  const listItems = (line: string, isCommand: boolean): string =>
-    [...formatListItems(splitLists(split(line)).lists ?? [], isCommand)].join(' ');
+  const toLists = (line: string) =>
+    (splitLists(split(line)).lists ?? []).map((list) => ({ ...list, lines: 'words' in list ? list.words : [] }));
 
-  it('are separate from the command', () => {
-    expect(splitLists(split('a b ::: c ::: d e'))).toEqual({ words: ['a', 'b'], lists: [['c'], ['d', 'e']] });
+  it('are separate from the command, and follow the files of -a', () => {
+    expect(splitLists(split('a b ::: c ::::+ d e'), { argFiles: ['f'] })).toEqual({
+      words: ['a', 'b'],
+      lists: [
+        { file: 'f', isLinked: false },
+        { words: ['c'], isLinked: false },
+        { file: 'd', isLinked: true },
+        { file: 'e', isLinked: true },
+      ],
+    });
     expect(splitLists(['a']).lists).toBeUndefined();
   });
 
   it.each([
-    ['::: 1 2', '"1" "2"', '1 2'],
-    ['::: 1 1.10', '"1" "1.10"', '"1" "1.10"'],
-    ['::: a ::: 1 -2.5', '{"1":"a","2":"1"} {"1":"a","2":"-2.5"}', '["a",1] ["a",-2.5]'],
-    ['::: a :::', '', ''],
-  ])('%s are %s for a command, and %s for a script', (line, ofCommand, ofScript) =>
-    expect([listItems(line, true), listItems(line, false)]).toEqual([ofCommand, ofScript]),
-  );
+    ['::: 1 2', '1 2'],
+    ['::: 1 1.10', '"1" "1.10"'],
+    ['::: a ::: 1 -2.5', '["a",1] ["a",-2.5]'],
+    ['::: a b :::+ 1 2 3', '["a",1] ["b",2]'],
+    [':::', ''],
+  ])('%s are %s for a script', (line, items) => expect([...formatScriptItems(toLists(line))].join(' ')).toBe(items));
 
-  it.each([
-    ['a :::: b', 'has no ::::'],
-    ['a ::: b :::+ c', 'has no :::+'],
-    ['a ::: \uFFFD', 'not UTF-8'],
-    [`a${' ::: 0 1'.repeat(24)}`, '16,777,216 combinations'],
-  ])('are refused: %s', (line, reason) => expect(() => splitLists(split(line))).toThrow(reason));
+  it('have a limited number of combinations', () =>
+    expect(() => combineLists(toLists(`a${' ::: 0 1'.repeat(24)}`))).toThrow('16,777,216 combinations'));
 });
 
-describe('the placeholders of a command', () => {
-  it.each([
-    ['gzip -k\n', 1, 'gzip -k {}'],
-    ['echo', 2, 'echo {1} {2}'],
-    ['echo {#}', 1, 'echo {#}'],
-    ['echo {1/.} "{-1}"', 0, 'echo {/.} "{}"'],
-    ['echo x{.}y {-2//}', 2, 'echo x{1.} {2.}y {1//}'],
-    ['echo {price (EUR)} {2024}', 0, 'echo {price (EUR)} {2024}'],
-    [String.raw`echo {a,b} {1..3} {/a,/b} \{} '{print}' 'x{3}' a#b \;`, 0, undefined],
-    ['echo ${1} ${#} "it\'s" # {}\necho', 1, undefined],
-  ])('in %j with %i lists', (text, lists, placed = `${text} {}`) =>
-    expect(placeItemsInShell(text, { lists })).toBe(placed),
-  );
-
-  it.each(['', ' ', 'A=1', 'cd x; A="a b" B=2', 'rm \\\n', "cat <<'END'\na\nEND\n"])('are not appended to %j', (text) =>
-    expect(() => placeItemsInShell(text, { lists: 1 })).toThrow('cannot be appended'),
-  );
-
-  it.each(['A=1 dd b=2', "awk 'a;b=1'", 'echo $(a; b=1)', "# it's\nwc <", 'echo \\\\', 'cat <<END\nEND\nwc'])(
-    'are appended to %j',
-    (text) => expect(placeItemsInShell(text, { lists: 1 })).toBe(`${text} {}`),
-  );
-
-  it('become one argument for each list', () => {
-    expect(placeItemsInWords(['-o', 'x{}y'], { lists: 2 })).toEqual(['-o', 'x{1}', '{2}y']);
-    expect(placeItemsInWords(['-o'], { lists: 2 })).toEqual(['-o', '{1}', '{2}']);
-  });
-
-  it('are not needed if the items go to standard input', () => {
-    expect(placeItemsInShell('cat', { lists: 0, stdinFlag: '--line-by-line' })).toBe('cat');
-    expect(placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--per-item' })).toBe('cat {}');
-    expect(() => placeItemsInShell('cat {}', { lists: 0, stdinFlag: '--line-by-line' })).toThrow('cannot use {}');
-  });
-
-  it('name only lists that exist', () => expect(() => placeItemsInShell('echo {2}', { lists: 0 })).toThrow('one list'));
-
-  it('are found outside of quotes', () => expect(['a {.}', "a '{}' {b,c}"].map(hasPlaceholder)).toEqual([true, false]));
+describe('the item', () => {
+  const one = { values: { count: 1 } };
 
   it.each([
-    ...['{%}', '{..}', '{/..}', '{+/}', '{##}', '{0#}', '{:-x}', '{%.gz}', '{/a/b}', '{1#}'].map((text) => [
-      text,
-      `has no placeholder ${text}`,
-    ]),
-    ['{= s/a/b/ =}', 'no Perl'],
-    ['{3}', 'uses {3}, but'],
-    ['{0}', 'uses {0}, but'],
-    ["'{.}.jpg'", 'single quotes'],
-    ["'{#}'", 'single quotes'],
-    ['a;', 'cannot be appended'],
-    ['a | ', 'cannot be appended'],
-    ['a # b', 'cannot be appended'],
-  ])('are refused: echo %s', (text, reason) =>
-    expect(() => placeItemsInShell(`echo ${text}`, { lists: 2 })).toThrow(reason),
+    'A=1 dd b=2',
+    "awk 'a;b=1'",
+    'awk "END{print NR}"',
+    'curl -w "%{http_code}"',
+    'echo $(a; b=1)',
+    String.raw`echo {a,b} {1..3} {..} \{} x{3} a#b \;`,
+    'echo ${1} ${#}',
+    "# it's\nwc <",
+    'echo \\\\',
+    'cat <<END\nEND\nwc',
+  ])('is appended to %j', (text) => expect(placeItemsInShell(text, one)).toBe(`${text} {}`));
+
+  it.each(['echo {#}', "echo '{-1/.}'", 'echo {price (EUR).}'])('is not appended to %j', (text) =>
+    expect(placeItemsInShell(text, { ...one, fields: ['price (EUR)'] })).toBe(text),
   );
+
+  it.each(['', ' ', 'A=1', 'cd x; A="a b" B=2', 'rm \\\n', "cat <<'END'\na\nEND\n", 'a;', 'a | ', 'a # b'])(
+    'cannot be appended to %j',
+    (text) => expect(() => placeItemsInShell(text, one)).toThrow('cannot be appended'),
+  );
+
+  it('is appended to the arguments of a program', () =>
+    expect([['-o'], ['x{}']].map((words) => placeItemsInWords(words, one))).toEqual([['-o', '{}'], ['x{}']]));
+
+  it('is not appended if it goes to standard input', () => {
+    expect(placeItemsInShell('cat', { ...one, stdinFlag: '--line-by-line' })).toBe('cat');
+    expect(placeItemsInShell('cat {}', { ...one, stdinFlag: '--per-item' })).toBe('cat {}');
+    expect(() => placeItemsInShell('cat {}', { ...one, stdinFlag: '--line-by-line' })).toThrow('cannot use {}');
+  });
+
+  it('is not changed by Perl', () => expect(() => placeItemsInShell('echo {= s/a/b/ =}', one)).toThrow('no Perl'));
+
+  it('lacks the positions after its last value', () =>
+    expect(findMissingPosition('echo ${4} {2} {3.}', { values: { count: 2 } })).toBe('{3.}'));
+
+  it('stays outside of the quotes of -q', () =>
+    expect(quoteWords(['a b{.}c', '', '{}', '$x'], one)).toBe("'a b'{.}c '' {} '$x'"));
+
+  it('needs a shell next to a brace expansion', () =>
+    expect(['{1}.{#}', '{1..{}}', '{a,b}'].map(isPlain)).toEqual([true, false, false]));
 });
-
-it.each([
-  ["cp {} {//}/{/.}-{#} '{}'", '"d/a b.c"', "cp 'd/a b.c' d/'a b'-7 '{}'"],
-  ['echo {//} {.} {/}', '"/.rc"', 'echo / / .rc'],
-  ['echo {a//} {b} {c} {d}', '{"a":"x","b":1.50,"c":null}', "echo . 1.50 '' {d}"],
-  [['tool', 'x{}'], '"a b"', "tool 'xa b'"],
-  ['wc', '3', 'echo 3 | wc'],
-  ['cd a; wc', '3', 'echo 3 | (cd a; wc)'],
-])('a preview shows %j for the item %s', (command, item, text) => expect(previewCommand(command, item, 7)).toBe(text));

@@ -1,66 +1,82 @@
-/* The lists of items after `:::`. */
+/* The lists of items after `:::` and `::::`. */
 import { changesAsNumber } from '@das/input';
 import { formatNumber } from '../format.js';
+import type { ItemOptions } from '../habits/item-options.js';
 import { UsageError } from '../parse.js';
 
-export type Lists = readonly (readonly string[])[];
+/** A list in the command line: its words, or the file with its lines. `-` is standard input. */
+export type TypedList = { readonly isLinked: boolean } & (
+  | { readonly words: readonly string[] }
+  | { readonly file: string }
+);
+
+export interface List {
+  readonly lines: readonly string[];
+  /** True if the list is paired with the one before it, as after `:::+`. */
+  readonly isLinked: boolean;
+}
 
 /** Maximum number of combinations, as for `--grid`. */
-const itemsMax = 10_000_000;
+export const itemsMax = 10_000_000;
 
 /** Returns whether GNU parallel would begin a list at this word. */
 export const isSeparator = (word: string): boolean => /^::::?\+?$/.test(word);
 
-/** Separates a command or a script from its lists. `lists` is undefined without `:::`. @throws UsageError. */
-export function splitLists(typed: readonly string[]): { words: string[]; lists: Lists | undefined } {
-  const groups: string[][] = [[]];
-  for (const word of typed) {
-    checkWord(word, groups.length > 1);
-    if (word === ':::') groups.push([]);
-    else groups.at(-1)?.push(word);
-  }
-  const [words = [], ...lists] = groups;
-  const count = lists.reduce((product, { length }) => product * length, 1);
-  if (count > itemsMax)
-    throw new UsageError(`the lists have ${formatNumber(count)} combinations`, {
-      field: ':::',
-      expected: `at most ${formatNumber(itemsMax)}`,
-    });
-  return { words, lists: lists.length === 0 ? undefined : lists };
+/** Separates a command or a script from its lists. The files of `-a` come first. `lists` is undefined if there are none. */
+export function splitLists(
+  typed: readonly string[],
+  { argFiles = [], listSeparator = ':::', fileSeparator = '::::' }: ItemOptions = {},
+): { words: readonly string[]; lists: readonly TypedList[] | undefined } {
+  const separators = [listSeparator, fileSeparator].flatMap((word) => [word, `${word}+`]);
+  const starts = typed.flatMap((word, at) => (separators.includes(word) ? at : []));
+  const given = starts.flatMap((start, at): TypedList[] => {
+    const [separator = '', ...words] = typed.slice(start, starts[at + 1]);
+    const kind = separators.indexOf(separator);
+    const isLinked = kind % 2 === 1;
+    return kind < 2 ? [{ words, isLinked }] : words.map((file) => ({ file, isLinked }));
+  });
+  const lists = [...argFiles.map((file) => ({ file, isLinked: false })), ...given];
+  return { words: typed.slice(0, starts[0]), lists: lists.length + starts.length === 0 ? undefined : lists };
 }
 
-function checkWord(word: string, isItem: boolean): void {
-  if (isSeparator(word) && word !== ':::')
-    throw new UsageError(`das run has no ${word}`, {
-      hint: word.endsWith('+')
-        ? 'write the pairs as rows below the line a,b, and use them: das run --input pairs.csv echo {a} {b}'
-        : 'put --input FILE before the command; for several lists without spaces, write ::: $(cat FILE)',
-    });
-  // Node.js has replaced the bytes already, so the item would name another file.
-  if (isItem && word.includes('\uFFFD'))
-    throw new UsageError(`the item ${JSON.stringify(word)} is not UTF-8`, {
-      field: ':::',
-      hint: 'for files with such names, write: das run --files FILE… -- COMMAND',
-    });
+/**
+ * Returns one row for each combination of the lists. The last list changes fastest. As in GNU parallel, an empty list among others has one
+ * empty line. With `links`, all lists are paired, and the shorter ones begin again.
+ * @throws UsageError if there are too many combinations.
+ */
+export function combineLists(lists: readonly List[], links = false): Iterable<readonly string[]> {
+  if (lists.every(({ lines }) => lines.length === 0)) return [];
+  const axes: Array<Array<List['lines']>> = [];
+  for (const { lines, isLinked } of lists) {
+    if (axes.length === 0 || !(links || isLinked)) axes.push([]);
+    axes.at(-1)?.push(lines.length === 0 ? [''] : lines);
+  }
+  const sized = axes.map((axis) => ({ axis, size: Math[links ? 'max' : 'min'](...axis.map(({ length }) => length)) }));
+  const count = sized.reduce((product, { size }) => product * size, 1);
+  if (count <= itemsMax) return combine(sized);
+  throw new UsageError(`the lists have ${formatNumber(count)} combinations`, {
+    field: ':::',
+    expected: `at most ${formatNumber(itemsMax)}`,
+  });
+}
+
+function* combine(
+  [first, ...rest]: ReadonlyArray<{ readonly axis: ReadonlyArray<List['lines']>; readonly size: number }>,
+  before: readonly string[] = [],
+): Generator<readonly string[], void> {
+  if (first === undefined) yield before;
+  else
+    for (let at = 0; at < first.size; at += 1)
+      yield* combine(rest, [...before, ...first.axis.map((lines) => lines[at % lines.length] ?? '')]);
 }
 
 const isNumber = (text: string): boolean => /^-?(0|[1-9]\d*)(\.\d+)?$/.test(text) && !changesAsNumber(text);
 
-/**
- * Yields the JSON text of each item. The last list changes fastest. A command gets texts, and finds a combination in the fields `1`, `2`, ….
- * A script gets a combination as an array, and numbers if a whole list consists of numbers.
- */
-export function* formatListItems(lists: Lists, isCommand: boolean): Generator<string, void> {
-  const values = lists.map((list) =>
-    !isCommand && list.every(isNumber) ? list : list.map((text) => JSON.stringify(text)),
-  );
-  for (const row of combine(values)) {
-    if (lists.length === 1) yield row.join();
-    else yield isCommand ? `{${row.map((value, at) => `"${at + 1}":${value}`).join()}}` : `[${row.join()}]`;
+/** Yields the JSON text of each item of a script. A combination is an array, and a list that consists of numbers gives numbers. */
+export function* formatScriptItems(lists: readonly List[], links?: boolean): Generator<string, void> {
+  const areNumbers = lists.map(({ lines }) => lines.length > 0 && lines.every(isNumber));
+  for (const row of combineLists(lists, links)) {
+    const values = row.map((text, at) => (areNumbers[at] === true ? text : JSON.stringify(text))).join();
+    yield lists.length === 1 ? values : `[${values}]`;
   }
-}
-
-function* combine([list, ...rest]: Lists, before: readonly string[] = []): Generator<readonly string[], void> {
-  if (list === undefined) yield before;
-  else for (const value of list) yield* combine(rest, [...before, value]);
 }

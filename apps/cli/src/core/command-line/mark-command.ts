@@ -55,19 +55,21 @@ function readFlags(before: Reading, vocabulary: Vocabulary, isEnd?: (rest: reado
 
 /** Flags may follow a script. */
 function readAfterScript(first: Reading, vocabulary: Vocabulary): Reading {
-  // With a placeholder among its arguments, `./fit.py -n {}` is a program although it is named like a script.
-  const isProgram = ([next = '', ...more]: readonly string[]): boolean =>
-    vocabulary.isProgramFile(first.rest[0] ?? '') &&
-    (isFlag(next) ? !vocabulary.flags.has(toFlag(next)) && [next, ...more].some(namesItem) : namesItem(next));
+  // With a placeholder or with flags of its own, `./fit.py -n {}` is a program although it is named like a script.
+  const isProgram = ([next = '']: readonly string[]): boolean =>
+    vocabulary.isProgramFile(first.rest[0] ?? '') && (isFlag(next) ? isForeign(next, vocabulary) : namesItem(next));
   for (let reading = first; ;) {
     const [next = '--', ...rest] = reading.rest;
     if (isSeparator(next)) return mark(reading, vocabulary);
-    if (next !== '--' && isProgram(reading.rest)) return mark(first, vocabulary);
+    if (isProgram(reading.rest)) return mark(first, vocabulary);
     // The parser reports an unknown flag.
     if (isFlag(next)) return reading;
     reading = readFlags({ ...reading, own: [...reading.own, next], rest }, vocabulary, isProgram);
   }
 }
+
+const isForeign = (flag: string, { flags }: Vocabulary): boolean =>
+  !['--', '--help'].includes(flag) && !flags.has(toFlag(flag));
 
 /** Inserts `--`. A flag that was typed too late must not run a job, least of all `--dry-run`. */
 function mark({ rest, ...read }: Reading, vocabulary: Vocabulary): Reading {

@@ -1,7 +1,9 @@
 /* A habit is an option of GNU parallel. The table in `habits.ts` says what each one means for `das run` (ADR 98). */
+import type { ItemOptions } from './item-options.js';
 
 /** The options that only habits set. They arrive in the options of `das run`, and their values are as the person typed them. */
 export interface HabitOptions {
+  readonly itemOptions?: ItemOptions | undefined;
   /** Text with placeholders that precedes each line of output. */
   readonly tagString?: string;
   readonly verbose?: boolean;

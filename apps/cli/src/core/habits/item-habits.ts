@@ -1,16 +1,234 @@
-import type { Habit } from './habit.js';
+import { formatShellWords } from '../format.js';
+import { createValueError, parseInteger } from '../parse.js';
+import type { AcceptedHabit, Habit } from './habit.js';
+import { type ItemOptions, parseAmount, unescapeText } from './item-options.js';
 
-/** The habits that say what the items are, and how a command gets them. */
-export const itemHabits: readonly Habit[] = [
+/** Returns the translation that adds options to those of the earlier habits. */
+const add =
+  (toOptions: (value: string, before: ItemOptions) => ItemOptions): AcceptedHabit['translate'] =>
+  (value, { itemOptions = {} }) => ({ itemOptions: { ...itemOptions, ...toOptions(value, itemOptions) } });
+
+function checkValue(value: string, pattern: RegExp, flag: string, expected: string): string {
+  if (pattern.test(value)) return value;
+  throw createValueError(value, 'valid', flag, expected);
+}
+
+const checkFilled = (value: string, flag: string): string => checkValue(value, /./s, flag, 'at least one character');
+
+/** Returns the habit that gives a placeholder another text. `name` is the text between its braces. */
+const respell = (names: string, name: string, value = 'TEXT'): Habit => ({
+  names,
+  value,
+  meaning: 'The text takes the place of a placeholder. `-I` replaces `{}`.',
+  translate: add((text, { spellings = [] }) => ({
+    spellings: [
+      ...spellings.filter((one) => one.name !== name),
+      ...(text === '' || text === `{${name}}` ? [] : [{ name, text }]),
+    ],
+  })),
+});
+
+const sources: readonly Habit[] = [
   {
-    names: '--colsep --col-sep -C',
+    names: '-a --arg-file',
+    value: 'FILE',
+    meaning: 'The lines of the file are a list, as after `::::`.',
+    translate: add((file, { argFiles = [] }) => ({ argFiles: [...argFiles, file] })),
+  },
+  {
+    names: '--link --xapply',
+    meaning: 'The lists are paired instead of combined. A shorter list begins again.',
+    translate: add(() => ({ links: true })),
+  },
+  { names: '-0 --null', meaning: 'NUL ends each item.', translate: add(() => ({ delimiter: '\0' })) },
+  {
+    names: '-d --delimiter',
+    value: 'TEXT',
+    meaning: 'The text ends each item.',
+    translate: add((text) => ({ delimiter: unescapeText(checkFilled(text, '--delimiter')) })),
+  },
+  {
+    names: '--colsep -C',
     value: 'REGEXP',
-    meaning: 'Each line is divided into `{1}`, `{2}` and so on.',
+    meaning: 'Each line is divided into `{1}`, `{2}` and so on. With `--input`, the value is one character.',
     translate: (value) => ({ flags: [`--colsep=${value}`] }),
   },
-  { names: '-a --arg-file', value: 'FILE', hint: 'give the file with --input FILE' },
-  { names: '-0 --null', hint: 'write one item in each line' },
-  { names: '-d --delimiter', value: 'TEXT', hint: 'for the fields of a table, use --colsep' },
-  { names: '-q --quote', hint: 'write: das run --command -- PROGRAM ARGUMENT… ::: ITEM…' },
-  { names: '--pipe', hint: 'if the command prints one line for each line, as tr does, use --line-by-line' },
+  {
+    names: '--header',
+    value: ':',
+    isMeant: ({ text = '' }) => /^(?::|[1-9]\d{0,5})$/.test(text),
+    meaning: 'The first line of each list names its values. With `--pipe`, it begins each block.',
+    translate: (value, before) => ({
+      ...add(() => ({ headerLines: Number(value) || 1 }))(value, before),
+      flags: ['--header=on'],
+    }),
+  },
+  {
+    names: '--skip-first-line',
+    meaning: 'The first line is no item.',
+    translate: add(() => ({ skipsFirstLine: true })),
+  },
+  {
+    names: '-r --no-run-if-empty',
+    meaning: 'Blank lines are no items.',
+    translate: add(() => ({ skipsBlankLines: true })),
+  },
+  { names: '-E', value: 'TEXT', meaning: 'This line ends a list.', translate: add((endLine) => ({ endLine })) },
+  { names: '-e --eof', value: '[TEXT]', meaning: 'This line ends a list.', translate: add((endLine) => ({ endLine })) },
+  {
+    names: '--trim',
+    value: 'SIDES',
+    meaning: 'Values lose the spaces on the sides `l`, `r` or `lr`.',
+    translate: add((sides) => ({ trim: checkValue(sides, /^(?:[nlr]|lr|rl)$/, '--trim', 'n, l, r or lr') })),
+  },
+  {
+    names: '--arg-sep',
+    value: 'WORD',
+    meaning: 'The word takes the place of `:::`.',
+    translate: add((listSeparator) => ({ listSeparator })),
+  },
+  {
+    names: '--arg-file-sep',
+    value: 'WORD',
+    meaning: 'The word takes the place of `::::`.',
+    translate: add((fileSeparator) => ({ fileSeparator })),
+  },
 ];
+
+const linesMeaning = 'Like `-N`, but a line that ends with a space continues in the next one.';
+
+const groups: readonly Habit[] = [
+  {
+    names: '-n --max-args',
+    value: 'N',
+    meaning: 'A command gets N lines.',
+    translate: add((count) => ({ groupSize: parseAmount(count, '-n', 0) })),
+  },
+  {
+    names: '-N --max-replace-args',
+    value: 'N',
+    meaning: 'Like `-n`, and the word around `{}` is repeated for each line. With `--pipe`, a block has N records.',
+    translate: add((count) => ({ groupSize: parseAmount(count, '-N', 0), repeats: true })),
+  },
+  {
+    names: '-L',
+    value: 'N',
+    meaning: linesMeaning,
+    translate: add((count, { grouping }) => ({
+      lineCount: parseAmount(count, '-L', 1),
+      ...(grouping === undefined && { repeats: true }),
+    })),
+  },
+  {
+    names: '-l --max-lines',
+    value: '[N]',
+    meaning: linesMeaning.replace('-N', '-n'),
+    translate: add((count) => ({ lineCount: parseAmount(count || '1', '-l', 0) || 1 })),
+  },
+  {
+    names: '--xargs',
+    meaning: 'A command gets as many lines as fit, which are fewer than in GNU parallel.',
+    translate: add((_, { grouping = 'fill' }) => ({ grouping })),
+  },
+  {
+    names: '-m',
+    meaning: 'Like `--xargs`, but the lines are divided among `-j N` commands, or one for each core of this machine.',
+    translate: add(() => ({ grouping: 'spread' })),
+  },
+  {
+    names: '-X',
+    meaning: 'Like `-m`, and the word around `{}` is repeated for each line.',
+    translate: add(() => ({ grouping: 'spread', repeats: true })),
+  },
+];
+
+const blocks: readonly Habit[] = [
+  {
+    names: '--pipe --spreadstdin',
+    meaning: 'Standard input is cut into blocks of whole lines. Each is the standard input of one command.',
+    translate: add((_, { blocks = 'input' }) => ({ blocks })),
+  },
+  {
+    names: '--pipe-part',
+    meaning: 'Like `--pipe`, for the files of `-a`.',
+    translate: add((_, { blocks = 'input' }) => ({ blocks, isPipePart: true })),
+  },
+  {
+    names: '--cat --fifo',
+    meaning: 'Like `--pipe`, but `{}` is a file with the block.',
+    translate: add(() => ({ blocks: 'file' })),
+  },
+  {
+    names: '--block --block-size',
+    value: 'SIZE',
+    meaning: 'The size of a block. The default is `1M`.',
+    translate: add((size) => ({ blockBytes: parseAmount(size, '--block', size.startsWith('-') ? -1e6 : 1) })),
+  },
+  {
+    names: '--recstart',
+    value: 'TEXT',
+    meaning: 'A block begins only before this text.',
+    translate: add((text) => ({ recordStart: unescapeText(text) })),
+  },
+  {
+    names: '--recend',
+    value: 'TEXT',
+    meaning: 'A block ends only after this text.',
+    translate: add((text) => ({ recordEnd: unescapeText(text) })),
+  },
+  {
+    names: '--remove-rec-sep --rrs',
+    meaning: 'The texts of `--recstart` and `--recend` are removed.',
+    translate: add(() => ({ removesSeparators: true })),
+  },
+];
+
+const addPrelude = (toText: (value: string) => string): AcceptedHabit['translate'] =>
+  add((value, { prelude = '' }) => ({ prelude: prelude + toText(value) }));
+
+/** `...` asks for a temporary folder on another machine, and `.` changes nothing. */
+function formatChange(folder: string): string {
+  const word = formatShellWords([checkValue(folder, /^(?!\.\.\.$)./s, '--workdir', 'the path of a folder')]);
+  return folder === '.' ? '' : `mkdir -p -- ${word} && cd -- ${word} || exit 255; `;
+}
+
+const filesNote = 'files travel between the machines by themselves, so the options that transfer them have no effect';
+const filesHabit = { meaning: 'A note says that files travel by themselves.', translate: () => ({ note: filesNote }) };
+
+const commands: readonly Habit[] = [
+  {
+    names: '-q --quote',
+    meaning: 'Each word of the command stays one word, which the shell does not read.',
+    translate: add(() => ({ quotes: true })),
+  },
+  respell('-I', ''),
+  respell('-i --replace', '', '[TEXT]'),
+  respell('--extensionreplace --er', '.'),
+  respell('--basenamereplace --bnr', '/'),
+  respell('--dirnamereplace --dnr', '//'),
+  respell('--basenameextensionreplace --bner', '/.'),
+  respell('--seqreplace', '#'),
+  {
+    names: '--work-dir --wd',
+    value: 'DIR',
+    meaning: 'The command begins with `mkdir` and `cd`.',
+    translate: addPrelude(formatChange),
+  },
+  {
+    names: '--nice',
+    value: 'N',
+    meaning: 'The command begins with `renice`.',
+    translate: addPrelude((level) => `renice ${parseInteger(level, '--nice', -20)} -p $$ > /dev/null; `),
+  },
+  {
+    names: '--tmpdir --tempdir',
+    value: 'DIR',
+    meaning: 'Commands get the folder as `TMPDIR`.',
+    translate: (folder) => ({ flags: [`--env=TMPDIR=${folder}`] }),
+  },
+  { names: '--trc --return --transfer-file --transfer-files --tf --basefile --bf', value: 'FILE', ...filesHabit },
+  { names: '--transfer --cleanup', ...filesHabit },
+];
+
+/** The habits that say what the items are, and how a command gets them. */
+export const itemHabits: readonly Habit[] = [...sources, ...groups, ...blocks, ...commands];

@@ -8,7 +8,7 @@ export const outputHabits: readonly Habit[] = [
     translate: () => ({}),
   },
   {
-    names: '--will-cite --no-notice --nn --gnu',
+    names: '--will-cite --no-notice --nn --gnu --plain --compress',
     meaning: 'Nothing to do.',
     translate: () => ({}),
   },

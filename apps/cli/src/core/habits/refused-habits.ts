@@ -46,7 +46,7 @@ export const refusedHabits: readonly RefusedHabit[] = [
     value: 'TEXT',
     hint: 'give all items to one call of das run',
   },
-  { names: '--round-robin --round --tee --cat --fifo --regexp', hint: blocksHint },
+  { names: '--round-robin --round --tee --regexp', hint: blocksHint },
   { names: '--shard --bin --group-by --block-timeout --bt', value: 'TEXT', hint: blocksHint },
   {
     names: '--sql --sql-master --sql-worker --sql-and-worker',
@@ -54,6 +54,7 @@ export const refusedHabits: readonly RefusedHabit[] = [
     hint: 'omit it; the cluster stores all jobs',
   },
   { names: '-J --profile', value: 'NAME', hint: 'write the options of the profile in the command line' },
+  { names: '-s --max-chars', value: 'N', hint: 'limit the lines of a command with -n N' },
   { names: '--term-seq', value: 'TEXT', hint: 'omit it' },
   { names: '--number-of-cores --number-of-cpus --number-of-threads', hint: '`das nodes` lists the slots of each node' },
 ];

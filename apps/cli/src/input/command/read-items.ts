@@ -1,52 +1,60 @@
-/* Reads the items of a job on this machine, for `--dry-run`. */
-import { limits } from '@das/contracts';
-import { InputError, formatGridItems, parseGrid } from '@das/input';
+/* Reads the items of a job on this machine, as the cluster would. */
+import { type CommandSpec, findWordFields, limits } from '@das/contracts';
+import { InputError, formatGridItems, listMembers, parseGrid } from '@das/input';
 import { UsageError, parseRange } from '../../core/parse.js';
 import type { Upload } from '../input.js';
 import { readLiveItems } from '../pipe/live-items.js';
-
-/** The first items as JSON, and the number of all. */
-export interface ItemPreview {
-  readonly first: readonly string[];
-  readonly count: number;
-}
 
 interface Source {
   readonly upload: Upload | undefined;
   readonly range?: string | undefined;
   readonly grid?: readonly string[] | undefined;
-  /** The text of the command. Undefined for a script with functions. */
-  readonly command: string | undefined;
+  /** Undefined for a script with functions. */
+  readonly command:
+    | (Pick<CommandSpec, 'run'> & { readonly text: string; readonly words?: readonly string[] | undefined })
+    | undefined;
 }
 
-/** Number of items that a preview shows. */
-const shownMax = 10;
+/** Yields the JSON text of each item. A file is only its path. @throws UsageError if the input is not valid. */
+export async function* readAllItems(source: Source): AsyncGenerator<string, void> {
+  const { upload, range, grid, command } = source;
+  const [from, to] = range === undefined ? [0, 0] : parseRange(range);
+  for (let item = from; item < to; item += 1) yield String(item);
+  if (grid !== undefined) yield* listGridItems(grid, command !== undefined);
+  for (const { typed } of upload?.list?.files ?? []) yield JSON.stringify(typed);
+  if (upload === undefined || !('format' in upload.input) || upload.input.format === 'files') return;
+  const names = await listUsedNames(command);
+  const isNamedField = (field: string): boolean => names.includes(field);
+  const options = { ...upload.input, format: upload.input.format, readsLines: command !== undefined, isNamedField };
+  for (const { name, open } of upload.parts) yield* readLiveItems(open(), { ...options, isLive: false }, name);
+}
 
-/** Counts the items up to `countMax`. @throws UsageError if the input is not valid. */
-export async function previewItems(source: Source, countMax: number): Promise<ItemPreview> {
-  if (source.range !== undefined) {
-    const [from, to] = parseRange(source.range);
-    const count = Math.min(to - from, countMax);
-    return { count, first: Array.from({ length: Math.min(count, shownMax) }, (_, at) => String(from + at)) };
-  }
-  const first: string[] = [];
-  let count = 0;
+function listGridItems(grid: readonly string[], isText: boolean): Iterable<string> {
   try {
-    for await (const item of readAll(source)) {
-      if (count < shownMax) first.push(item);
-      if ((count += 1) >= countMax) break;
-    }
+    return formatGridItems(parseGrid(grid, isText, limits.itemBytesMax));
   } catch (error) {
     throw error instanceof InputError ? new UsageError(error.message, { field: '--grid', ...error.details }) : error;
   }
-  return { first, count };
 }
 
-async function* readAll({ upload, grid, command }: Source): AsyncGenerator<string, void> {
-  if (grid !== undefined) yield* formatGridItems(parseGrid(grid, command !== undefined, limits.itemBytesMax));
-  for (const { typed } of upload?.list?.files ?? []) yield JSON.stringify(typed);
-  if (upload === undefined || !('format' in upload.input) || upload.input.format === 'files') return;
-  const isNamedField = (field: string): boolean => command?.includes(`{${field}`) === true;
-  const options = { ...upload.input, format: upload.input.format, readsLines: command !== undefined, isNamedField };
-  for (const { name, open } of upload.parts) yield* readLiveItems(open(), { ...options, isLive: false }, name);
+/** Returns the names in braces that are fields of the items. A pipe can be read only once, so each name counts for it. @throws UsageError. */
+export async function readFieldNames(source: Source): Promise<readonly string[]> {
+  const { upload } = source;
+  const isPiped = upload !== undefined && (upload.close !== undefined || 'open' in upload.input);
+  const names = await listUsedNames(source.command, isPiped);
+  if (names.length === 0 || isPiped) return names;
+  for await (const item of readAllItems(source)) return names.filter((name) => listMembers(item)?.has(name));
+  return [];
+}
+
+/** With `isStrict`, omits the texts in braces that look like code. */
+async function listUsedNames(command: Source['command'], isStrict = false): Promise<string[]> {
+  const { run, text = '', words = [] } = command ?? {};
+  if (!/\{[^}./#]/.test([text, ...words].join(' '))) return [];
+  const uses = run === 'shell' ? (await import('@das/workers/command')).findShellFields(text) : findWordFields(words);
+  return uses
+    .filter(
+      ({ kind, name }) => kind === 'required' || (kind === 'possible' && !(isStrict && /\.\.|[,:;$"=]/.test(name))),
+    )
+    .flatMap(({ name, modifier }) => [...new Set([name, name + modifier])]);
 }

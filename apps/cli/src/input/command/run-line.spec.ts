@@ -18,7 +18,8 @@ describe('das run', () => {
     [['gzpi -k', ':::', 'a'], /gzpi is neither a file nor a program/],
     [['echo', '{}', '--range', '0:3'], /--range must come before the command/],
     [['echo', '{}'], /the command has no items/],
-    [[':::', 'ls'], /no command before :::/],
+    [['', ':::', 'ls'], /no script or command/],
+    [['--input', 'towns.csv'], /no script or command/],
     [['--range', '0:3', 'echo', ':::', 'a'], /--range and ::: cannot be combined/],
     [['job.py', '--line-by-line', ':::', 'a'], /--line-by-line can only be used with commands/],
   ])('refuses %j before it asks the cluster', async (words, reason) => {
@@ -33,14 +34,18 @@ describe('das run', () => {
       err: 'job j-1 succeeded in 1.2 s: 3 items\n',
     }));
 
-  it.each(['printf %s. {}', 'printf %s "{}."', 'x=`printf %s. {}`; printf %s "$x"', 'head -c -1 <<END\n{}.\nEND'])(
-    '--dry-run prints a text that gives bash the unchanged item: %j',
-    async (command) => {
-      const item = 'a  $(echo b) `echo c` \'"\\ \u001b[2J\u202e\n';
-      const { out } = await run('--dry-run', command, ':::', item);
-      expect([out.includes('\u001b'), execFileSync('bash', ['-c', out]).toString()]).toEqual([false, `${item}.`]);
-    },
-  );
+  it.each([
+    'printf %s. {}',
+    'printf %s "{}."',
+    'x=`printf %s. {}`; printf %s "$x"',
+    'head -c -1 <<END\n{}.\nEND',
+    "printf %s '{}.'",
+    "printf %s $'{}\\x2e'",
+  ])('--dry-run prints a text that gives bash the unchanged item: %j', async (command) => {
+    const item = 'a  $(echo b) `echo c` \'"\\ \u001b[2J\u202e\n';
+    const { out } = await run('--dry-run', '-0', command, ':::', item);
+    expect([out.includes('\u001b'), execFileSync('bash', ['-c', out]).toString()]).toEqual([false, `${item}.`]);
+  });
 
   it.each([
     ['a folder with a script', 'wc', 'wc/main.py'],
@@ -65,18 +70,42 @@ describe('das run', () => {
     expect((await run('grep', 'a b', ':::', 'c')).err).toContain('the shell splits "a b"'));
 
   it.each([
-    [['gzip', '-k', ':::', 'a b', 'c'], "gzip -k 'a b'\ngzip -k c\n# 2 items\n"],
-    [['--range', '0:5000', 'echo'], 'echo 9\n# 5,000 items; these are the first 10\n'],
-    [['--sample', '1', '--grid', 'a=1..3', 'echo {a}'], 'echo 1\n# 1 item\n'],
-    [['--input', 'towns.csv', 'echo', '{name}'], "echo 'a b'\n# 1 item\n"],
-    [['--files', 'towns.csv', 'wc', '-l'], 'wc -l towns.csv\n# 1 item\n'],
-    [['job.py', ':::', '1', ':::', 'a'], 'job.py: map([1,"a"])\n'],
+    [['-q', 'bash', '-c', 'echo {}', ':::', 'a', 'b;', 'c;'], 1],
+    [['env sh -ec "cat {}"', ':::', 'a b'], 1],
+    [['--input', 'towns.csv', 'eval rm {name}'], 1],
+    [['bash -c "echo {}"', ':::', 'a'], 0],
+    [['bash -c {}', ':::', 'a b'], 0],
+    [[`sh -c 'echo "$1"' sh {}`, ':::', 'a b'], 0],
+  ])('warns of a second shell in %j: %i', async (words, count) =>
+    expect((await run('--dry-run', ...words)).err.split('a second shell reads').length - 1).toBe(count),
+  );
+
+  it.each([
+    [['gzip', '-k', ':::', 'a b', 'c'], "gzip -k 'a b'\ngzip -k c\n"],
+    [['--range', '0:5000', 'echo'], 'echo 4998\necho 4999\n'],
+    [['--json', '--range', '0:5000000000', 'echo'], '"echo 9"],"items":5000000000,'],
+    [['--sample', '1', '--grid', 'a=1..3', 'echo {a}'], 'echo 1\n'],
+    [['--input', 'towns.csv', 'echo', '{name}'], "echo 'a b'\n"],
+    [['--input', 'towns.csv', 'echo', '{code}'], "echo {code} 'id,name'\n"],
+    [['--files', 'towns.csv', 'wc', '-l'], 'wc -l towns.csv\n'],
+    [['--per-item', 'cd a; wc', ':::', '3'], "printf '%s\\n' 3 | (cd a; wc)\n"],
+    [['echo $x{} ~{} {}>f', ':::', '2'], "echo $x'2' ~'2' '2'>f\n"],
+    [['--command', '--', 'tool', 'a b', 'x{}', ':::', 'c d', ':::', 'e'], "tool 'a b' x'c d' e\n"],
+    [['--pipe-part', '-a', 'towns.csv', '--block', '1', 'wc {#}'], 'wc 1\nwc 2\n'],
+    [['job.py', ':::', '1', ':::', 'a'], 'job.py: map([1,"a"])\n# 1 item\n'],
   ])('--dry-run %j submits nothing', async (words, text) => {
-    expect(await run('--dry-run', ...words)).toEqual({
-      code: 0,
-      out: expect.stringContaining(text) as string,
-      err: '',
-    });
+    expect(await run('--dry-run', ...words)).toMatchObject({ code: 0, out: expect.stringContaining(text) as string });
     expect(stub.uploads).toEqual([]);
   });
+
+  it.each([
+    [['-n', '2', 'job.py', ':::', 'a'], /apply only to a command/],
+    [['-0', '--input', 'towns.csv', 'echo'], /do not apply to --input/],
+    [['--colsep', '|', 'echo', ':::', 'a'], /is not a separator/],
+    [['--colsep', '\\h', 'echo', ':::', 'a'], /is not a separator/],
+    [['--pipe', 'wc', ':::', 'a'], /--pipe reads only standard input/],
+    [['echo', '::::', 'missing'], /missing cannot be read/],
+  ])('refuses the input of %j', async (words, reason) =>
+    expect(await run(...words)).toMatchObject({ code: 2, err: expect.stringMatching(reason) as string }),
+  );
 });

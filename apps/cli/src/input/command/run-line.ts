@@ -1,19 +1,13 @@
 /* Turns the arguments of `das run` into a script or a command, and its items (ADR 94). */
-import type { CommandSpec } from '@das/contracts';
-import { type Lists, splitLists } from '../../core/command-line/lists.js';
+import { type TypedList, splitLists } from '../../core/command-line/lists.js';
 import { createLateFlagError } from '../../core/command-line/mark-command.js';
-import {
-  type ItemUse,
-  hasPlaceholder,
-  isPlain,
-  placeItemsInShell,
-  placeItemsInWords,
-} from '../../core/command-line/placeholders.js';
+import { type ItemUse, isPlain, namesItem } from '../../core/command-line/placeholders.js';
 import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
-import type { CommandOptions, Program } from '../program.js';
+import type { CommandOptions } from '../program.js';
 import { separateScript } from '../separate-script.js';
 import { checkFirstProgram, isProgramFile, isScript } from './first-word.js';
+import type { PlaceOptions } from './place-items.js';
 
 interface Sources {
   readonly input?: readonly string[];
@@ -22,17 +16,15 @@ interface Sources {
   readonly grid?: readonly string[];
 }
 
-type Options = Sources & CommandOptions & { readonly perItem?: boolean };
+type Options = Sources & CommandOptions & Pick<PlaceOptions, 'itemOptions'> & { readonly perItem?: boolean };
 
 /** The options that the arguments imply. */
-export interface LineOptions {
+export interface LineOptions extends PlaceOptions {
   /** The script that this call sends. */
   readonly script?: string | undefined;
-  readonly lists?: Lists | undefined;
+  readonly lists?: readonly TypedList[] | undefined;
   /** Set if the rules of GNU parallel apply. `--command` without `:::` is submitted as it is. */
-  readonly itemUse?: ItemUse;
-  /** True if the job is a command without `--command`. */
-  readonly isTypedCommand?: boolean;
+  readonly itemUse?: ItemUse | undefined;
 }
 
 interface RunLine {
@@ -48,53 +40,62 @@ export function readRunLine(
   io: ProcessIo,
   note: (message: string) => void,
 ): RunLine {
-  const { words: before, lists } = splitLists(typed);
+  const { command, itemOptions } = given;
+  const { words: before, lists } = splitLists(typed, itemOptions);
   const { words, ...paths } = separateScript(before, given);
-  const { command } = given;
-  if (command !== undefined && lists === undefined) return { words, options: paths };
+  if (command !== undefined && (lists ?? itemOptions) === undefined) return { words, options: paths };
   const stdinFlag = given.lineByLine === true ? '--line-by-line' : given.perItem === true ? '--per-item' : undefined;
-  const itemUse = { lists: lists?.length ?? 0, stdinFlag } as const;
-  const options = { ...paths, lists, itemUse };
-  if (typeof command === 'string')
-    return { words, options: { ...options, command: placeItemsInShell(command, itemUse) } };
+  const options = { ...paths, lists, itemUse: { stdinFlag } } as const;
   const [first = '', ...more] = words;
-  if (command === true || (first === '' && lists === undefined)) return { words: first === '' ? [] : words, options };
-  if (first === '')
-    throw new UsageError('there is no command before :::', {
-      hint: 'to run each item as shell text: das run bash -c ::: …',
-    });
-  const hasItems = io.piped || (lists ?? given.input ?? given.files ?? given.range ?? given.grid) !== undefined;
-  if (isScript(first, io)) return { words, options: { ...options, script: first } };
-  const ofCommand = { ...options, isTypedCommand: true };
+  const hasItems =
+    io.piped || (lists ?? itemOptions ?? given.input ?? given.files ?? given.range ?? given.grid) !== undefined;
+  if (command !== undefined || (first === '' && !hasItems)) return { words: first === '' ? [] : words, options };
+  if (first === '') return { words: [], options: { ...options, command: checkBare(words, given) } };
+  const needsShell = Boolean(itemOptions?.prelude);
+  const isFile = isProgramFile(first, io);
+  if (isScript(first, io) && !(isFile && (more.length > 0 || needsShell))) {
+    if (needsShell)
+      throw new UsageError('--workdir and --nice apply only to a command', {
+        hint: `name the interpreter of ${first}`,
+      });
+    return { words, options: { ...options, script: first } };
+  }
+  const quotes = itemOptions?.quotes === true;
   // A sandbox job can send a file, but not the files that shell text names.
-  if (hasItems && isProgramFile(first, io) && more.every(isPlain))
-    return { words, options: { ...ofCommand, script: first } };
+  if (isFile && !needsShell && hasItems && (quotes || more.every(isPlain)))
+    return { words, options: { ...options, script: first } };
   const text = words.join(' ');
   checkFirstProgram(text, io);
-  const split = more.find((word) => /\S\s/.test(word) && !/['"|&;<>]/.test(word));
-  if (split !== undefined)
-    note(
-      `the shell splits ${JSON.stringify(split)}, as with GNU parallel; to keep it as one word, put the whole command in quotes`,
-    );
-  if (hasItems) return { words: [], options: { ...ofCommand, command: placeItemsInShell(text, itemUse) } };
-  checkSingleRun(words, itemUse);
+  if (!quotes) noteSplitWord(more, note);
+  if (hasItems) return { words: [], options: { ...options, command: text, quotedWords: quotes ? words : undefined } };
+  checkSingleRun(words, options.itemUse);
   // With a placeholder, the command gets an empty standard input instead of its only item.
-  return { words: [], options: { ...ofCommand, range: '0:1', command: `: {#}; ${text}` } };
+  return { words: [], options: { ...options, itemUse: undefined, range: '0:1', command: `: {#}; ${text}` } };
+}
+
+/**
+ * Returns the text for a line without a command, whose items are the commands. An empty variable such as "$TOOL" must not have this effect,
+ * and neither must the input flags of `das`, after which the command is easily forgotten.
+ * @throws UsageError.
+ */
+function checkBare(words: readonly string[], { input, files, range, grid, itemOptions }: Options): string {
+  if (words.length === 0 && (input ?? files ?? range ?? grid ?? itemOptions?.blocks) === undefined) return '{}';
+  throw new UsageError('no script or command specified', {
+    field: 'SCRIPT',
+    expected: 'das run COMMAND ::: ITEM…, or das run SCRIPT',
+  });
+}
+
+function noteSplitWord(words: readonly string[], note: (message: string) => void): void {
+  const split = words.find((word) => /\S\s/.test(word) && !/['"|&;<>]/.test(word));
+  if (split !== undefined)
+    note(`the shell splits ${JSON.stringify(split)}, as with GNU parallel; to keep it as one word, add -q`);
 }
 
 /** A command without items runs once, unless it shows that the user has meant to give some. */
 function checkSingleRun(words: readonly string[], { stdinFlag }: ItemUse): void {
   const late = words.find((word) => ['--input', '--files', '--range', '--grid'].includes(word));
   if (late !== undefined) throw createLateFlagError(late);
-  if (stdinFlag === undefined && !hasPlaceholder(words.join(' '))) return;
+  if (stdinFlag === undefined && !namesItem(words.join(' '), 'shell')) return;
   throw new UsageError('the command has no items', { hint: 'add ::: ITEM…, or pipe lines into das run' });
-}
-
-/** Applies the rules for placeholders to the arguments of a program. @throws UsageError. */
-export function withItems(program: Program, use: ItemUse | undefined): Program {
-  if (use === undefined) return program;
-  const command = program.spec['command'] as Partial<CommandSpec> | undefined;
-  if (command === undefined) return { ...program, fallback: program.fallback && withItems(program.fallback, use) };
-  const words = command.run === 'shell' ? [] : placeItemsInWords(command.words ?? [], use);
-  return words.length === 0 ? program : { ...program, spec: { ...program.spec, command: { ...command, words } } };
 }

@@ -9,7 +9,7 @@ import {
   type Range,
   type StoredOptions,
   itemOutputSchema,
-  numberPlaceholder,
+  findPlaceholders,
   optionFields,
 } from '@das/contracts';
 import { formatMembers, listMembers } from '@das/input';
@@ -38,7 +38,7 @@ const ignoredOptions: readonly (keyof StoredOptions)[] = [
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [
   [language, code, bundle && filename, commandText],
-  [command?.run, command?.words],
+  [command?.run, command?.words, command?.values],
 ];
 
 /** Returns whether a job runs in the environment of its submitter. */
@@ -124,7 +124,9 @@ function normalizeItem(spec: JobSpec, item: string): string {
  */
 export function createItemKey(spec: JobSpec, codeText: string): (text: string, item: number) => string {
   const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
-  const usesPosition = texts.some((text) => text.includes(numberPlaceholder));
+  const usesPosition = texts.some((text) =>
+    findPlaceholders(text, { values: spec.command?.values }, 'word').some(({ name }) => name === '#'),
+  );
   return (text, item) => {
     const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${normalizeItem(spec, text)}`);
     return hash.digest().toString('latin1', 0, 16);

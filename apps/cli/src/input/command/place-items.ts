@@ -1,0 +1,97 @@
+/* Connects a typed command with its items: it gets the rules of its placeholders, and the item if it has none. */
+import { type CommandSpec, type ValueRules, runsItems } from '@das/contracts';
+import {
+  type ItemUse,
+  type Placing,
+  checkPerl,
+  findMissingPosition,
+  placeItemsInShell,
+  placeItemsInWords,
+  quoteWords,
+  spellItem,
+} from '../../core/command-line/placeholders.js';
+import { formatCount } from '../../core/format.js';
+import type { ItemOptions } from '../../core/habits/item-options.js';
+import type { Row } from '../../core/items/groups.js';
+import type { Program } from '../program.js';
+
+/** The options that change a command. */
+export interface PlaceOptions {
+  readonly itemUse?: ItemUse | undefined;
+  readonly itemOptions?: ItemOptions | undefined;
+  /** The words of the command, if `-q` protects them from the shell. */
+  readonly quotedWords?: readonly string[] | undefined;
+}
+
+/** Returns the `command` of a submission, with its shell text or with the path of its file. */
+export function describeCommand({ spec, code, shown }: Program) {
+  const { run = 'shell', ...rest } = spec['command'] as Partial<CommandSpec>;
+  const { words, values } = rest;
+  return {
+    ...rest,
+    run,
+    words,
+    values,
+    text: run === 'shell' ? new TextDecoder().decode(code.bytes) : (shown ?? code.filename),
+  };
+}
+
+/** Returns the program as the cluster gets it. `fields` are the known names of fields. @throws UsageError. */
+export function placeItems(
+  program: Program,
+  rules: Pick<Placing, 'values' | 'fields'>,
+  options: PlaceOptions,
+  note: (message: string) => void,
+): Program {
+  const { itemUse, itemOptions = {}, quotedWords } = options;
+  const { spellings, repeats, prelude = '' } = itemOptions;
+  const { text: typed, ...command } = describeCommand(program);
+  const isBare = command.run === 'shell' && ['{}', spellItem(itemOptions)].includes(typed);
+  const values: ValueRules = { ...rules.values, repeats, spellings: isBare ? undefined : spellings };
+  const placing = { ...itemUse, ...rules, values };
+  const missing = findMissingPosition([typed, ...(command.words ?? [])].join(' '), placing);
+  if (missing !== undefined)
+    note(`${missing} stays in the command as text, because an item has ${formatCount(values.count ?? 0, 'value')}`);
+  const own = itemUse?.stdinFlag === '--line-by-line' ? {} : { values, perItem: true };
+  const withCommand = (more: object) => ({ ...program.spec, command: { ...command, ...own, ...more } });
+  if (command.run !== 'shell') {
+    const words = placeItemsInWords(command.words ?? [], placing);
+    return { ...program, spec: withCommand(words.length === 0 ? {} : { words }) };
+  }
+  checkPerl(prelude);
+  const bare = prelude === '' ? '{}' : 'eval {}';
+  const text = isBare ? bare : placeItemsInShell(quotedWords ? quoteWords(quotedWords, placing) : typed, placing);
+  return { ...program, code: { ...program.code, bytes: Buffer.from(prelude + text) }, spec: withCommand({}) };
+}
+
+/** Matches a value that a shell would not read as one unchanged word. */
+const special = /[^\p{L}\p{N}_@%+=:,./-]/u;
+
+/**
+ * Reports the placeholders of shell text that do not work as in GNU parallel. If a second shell reads a placeholder, returns a function that
+ * gets the values of items, and warns once.
+ */
+export async function watchPlaceholders(
+  program: Program,
+  fields: Placing['fields'],
+  note: (message: string) => void,
+): Promise<((values: Row) => void) | undefined> {
+  const { run, text, words = [], values } = describeCommand(program);
+  const source = run === 'shell' ? text : quoteWords(words, { fields, values });
+  // Few commands need the parser, which would delay all others.
+  if (!/<<|sh\b|eval|trap/.test(source) || runsItems(text, values) || text.endsWith('; eval {}')) return undefined;
+  const { compileShell } = await import('@das/workers/command');
+  const { groups, notes } = compileShell(source, { fields, values });
+  for (const message of notes) note(message);
+  if (!groups.flat().some((piece) => typeof piece !== 'string' && piece.isInScript)) return undefined;
+  let hasWarned = false;
+  return (row) => {
+    const value = hasWarned ? undefined : row.find((one) => special.test(one));
+    if (value === undefined) return;
+    hasWarned = true;
+    note(
+      `a second shell reads the item ${JSON.stringify(value.slice(0, 100))} as shell text, and can split or run it; ` +
+        `pass it as an argument instead, as in sh -c 'echo "$1"' sh {}`,
+    );
+  };
+}

@@ -1,0 +1,96 @@
+// @tier always
+import fc from 'fast-check';
+import { listLines, prepareComparison } from './against-parallel.js';
+
+/** The habits about items and placeholders. `items.spec.ts` of the command line compares more of their combinations, without a cluster. */
+const lines = String.raw`
+ls a.txt b.txt | RUN 'awk "END{print NR}"'
+RUN 'printf "%s\n" "%{http_code}" {}' ::: a
+RUN 'echo {1..{}} {{}..4}' ::: 3 02 x 'a b'
+RUN "echo '{}' '<{.}>' \$'{#}\t.'; awk 'BEGIN {print \${}}' < /dev/null" ::: 1.0 0
+RUN echo ::: "$(seq 3)"
+printf a,b,c | RUN --delimiter , echo
+printf 'in\0a b\nc\0' | RUN -0 ./tool.sh
+printf 'a,b\n1,2\r\n\xef\xbb\xbf\n' | RUN 'printf %s {} | od -c' && gzip -cn a.txt | tr -d '\0' | RUN 'printf %s {} | od -c'
+echo raw > $'\xe9;>ran'; RUN cat ::: ?\;*; RUN --dry-run cat ::: ?\;* | bash
+printf 'echo a; echo b > b.out\n\ncat a.txt\n' | RUN
+RUN ::: 'echo a |' 'echo b |' ::: 'tr a-z A-Z' && RUN {} ::: 'echo $0 > /dev/null; echo c'
+RUN --colsep , ./tool.sh {2} x{3} {-1.} {4} ::: 'a, b c ,d.e' f,,
+RUN --header : --colsep , echo {b}-{a.} {} :::: pairs.csv
+RUN --header : 'echo {x} "{y/}"' ::: x 1 2 ::: y d/a b
+RUN -a list wc -l {1} {2} :::: <(echo b.txt) && RUN echo :::: list a.txt ::::+ b.txt
+RUN --link echo ::: a b c ::: 1 2 && RUN echo ::: x y ::: a b c :::+ 1 2
+seq 5 | RUN -n2 ./tool.sh x{}y && seq 5 | RUN -N2 "printf '<%s>\n' x{}y \"{}\" {2}" && seq 2 | RUN -N0 echo x{}
+printf 'a \nb\nc\nd\n' | RUN -L2 ./tool.sh
+seq 7 | RUN -X ./tool.sh ./{}.x end && seq 7 | RUN -m echo x{}y && seq 2000 | RUN --xargs 'printf "%s\n" {} | cksum'
+RUN -q printf '%s;  $x\n' 'a {} b' '' ::: "it's"
+f() { echo "[$1]"; }; export -f f; RUN --env f,HOME -q f 'a  {}' ::: b
+RUN -I @@ --seqreplace N 'echo @@ {} {.} N' ::: a.b && RUN -I% find % -exec echo {} '\;' ::: in
+printf ' a \n\n \nb\nEND\nc\n' | RUN -r --trim lr -E END ./tool.sh
+RUN --wd new/{} --nice 7 --tmpdir /var/tmp 'nice > n; echo {}' ::: a && RUN --wd in ::: ls
+RUN --will-cite --no-notice --gnu -k --group --trc {}.out --cleanup echo ::: a
+seq 12 | RUN --dryrun gzip {} '>' {.}.gz ::: "it's" 'a b' {1..12}
+seq 400000 | RUN --pipe 'wc -l; echo {#}'
+seq 10 | RUN --pipe -N4 --header : cksum && seq 10 | RUN --pipe -L3 --block 10 wc -l && true | RUN --pipe wc
+seq 30000 | gzip -n > z; RUN --pipe --block 20k --recend '' cksum < z
+seq 100 > n; RUN --pipepart -a n --block 100 wc -c && RUN --cat -N60 'wc -l < {}' < n
+seq 3 | RUN --line-buffer -N2 echo`;
+
+const { run, compare } = prepareComparison();
+
+it.each(listLines(lines))('das run equals GNU parallel: %s', (line) => compare(line, true));
+
+describe('das run', () => {
+  it.each([
+    ['seq 5 | das run --sandbox --pipe -N3 wc -l', '3\n2\n'],
+    ['seq 3 | das run --follow -N2 echo {2} {1}', '2 1\n3\n'],
+    [`das run --input list 'echo "%{code}" '"'{.}'"`, '%{code} a\n%{code} two words\n'],
+    [`das run --input list 'awk "END{print NR}"'`, '3\n1\n'],
+    ['das run --input pairs.csv echo {b}', '1\n2\n'],
+    ["das run -N2 'echo {2}; test -e ok' ::: a b > /dev/null; touch ok; das retry last", 'b\n'],
+  ])('%s', async (line, stdout) => expect(await run(line)).toMatchObject({ stdout }));
+});
+
+describe('no item is run as shell text', () => {
+  const attacks = ['$(>ran)', '`>ran`', 'a[$(>ran)]', ';>ran;', '\n>ran\n', '{}', '{1}', '${HOME}', '-o', '::: ', '1'];
+  const texts = fc.constantFrom(...attacks, ...Array.from(' \t\'"\\*?[]&~#!)}|/aü')).map((text) => Buffer.from(text));
+  const bytes = fc.integer({ min: 2, max: 255 }).map((byte) => Buffer.of(byte));
+  const items = fc
+    .sample(fc.array(fc.oneof(texts, bytes), { maxLength: 6 }), 24)
+    .map((pieces) => Buffer.concat(pieces));
+  const words = items.map((item) => `$'${item.toString('hex').replaceAll(/../g, '\\x$&')}'`).join(' ');
+  const hex = Buffer.concat(items.flatMap((item) => [Buffer.from('<'), item, Buffer.from('>')])).toString('hex');
+  /** `show` prints the bytes of each argument. */
+  const prelude = `show() { printf '<%s>' "$@" | od -An -v -tx1; }; export -f show; printf '%s\\0' ${words} > items`;
+
+  it.each([
+    '-0 show ::: "$@"',
+    '-0 show < items',
+    '-0 "show \'{}\'" :::: items',
+    '-0 "show \\$\'{1}\'" :::: items',
+    `-0 'show "{1}" | cat; : $(echo {}) {1..{1}}' :::: items :::+ {1..24}`,
+    "-0 'echo `show {}`' :::: items",
+    `-0 'v=$(cat <<END\n{}.\nEND\n); show "\${v%.}"' :::: items`,
+    '-0 -q show :::: items',
+    '-0 -I @ show @ :::: items',
+    '-0 -n5 show :::: items',
+    `-0 -X "show ''{}\\"\\";true" :::: items`,
+    `-0 -N2 'show {1} "{2}"' :::: items`,
+    '-0 --link show {1} :::: items ::: a b',
+    "-0 --colsep '\\x01' --trim n show :::: items",
+    "-0 --header : --colsep '\\x01' --trim n show {name} < <(printf 'name\\0'; cat items)",
+    "-d '\\001' show < <(tr '\\0' '\\1' < items)",
+    '-0 --wd in --nice 19 show :::: items',
+  ])('das run %s', async (line) => {
+    const { stdout, tree } = await run(`${prelude}; set -- ${words}\ndas run ${line}`);
+    expect([stdout.replaceAll(/\s/g, ''), Object.keys(tree).filter((path) => path.endsWith('ran'))]).toEqual([hex, []]);
+  });
+
+  it('the blocks of --pipe are exact', async () => {
+    const input = Buffer.from(fc.sample(fc.uint8Array({ minLength: 3_000, maxLength: 3_000 }), 1)[0] ?? []);
+    const { stdout } = await run(
+      `base64 -d <<< ${input.toString('base64')} | das run --pipe --block 700 od -An -v -tx1`,
+    );
+    expect(stdout.replaceAll(/\s/g, '')).toBe(input.toString('hex'));
+  });
+});
