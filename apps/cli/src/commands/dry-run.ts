@@ -16,10 +16,11 @@ import { type Program, isCommand, resolveProgram } from '../input/program.js';
 import { needsSandbox } from '../modes/choose-mode.js';
 import { resolveLocalProgram } from '../modes/local-program.js';
 import type { ModeOptions } from '../modes/mode.js';
+import type { OutputHabits } from '../output/items/output-habits.js';
 import type { InputOptions } from './open-input.js';
 import { type NamedInput, openWork } from './open-work.js';
 
-type DryContext = Context<InputOptions & ModeOptions>;
+type DryContext = Context<InputOptions & ModeOptions> & { readonly habits?: OutputHabits | undefined };
 
 /** Maximum number of names in the line about the nodes. */
 const namesMax = 8;
@@ -61,13 +62,14 @@ export async function printDryRun(
 
 /** Returns the first commands and the number of items. With `printsAll`, prints all commands instead of returning any. */
 async function listCommands(
-  { options, io }: DryContext,
+  { options, io, habits }: DryContext,
   { program, upload }: Work,
   sample: number,
   printsAll: boolean,
 ) {
   const command = isCommand(program) ? describeCommand(program) : undefined;
-  const format = createFormat(program, upload);
+  if (command !== undefined) habits?.prepare(command);
+  const format = createFormat(program, upload, habits);
   const commands: string[] = [];
   const flush = () =>
     io.out(
@@ -82,7 +84,8 @@ async function listCommands(
   let count = 0;
   for await (const item of upload?.listBlocks?.() ?? readAllItems({ ...options, upload, command })) {
     count += 1;
-    if (printsAll || count <= shownMax) commands.push(format(item, count));
+    const line = printsAll || commands.length < shownMax ? format(item, count) : undefined;
+    if (line !== undefined) commands.push(line);
     if (printsAll && commands.length === batchLines) await flush();
     if (count >= countMax) break;
   }
@@ -91,17 +94,24 @@ async function listCommands(
 }
 
 /** Returns the function that writes what runs for an item. `number` counts from 1. */
-function createFormat(program: Program, upload: Upload | undefined): (item: string, number: number) => string {
+function createFormat(
+  program: Program,
+  upload: Upload | undefined,
+  habits?: OutputHabits,
+): (item: string, number: number) => string | undefined {
   if (!isCommand(program)) return (item) => `${program.code.filename}: map(${item})`;
   const command = describeCommand(program);
   const inputFiles = upload?.list !== undefined;
   const renderer = createItemRenderer({ ...command, inputFiles });
-  return (given, number) => {
-    const item = inputFiles ? `{"path":${given}}` : given;
+  const format = (item: string, number: number): string => {
     const text = renderer.formatCommand(item, number);
     if (command.values?.blocks !== undefined || renderer.hasPlaceholder(item)) return text;
     const source = `${inputFiles ? 'cat --' : "printf '%s\\n'"} ${quoteWord(renderer.listValues(item).join(' '))}`;
     return `${source} | ${/[;&|\n]/.test(text) ? `(${text})` : text}`;
+  };
+  return (given, number) => {
+    const item = inputFiles ? `{"path":${given}}` : given;
+    return habits ? habits.preview(format(item, number), item, number - 1, inputFiles) : format(item, number);
   };
 }
 

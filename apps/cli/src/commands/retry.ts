@@ -14,7 +14,8 @@ import type { JobMode } from '../modes/mode.js';
 import { resumeService } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
-import { type RunOptions, createSpec, runJob } from './run.js';
+import { type RunOptions, runJob } from './run-job.js';
+import { createSpec } from './run.js';
 
 export interface RetryOptions extends RunOptions {
   readonly all?: boolean;

@@ -4,6 +4,8 @@ import type { Context } from '../context.js';
 import type { Upload } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { JobMode } from '../modes/mode.js';
+import type { OutputHabits } from '../output/items/output-habits.js';
+import { withHabits } from './open-habits.js';
 import { type InputOptions, openStandardInput } from './open-input.js';
 import { type NamedInput, openWork } from './open-work.js';
 import type { RunInterrupt } from './run-interrupt.js';
@@ -15,6 +17,7 @@ interface Run {
   readonly interrupt: RunInterrupt;
   /** The fields of the submission that the options specify. */
   readonly spec: object;
+  readonly habits?: OutputHabits | undefined;
   /** Gets the input before it is submitted. */
   readonly onInput?: (upload: Upload | undefined) => void;
 }
@@ -30,7 +33,11 @@ export async function submitRun(run: Run, given: Program, named: NamedInput): Pr
   const { program, upload } = await interrupt.waitFor(openWork(context, given, named));
   run.onInput?.(upload);
   try {
-    return await submit(run, program, upload);
+    return await submit(
+      run,
+      run.habits ? withHabits({ ...program, shown: context.options.script }, run.habits) : program,
+      upload,
+    );
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;
     interrupt.onRejected();

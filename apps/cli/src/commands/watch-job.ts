@@ -60,7 +60,9 @@ export async function watchJob(
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const follow = async (): Promise<JobView> => {
     await client.learn(signal);
-    return followJob(client, job.id, onEvent, signal, options.quiet === true ? undefined : stderr.full);
+    return followJob(client, job.id, onEvent, signal, {
+      stderrUntil: options.quiet === true ? undefined : stderr.full,
+    });
   };
   try {
     return await withWaitNotes({ client, job, note, isKnown, ...wait }, follow());

@@ -29,7 +29,8 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   // The node also controls when an item starts only if the item has its own process.
   const needsOwnProcess =
     submission.outputFiles === true || submission.rate !== undefined || (submission.itemsPerSlot ?? 1) > 1;
-  const perItem = spec.perItem || (needsOwnProcess && spec.once !== true);
+  const watchesItems = spec.timed === true || spec.live === true || spec.skip !== undefined;
+  const perItem = spec.perItem || ((needsOwnProcess || watchesItems) && spec.once !== true);
   const whole = { ...spec, perItem };
   const given = withUnixLines(code.text);
   const text = whole.run === 'words' && given.trim() === '' ? whole.words.join(' ') : given;

@@ -6,7 +6,8 @@ import { Changes } from '../../input/changes.js';
 import { findCodeFiles } from '../../input/code.js';
 import { readRunLine } from '../../input/command/run-line.js';
 import { OutputClosedError } from '../../process-io.js';
-import { type RunOptions, run } from '../run.js';
+import type { RunOptions } from '../run-job.js';
+import { run } from '../run.js';
 import { type Round, WatchLoop } from './watch-loop.js';
 
 /** `das run`: runs the job once, or with `--watch` until Ctrl-C. */

@@ -46,9 +46,9 @@ describe('the flags of das run', () => {
   ])('need no mark: %s', (line) => expect(mark(line)).toEqual(split(line)));
 
   it.each([
-    ['run -k gzip -k', 'run -- gzip -k', {}],
-    ['run -kvfo x --dryrun gzip', 'run --dry-run -f -o x -- gzip', { verbose: true }],
-    ['run -kC, --col-sep ; gzip', 'run --colsep=, --colsep=; -- gzip', {}],
+    ['run -k gzip -k', 'run -- gzip -k', { keepsOrder: true }],
+    ['run -kvfo x --dryrun gzip', 'run --dry-run -f -o x -- gzip', { keepsOrder: true, verbose: true }],
+    ['run -kC, --col-sep ; gzip', 'run --colsep=, --colsep=; -- gzip', { keepsOrder: true }],
     ['run --jl=a=b --RES -x --line-buf gzip', 'run -- gzip', { joblog: 'a=b', resultsDir: '-x', lineBuffer: true }],
     ['run --tagstring x --tag gzip', 'run -- gzip', { tagString: 'x' }],
     ['run f.py --bar --json ::: a', 'run f.py --json -- ::: a', { bar: true }],

@@ -7,6 +7,9 @@ export interface HabitOptions {
   /** Text with placeholders that precedes each line of output. */
   readonly tagString?: string;
   readonly verbose?: boolean;
+  /** Like `verbose`, but on standard error. */
+  readonly traces?: boolean;
+  readonly keepsOrder?: boolean;
   readonly joblog?: string;
   readonly resultsDir?: string;
   readonly bar?: boolean;

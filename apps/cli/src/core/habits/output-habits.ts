@@ -1,14 +1,21 @@
+import { UsageError } from '../parse.js';
 import type { Habit } from './habit.js';
+
+/** For such a name, GNU parallel writes a table with its own columns. @throws UsageError. */
+function checkResults(name: string): string {
+  if (!/\.(csv|tsv|json)$/i.test(name)) return name;
+  throw new UsageError('--results writes only folders here', { hint: 'for a table, write -o FILE.csv in its place' });
+}
 
 /** The habits that shape the output. */
 export const outputHabits: readonly Habit[] = [
   {
-    names: '-k --keep-order -g --group --no-keep-order --no-k --silent',
-    meaning: 'Nothing to do: the output of each item is printed as a whole, in the order of the items.',
-    translate: () => ({}),
+    names: '-k --keep-order',
+    meaning: 'Only `--line-buffer` needs it. Otherwise the output always has the order of the items.',
+    translate: () => ({ keepsOrder: true }),
   },
   {
-    names: '--will-cite --no-notice --nn --gnu --plain --compress',
+    names: '--will-cite --no-notice --nn --gnu --plain --compress -g --group --no-keep-order --no-k --silent',
     meaning: 'Nothing to do.',
     translate: () => ({}),
   },
@@ -29,8 +36,13 @@ export const outputHabits: readonly Habit[] = [
     translate: () => ({ verbose: true }),
   },
   {
+    names: '-t --verbose',
+    meaning: 'Like `-v`, but on standard error.',
+    translate: () => ({ traces: true }),
+  },
+  {
     names: '--line-buffer --line-buffered --lb -u --ungroup',
-    meaning: 'Lines are printed while the items run.',
+    meaning: 'Lines are printed while the items run. Those of an interrupted item can repeat, with a note.',
     translate: () => ({ lineBuffer: true }),
   },
   {
@@ -41,14 +53,14 @@ export const outputHabits: readonly Habit[] = [
   {
     names: '--joblog --jl',
     value: 'FILE',
-    meaning: 'The file gets one line for each item, with the same columns.',
+    meaning: 'The file gets one line for each item, with the same columns. With `--resume`, its items are skipped.',
     translate: (joblog) => ({ joblog }),
   },
   {
     names: '--results --result --res',
     value: 'DIR',
     meaning: 'The folder gets the output of each item, in the same subfolders.',
-    translate: (resultsDir) => ({ resultsDir }),
+    translate: (resultsDir) => ({ resultsDir: checkResults(resultsDir) }),
   },
   {
     names: '--resume-failed',

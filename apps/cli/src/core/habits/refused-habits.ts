@@ -38,7 +38,6 @@ export const refusedHabits: readonly RefusedHabit[] = [
     hint: `${terminalHint}; for the output, write -o ./FILE`,
   },
   { names: '--tty -p --interactive --tmux --tmux-pane', hint: terminalHint },
-  { names: '-t --verbose', hint: 'use -v, which prints each command before its output' },
   { names: '--color --color-failed --ctag --latest-line --ll', hint: 'omit it, or use --tag' },
   { names: '--semaphore --fg --bg --wait', hint: 'give all items to one call of das run' },
   {

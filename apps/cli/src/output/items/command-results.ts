@@ -1,17 +1,36 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
-import { type ClusterClient, followCompletedLines, readWithFailover } from '@das/client';
-import { type CommandOutcome, type JobView, api, parseCommandOutcome, splitPages } from '@das/contracts';
+import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/client';
+import { type CommandOutcome, type JobEvent, type JobView, api, parseCommandOutcome, splitPages } from '@das/contracts';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
+import type { HabitOptions } from '../../core/habits/habit.js';
 import { parseOutputName } from '../../core/output-name.js';
-import { BatchWriter, ItemPrinter, type Write } from './item-printer.js';
+import { BatchWriter, type Write } from './batch-writer.js';
+import { type Decoration, ItemPrinter, type ReadObject } from './item-printer.js';
+import { createItemReader } from './item-texts.js';
+import { LivePrinter } from './live-printer.js';
 
-export interface PrintOptions extends GlobalOptions {
+export interface PrintOptions extends GlobalOptions, HabitOptions {
   readonly output?: string;
   readonly withItems?: boolean;
   readonly unordered?: boolean;
   readonly quiet?: boolean;
 }
+
+/** What the options of GNU parallel add. `json` and `readItem` give the JSON text of an item. */
+export interface HabitPrinting {
+  /** Whether this process must see the end of the job. */
+  readonly writesFiles: boolean;
+  decorate(job: JobView, json: string, item: number): Decoration;
+  writeFiles(
+    job: JobView,
+    batches: AsyncIterable<CommandOutcome[]>,
+    readItem: (item: number) => Promise<string>,
+    readObject: ReadObject,
+  ): Promise<void>;
+}
+
+export type PrintContext = Context<PrintOptions> & { readonly habits?: HabitPrinting | undefined };
 
 /** Returns whether the results of a job are the output of a command, and no JSON values. */
 export const printsBytes = ({ outputFormat }: JobView): boolean => outputFormat === 'text';
@@ -22,7 +41,7 @@ export type PrintListener = (count: number, outcomes: readonly CommandOutcome[])
 /** The results of one job. `isWatched`: this process has submitted the job, and a terminal shows its standard error while it runs. */
 export class CommandResults {
   constructor(
-    private readonly context: Context<PrintOptions>,
+    private readonly context: PrintContext,
     private readonly client: ClusterClient,
     private readonly job: JobView,
     private readonly isWatched: boolean,
@@ -36,12 +55,16 @@ export class CommandResults {
   /** Whether {@link follow} prints the standard error of the items. */
   get printsErrors(): boolean {
     const { io, options } = this.context;
-    return options.quiet !== true && options.json !== true && !(this.isWatched && io.terminal);
+    return (
+      options.quiet !== true &&
+      options.json !== true &&
+      (!this.isWatched || !io.terminal || (options.lineBuffer ?? options.traces) === true)
+    );
   }
 
   /** Prints each item as soon as it can. Resolves when the job has ended, whatever its state. @throws OutputClosedError, OutputError. */
   async follow(signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
-    const { io } = this.context;
+    const { io, options } = this.context;
     // The output of strangers must not control a terminal.
     const isTrusted = this.isWatched && this.job.workspace !== undefined;
     const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
@@ -49,8 +72,27 @@ export class CommandResults {
       ? (bytes) => io.write('stdout', bytes, isTrusted)
       : undefined;
     const lines = stdout && this.#readJson(signal);
+    // As in GNU parallel, the files of `--results` take the place of the output.
+    if (options.resultsDir !== undefined) return this.#printBytes({}, signal, onPrinted);
+    if (options.lineBuffer === true) return this.#printLive({ stdout, stderr }, signal, onPrinted);
     if (lines === undefined) return this.#printBytes({ stdout, stderr }, signal, onPrinted);
     await Promise.all([this.#printLines(lines, io.out, onPrinted), stderr && this.#printBytes({ stderr }, signal)]);
+  }
+
+  /** Writes the files of `--joblog` and `--results`. They have their own reader, so they are complete even if the output fails. */
+  async writeFiles(signal: AbortSignal): Promise<void> {
+    const {
+      context: { habits },
+      client,
+      job,
+    } = this;
+    if (habits?.writesFiles === true)
+      await habits.writeFiles(
+        job,
+        this.#readOutcomes(signal),
+        createItemReader(client, job.id, signal),
+        this.#readObjects(signal),
+      );
   }
 
   /** Writes the results of the ended job, in the form that the name of the file requests. */
@@ -63,9 +105,49 @@ export class CommandResults {
     for await (const piece of bytes) await write(piece);
   }
 
-  async #printBytes(into: BatchWriter['into'], signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
-    const readObject = (sha256: string) => readWithFailover(this.client, api.getObject, { sha256 }, { signal });
-    const printer = new ItemPrinter(new BatchWriter(into), readObject);
+  #readObjects(signal: AbortSignal): ReadObject {
+    return (sha256) => readWithFailover(this.client, api.getObject, { sha256 }, { signal });
+  }
+
+  #createPrinter(into: BatchWriter['into'], signal: AbortSignal): ItemPrinter {
+    const { habits, options } = this.context;
+    const readItem = createItemReader(this.client, this.job.id, signal);
+    const isDecorated = (options.tagString ?? options.verbose ?? options.traces) !== undefined;
+    const decorate = isDecorated
+      ? habits && (async (item: number) => habits.decorate(this.job, await readItem(item), item))
+      : undefined;
+    return new ItemPrinter(new BatchWriter(into), this.#readObjects(signal), decorate);
+  }
+
+  #printBytes(into: BatchWriter['into'], signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
+    return this.#printWith(this.#createPrinter(into, signal), signal, onPrinted);
+  }
+
+  async #printLive(into: BatchWriter['into'], given: AbortSignal, onPrinted?: PrintListener): Promise<void> {
+    const { clock, note, options } = this.context;
+    const stop = new AbortController();
+    const signal = AbortSignal.any([given, stop.signal]);
+    const onError = (error: unknown): void => stop.abort(error);
+    const live = new LivePrinter(this.#createPrinter(into, signal), {
+      clock,
+      note,
+      keepsOrder: options.keepsOrder === true,
+      onError,
+    });
+    const onEvent = (event: JobEvent): void => void (event.event === 'output' && live.add(event));
+    // The results are complete without the events.
+    followJob(this.client, this.job.id, onEvent, signal, { output: true }).catch(() => undefined);
+    try {
+      await this.#printWith(live, signal, onPrinted);
+    } catch (thrown) {
+      throw stop.signal.aborted ? stop.signal.reason : thrown;
+    } finally {
+      live.close();
+      stop.abort();
+    }
+  }
+
+  async #printWith(printer: ItemPrinter | LivePrinter, signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
     for await (const outcomes of this.#readOutcomes(signal)) {
       await printer.print(outcomes);
       onPrinted?.(outcomes.length, outcomes);

@@ -1,48 +1,78 @@
-import { type CommandOutcome, type OutputStream, readOutputBytes } from '@das/contracts';
+import { type CommandOutcome, type OutputStream, outputStreams, readOutputBytes } from '@das/contracts';
+import { createTagger } from '../../core/output/tag-lines.js';
+import type { BatchWriter } from './batch-writer.js';
 
-export type Write = (bytes: Uint8Array) => Promise<void>;
+export type ReadObject = (sha256: string) => AsyncIterable<Uint8Array>;
 
-/** Short pieces are written together, up to this size (bytes). A write for each item would cost more than a short item. */
-const batchBytes = 64 * 1024;
+/** What `--tag`, `-v` and `-t` add to the output of an item. */
+export interface Decoration {
+  /** Precedes each line. */
+  readonly tag: Buffer;
+  /** Precede the output of the item. */
+  readonly heads: Readonly<Partial<Record<OutputStream, Uint8Array | undefined>>>;
+}
 
-/** Writes to two streams in the order of the calls. A stream without a destination is dropped. */
-export class BatchWriter {
-  #stream: OutputStream = 'stdout';
-  #pieces: Uint8Array[] = [];
-  #bytes = 0;
+/** Prints the streams of one run of an item, and counts their bytes. */
+export class RunPrinter {
+  readonly printed = { stdout: 0, stderr: 0 };
+  readonly #taggers;
 
-  constructor(readonly into: Partial<Record<OutputStream, Write | undefined>>) {}
-
-  async write(stream: OutputStream, bytes: Uint8Array): Promise<void> {
-    if (this.into[stream] === undefined || bytes.length === 0) return;
-    if (stream !== this.#stream) await this.flush();
-    this.#stream = stream;
-    this.#pieces.push(bytes);
-    if ((this.#bytes += bytes.length) >= batchBytes) await this.flush();
+  private constructor(
+    private readonly writer: BatchWriter,
+    tag: Buffer,
+  ) {
+    this.#taggers = { stdout: createTagger(tag), stderr: createTagger(tag) };
   }
 
-  async flush(): Promise<void> {
-    const [first, ...more] = this.#pieces;
-    [this.#pieces, this.#bytes] = [[], 0];
-    if (first !== undefined)
-      await this.into[this.#stream]?.(more.length === 0 ? first : Buffer.concat([first, ...more]));
+  static async open(writer: BatchWriter, decoration: Decoration | undefined): Promise<RunPrinter> {
+    for (const stream of outputStreams) {
+      const head = decoration?.heads[stream];
+      if (head !== undefined) await writer.write(stream, head);
+    }
+    return new RunPrinter(writer, decoration?.tag ?? noTag);
+  }
+
+  write(stream: OutputStream, bytes: Uint8Array): Promise<void> {
+    this.printed[stream] += bytes.length;
+    return this.writer.write(stream, this.#taggers[stream](bytes));
+  }
+
+  /** Prints those bytes of the result that are not printed yet: first standard output, and then standard error. */
+  async finish({ output }: CommandOutcome, readObject: ReadObject): Promise<void> {
+    for (const stream of outputStreams) {
+      if (this.writer.into[stream] === undefined) continue;
+      let toSkip = this.printed[stream];
+      for await (const bytes of readOutputBytes(output[stream], readObject)) {
+        await this.write(stream, bytes.subarray(toSkip));
+        toSkip = Math.max(0, toSkip - bytes.length);
+      }
+    }
   }
 }
 
-/** Prints the bytes of items that have ended: for each one its standard output, and then its standard error. */
+const noTag = Buffer.alloc(0);
+
+/** Prints the items that have ended. Its methods throw OutputClosedError, OutputError, and the errors of the cluster. */
 export class ItemPrinter {
   constructor(
-    private readonly writer: BatchWriter,
-    private readonly readObject: (sha256: string) => AsyncIterable<Uint8Array>,
+    readonly writer: BatchWriter,
+    private readonly readObject: ReadObject,
+    private readonly decorate?: (item: number) => Promise<Decoration>,
   ) {}
 
-  /** @throws OutputClosedError, OutputError; the errors of `readObject`. */
-  async print(outcomes: readonly CommandOutcome[]): Promise<void> {
-    for (const { output } of outcomes)
-      for (const stream of ['stdout', 'stderr'] as const)
-        if (this.writer.into[stream] !== undefined)
-          for await (const bytes of readOutputBytes(output[stream], this.readObject))
-            await this.writer.write(stream, bytes);
+  /** Prints what precedes the output of an item. */
+  async open(item: number): Promise<RunPrinter> {
+    return RunPrinter.open(this.writer, await this.decorate?.(item));
+  }
+
+  /** `findBegun` returns the printer that has printed the beginning of a result. */
+  async print(
+    outcomes: readonly CommandOutcome[],
+    findBegun?: (outcome: CommandOutcome) => RunPrinter | undefined,
+  ): Promise<void> {
+    for (const outcome of outcomes)
+      if (outcome.output.skipped !== true)
+        await (findBegun?.(outcome) ?? (await this.open(outcome.item))).finish(outcome, this.readObject);
     await this.writer.flush();
   }
 }

@@ -1,0 +1,47 @@
+// @tier always
+// The options of GNU parallel that shape the output.
+import { formatShellWords } from '@das/kernel';
+import { listLines, prepareComparison } from './against-parallel.js';
+
+const { run, compare } = prepareComparison();
+
+/** The times of a joblog differ from run to run. */
+const showLog = 'cut -f 1,5- log; rm log';
+
+const lines = String.raw`
+RUN --tag 'printf "a\r\nb\n\nc"; : {}' ::: 'x y' z ::: 1
+RUN -v --tagstring '{#}:{.}\t' 'echo {}; echo e >&2' ::: a.b "it's" 2> >(grep -v '^job ' > errors); wait $!
+RUN -t --tag echo ::: a b 2>&1 > out | grep -v '^job '
+RUN --tag -v ::: 'echo a' true
+RUN -v ./tool.sh ::: 'a b'
+RUN --tag --dry-run echo ::: a
+RUN --tag -n 2 seq ::: 1 200000 3 | cksum
+RUN --bar --line-buffer --tag 'seq {}; printf end' ::: 3 1 2
+RUN --results r 'echo {1}; echo {2} >&2' ::: a/b 'c\d' ::: x
+RUN --results r/ --header : echo ::: n 1 ::: k 2
+RUN --results 'r/{/}' gzip -cn ::: in/x.csv; RUN --results 's/{#}/' -n 2 echo ::: a b c
+RUN --joblog log 'echo {}; kill -{} $$' ::: 0 15; RUN --joblog +log echo ::: 'a b'; ${showLog}
+RUN --joblog log 'exit {}' ::: 0 1; RUN --resume --joblog log 'echo {#}; exit {}' ::: 0 1 0; ${showLog}
+PARALLEL_HOME=$(echo ~/work-1) parallel --will-cite -k --joblog log 'exit {}' ::: 0 1 0; RUN --resume-failed --joblog log echo {#} {} ::: 0 1 0 0; ${showLog}`;
+
+it.each(listLines(lines))('%s', (line) => compare(line, true));
+
+it.each(['--line-buffer', '-u'])('%s prints the lines of all items while they run', async (flag) => {
+  const command = `'echo {}; until [ -e read ]; do sleep 0.02; done; echo end'`;
+  const { stdout } = await run(
+    `das run ${flag} ${command} ::: a b | { read one; read two; echo $one$two; touch read; cat; }`,
+  );
+  expect(stdout).toMatch(/^(ab|ba)\nend\nend\n$/);
+});
+
+it('no item becomes shell text or leaves the folder of --results', async () => {
+  const items = ['$(>ran)', '`>ran`', ';>ran', '..', '../../ran', '/', '{}', '\t>ran'];
+  const { hasSucceeded, tree } = await run(
+    `das run --tag -v -t --joblog r.log --results r echo ::: ${formatShellWords(items)}`,
+  );
+  const files = Object.keys(tree).filter((path) => /(^|\/)(ran|stdout)$/.test(path));
+  expect([hasSucceeded, files]).toEqual([
+    true,
+    items.map(() => expect.stringMatching(/^project\/r\/1\/[^/]+\/stdout$/) as string),
+  ]);
+});
