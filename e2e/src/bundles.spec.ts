@@ -114,7 +114,7 @@ describe('a large file of --include', () => {
 
   it('arrives for das exec, and belongs to a retry with a new command', async () => {
     expect((await inLarge('exec', ...include, '--', 'wc', '-c', 'data/x.bin')).stdout).toBe(`${bytes} data/x.bin\n`);
-    const failed = await inLarge('run', ...include, '--range', '0:1', '--retries', '0', '--command', 'exit 1');
+    const failed = await inLarge('run', ...include, '--range', '0:1', '--retries', '1', '--command', 'exit 1');
     expect((await inLarge('retry', readJobId(failed), '--command', 'wc -c < data/x.bin')).stdout).toBe(`${bytes}\n`);
     // A script can only open the objects that the cluster keeps for its job.
     await files('large', { 'held.py': `import das\ndef main():\n    das.object("${sha256}")\n    return 1\n` });

@@ -37,7 +37,7 @@ describe('das run', () => {
       const script = join(repository, 'examples/das-quality/das_quality.py');
       const refused = await das(['run', script]);
       expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('url')]);
-      const offline = await das(['run', script, '--sandbox', '--retries', '0', '--param', `url=${url}`]);
+      const offline = await das(['run', script, '--sandbox', '--retries', '1', '--param', `url=${url}`]);
       expect([offline.code, offline.stderr]).toEqual([1, expect.stringContaining('--network')]);
       const { code, stdout } = await das(['run', script, '--param', `url=${url}`]);
       const ranked = parseLines<{ quality: number }>(stdout);

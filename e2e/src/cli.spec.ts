@@ -65,7 +65,7 @@ describe('das run', () => {
 
   it('exits with 1 and prints the reason if the job fails', async () => {
     await file('luck.py', 'def map(n):\n    if n == 47:\n        raise ValueError("no luck")\n    return n\n');
-    const { code, stdout, stderr } = await das(['run', 'luck.py', '--range', '0:100', '--retries', '0']);
+    const { code, stdout, stderr } = await das(['run', 'luck.py', '--range', '0:100', '--retries', '1']);
     expect([code, stdout]).toEqual([1, '']);
     expect(stderr).toContain('ValueError: no luck');
     expect(stderr).toContain('item 47');

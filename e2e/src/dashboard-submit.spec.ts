@@ -62,7 +62,7 @@ describe('the web page below a path of a proxy', () => {
     await page.goto(`${proxy.url}/#/jobs/${id}`);
     await activate(page, 'Fix and retry');
     await page.getByRole('heading', { name: 'Change score' }).waitFor();
-    expect(await page.getByRole('textbox', { name: /^--timeout/ }).inputValue()).toBe('90s');
+    expect(await page.getByRole('textbox', { name: /^--set progress-timeout/ }).inputValue()).toBe('90s');
     await activate(page, 'Try 10 items');
     await page.getByText('ValueError: no four').first().waitFor();
     await tabTo(page.getByRole('textbox', { name: 'Script', exact: true }));

@@ -18,7 +18,7 @@ describe('a job with failed items', () => {
     await mkdir(join(folder, 'notes'));
     await Promise.all(names.map((name) => writeFile(join(folder, 'notes', name), bad.includes(name) ? 'x' : '7')));
     await writeFile(join(folder, 'read.py'), 'def map(file):\n    return int(file["text"])\n');
-    const { code, stderr } = await das('run read.py --files notes --retries 1');
+    const { code, stderr } = await das('run read.py --files notes --retries 2');
     expect([code, stderr]).toEqual([1, expect.stringContaining('das failures')]);
     const id = readJobId({ stderr });
     const partial = parseLines<{ item: number; value: number }>((await das(`results ${id} --partial`)).stdout);
@@ -55,7 +55,7 @@ describe('a job with failed items', () => {
 
   it('stops as soon as too many items failed, with --halt', async () => {
     await writeFile(join(folder, 'first.py'), 'def map(n):\n    return 1 // n\n');
-    const command = 'run first.py --range 0:500 --set items-per-part=1 --retries 0 --halt soon --json';
+    const command = 'run first.py --range 0:500 --set items-per-part=1 --retries 1 --halt soon --json';
     const { code, stderr } = await das(command);
     const job = parseLines<{ items?: { committed: number } }>(stderr).at(-1);
     expect([code, (job?.items?.committed ?? 500) < 400]).toEqual([1, true]);

@@ -111,7 +111,7 @@ describe('das run --files', () => {
   it('shows the name of a failed file instead of its content', async () => {
     await writeFiles(folder, { 'x.bin': Buffer.of(0, 1), 'crash.py': 'import os\ndef map(file): os._exit(1)\n' });
     for (const program of [['crash.py'], ['--command', 'false']]) {
-      const failed = await das('run', ...program, '--retries', '0', '--files', 'x.bin');
+      const failed = await das('run', ...program, '--retries', '1', '--files', 'x.bin');
       expect(failed.stderr).toContain('item: x.bin\n');
       expect(parseLines((await das('failures', readJobId(failed), '--json')).stdout)).toEqual([
         expect.objectContaining({ input: { name: 'x.bin', bytes: 2 } }),

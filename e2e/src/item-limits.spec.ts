@@ -67,7 +67,7 @@ const compareAll = (jobs: Record<string, object>, options: object, reason: strin
   Promise.all(Object.entries(jobs).map(([name, job]) => compareCuts(name, { ...job, ...options }, reason)));
 
 describe('a limit fails the same item with small and with large parts', () => {
-  it('--max-time', async () => {
+  it('--timeout', async () => {
     const { buffer } = (await loadWabt()).parseWat('module.wat', wat).toBinary({});
     const jobs = {
       Python: python(sleeper),
@@ -87,7 +87,7 @@ describe('a limit fails the same item with small and with large parts', () => {
     await compareAll(jobs, cpu, 'needed more than 1 s of CPU time');
   });
 
-  it('--timeout', async () => {
+  it('--set progress-timeout', async () => {
     const job = { ...toCommand(`${lines} | tac | tac`), timeoutMs: 1_500 };
     await compareCuts('a command that prints its lines at the end', job, 'no progress for 1.5 s');
   });

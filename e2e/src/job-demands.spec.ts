@@ -32,7 +32,7 @@ describe('limits of a job', () => {
     [
       { wallMs: 2_000 },
       '__import__("time").sleep(600)',
-      'item 8: ran for more than 2 s (limit of the job; raise --max-time)',
+      'item 8: ran for more than 2 s (limit of the job; raise --timeout)',
     ],
     [{ itemOutputBytes: 5_000 }, 'return "x" * 6000', 'item 8: returned a result of more than 4.9 KiB'],
     [

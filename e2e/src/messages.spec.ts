@@ -39,7 +39,7 @@ describe('a program that fails for one file', () => {
     ['ffmpeg', '-i {} -f null -', /Invalid data/, 'moov atom not found'],
     ['java', '{}', /ArithmeticException: \/ by zero/, 'at A.main(bad.java:1)'],
   ])('shows the cause, the file and two next steps: %s', async (program, rest, cause, detail) => {
-    const { code, stderr } = await das('run', '--command', `${program} ${rest}`, '--files', program, '--retries', '0');
+    const { code, stderr } = await das('run', '--command', `${program} ${rest}`, '--files', program, '--retries', '1');
     const report = stderr.slice(stderr.indexOf('error: job'));
     expect([code, report.split('\n')[1]]).toEqual([1, expect.stringMatching(cause)]);
     expect(report).toContain(detail);

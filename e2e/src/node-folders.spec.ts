@@ -52,7 +52,7 @@ const das = (line: string): Promise<Ended> => {
   const env = { HOME: home, ROOT: root, PORT: new URL(running.node(1).url).port };
   return runDasLine(running, folder, `das ${line}`, env);
 };
-const once = '--range 0:1 --retries 0';
+const once = '--range 0:1 --retries 1';
 
 describe('a job that needs more than its code', () => {
   it.each([

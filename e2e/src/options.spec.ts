@@ -332,7 +332,7 @@ describe('results with their items', () => {
       '--param',
       'k=0',
       '--retries',
-      '0',
+      '2',
       '--follow',
       '--with-items',
     );
@@ -377,7 +377,7 @@ describe('the files of --include', () => {
   });
 
   it('stay with a corrected command', async () => {
-    const failed = await das('run', ...include, '--retries', '0', '--command', 'exit 1');
+    const failed = await das('run', ...include, '--retries', '1', '--command', 'exit 1');
     expect(await das('retry', findJob(failed), '--command', 'cat ref.txt')).toMatchObject({
       code: 0,
       out: 'included\n',
@@ -393,7 +393,7 @@ describe('the files of --include', () => {
 });
 
 describe('a retry of the failed items', () => {
-  const failSecond = ['--command', 'test {} = 0 && echo {}', '--range', '0:2', '--retries', '0'];
+  const failSecond = ['--command', 'test {} = 0 && echo {}', '--range', '0:2', '--retries', '1'];
 
   it('keeps the objects of the job, and refuses one that is not stored', async () => {
     const { sha256 } = await running.node(1).call(api.storeObject, {}, { upload: new Blob(['data']) });
@@ -440,7 +440,7 @@ describe('--resume in a sandbox', () => {
   /** Returns the random token of each result, which shows whether the item has run again. */
   async function run(items: string, ...words: string[]) {
     await writeFiles(folder, { 'reuse.txt': items.replaceAll(' ', '\n') });
-    const flags = ['--retries', '0', '--tolerate', '1', '--output', '-', ...words];
+    const flags = ['--retries', '1', '--tolerate', '1', '--output', '-', ...words];
     const { out, err } = await das('run', 'random.py', '--input', 'reuse.txt', ...flags);
     const lines = out.split('\n').slice(0, -1);
     return { err, lines, id: /^job (j-\w+)/m.exec(err)?.[1] ?? '' };

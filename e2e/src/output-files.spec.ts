@@ -158,7 +158,7 @@ describe('the files that a script writes', () => {
   });
 
   it('do not include anything that a script links to, and are kept if another item ends the worker', async () => {
-    const args = ['--range', '0:6', '--tolerate', '1', '--retries', '0', '--output-dir', 'hostile/{#}'];
+    const args = ['--range', '0:6', '--tolerate', '1', '--retries', '1', '--output-dir', 'hostile/{#}'];
     expect((await das('run', 'hostile.py', ...args)).code).toBe(0);
     const names = await list('hostile');
     // A file is skipped if its folder is being renamed.
@@ -169,7 +169,7 @@ describe('the files that a script writes', () => {
 
   it('fail only the item whose files exceed the limit', async () => {
     const write = 'bytes=1; [ {} != 3 ] || bytes=900000; head -c $bytes /dev/zero > {}.bin';
-    const args = ['--range', '0:4', '--set', 'items-per-part=4', '--retries', '0', '--tolerate', '1'];
+    const args = ['--range', '0:4', '--set', 'items-per-part=4', '--retries', '1', '--tolerate', '1'];
     const limited = [...args, '--limit', 'output-size=800K', '--output-dir', 'limited'];
     const job = await succeed('run', '--command', write, ...limited);
     expect(await list('limited')).toEqual(['0.bin', '1.bin', '2.bin']);

@@ -49,7 +49,7 @@ describe('the folders that a script controls', () => {
   beforeAll(() => writeFiles(folder, scripts));
 
   const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
-  const once = ['--range', '0:1', '--retries', '0'];
+  const once = ['--range', '0:1', '--retries', '1'];
 
   /** Creates a folder with the output folder `out`, which contains a file of the user and a link to the outside. */
   async function createClient(): Promise<string> {
@@ -69,7 +69,7 @@ describe('the folders that a script controls', () => {
   async function checkTree(actions: readonly unknown[], node: number): Promise<void> {
     const client = await createClient();
     const before = listProtected(client);
-    const args = ['--range', '0:1', '--retries', '1', '--node', `node-${node}`, '--limit', 'output-size=10M'];
+    const args = ['--range', '0:1', '--retries', '2', '--node', `node-${node}`, '--limit', 'output-size=10M'];
     const output = ['--param', `tree=${JSON.stringify(actions)}`, '--output-dir', join(client, 'out')];
     const { code, stderr } = await das('run', 'tree.py', ...args, ...output);
     expect([0, 1]).toContain(code);
@@ -119,7 +119,7 @@ describe('the folders that a script controls', () => {
       '--set',
       'items-per-part=1',
       '--retries',
-      '0',
+      '2',
       '--tolerate',
       '1',
       '--node',
@@ -132,7 +132,7 @@ describe('the folders that a script controls', () => {
     ['.', 'output-size', 'item 1: wrote files of more than 2 MiB'],
     ['$HOME', 'scratch', 'item 1: its files needed more than 2 MiB'],
   ])('are watched while the item runs: files in %s exceed %s', async (where, option, message) => {
-    const args = ['--param', `folder=${where}`, '--limit', `${option}=2M`, '--node', 'node-2', '--max-time', '90s'];
+    const args = ['--param', `folder=${where}`, '--limit', `${option}=2M`, '--node', 'node-2', '--timeout', '90s'];
     const { code, stderr } = await das('run', 'endless.py', ...once, ...args, '--output-dir', 'endless');
     expect([code, stderr]).toEqual([1, expect.stringContaining(message)]);
   });

@@ -160,7 +160,7 @@ describe('the value of a variable', () => {
     let stderr = '';
     for (const line of [
       'das run import.py --range 0:1 --env API_KEY',
-      `das run --command 'echo "run $API_KEY" >&2; false' --range 0:1 --retries 0 --env API_KEY`,
+      `das run --command 'echo "run $API_KEY" >&2; false' --range 0:1 --retries 1 --env API_KEY`,
       `das exec --env API_KEY -- sh -c 'printf "exec $API_KEY" >&2'`,
     ])
       stderr += (await run(line)).stderr;

@@ -50,7 +50,7 @@ it('unordered results are complete and unique, and continue from a cursor on ano
 
 describe('a pipe with --follow', () => {
   it('gives the result of each line at once, reports failures at once, and fails at its end', async () => {
-    const { child, send, ended } = startRun(['job.py', '--follow', '--retries', '0']);
+    const { child, send, ended } = startRun(['job.py', '--follow', '--retries', '1']);
     await send('1\n', 'stdout', '"11"\n');
     await send('bad\n', 'stderr', 'item 2 failed: ValueError: bad');
     child.stdin.end('z');

@@ -9,7 +9,12 @@ const withoutKeyword = new Set(['python', 'outputFiles', 'strictJson', 'resume',
 const parameters = new Set(['name', 'max_workers']);
 
 /** The names that differ from the flags. In Python, `timeout` is the time for which the caller waits. */
-const names = { placement: 'labels', concurrency: 'max_workers', timeoutMs: 'call_timeout' };
+const names = {
+  placement: 'labels',
+  concurrency: 'max_workers',
+  timeoutMs: 'call_timeout',
+  'limits.wallMs': 'max_time',
+};
 /** The defaults that differ from the defaults of a job. */
 const fallbacks = { retries: 'one retry after a crash or a timeout, and none after an exception', venv: 'none' };
 
@@ -49,13 +54,13 @@ const toSnakeCase = (flag) => getOptionName({ flag }).replaceAll('-', '_');
 const translate = (text) =>
   text
     .replaceAll('--sandbox', 'a sandbox')
-    .replaceAll('--concurrency', '--max-workers')
+    .replaceAll('--jobs', '--max-workers')
     .replaceAll(/--[a-z-]+/g, (flag) => `\`${toSnakeCase(flag)}\``)
     .replaceAll(/\bitem(s?)\b/g, 'call$1')
     .replaceAll('an call', 'a call');
 
 function toKeyword({ path, flag, help, fallback, range, ...field }) {
-  const unit = path === 'venv' ? 'path' : field.unit;
+  const unit = { venv: 'path', concurrency: 'count' }[path] ?? field.unit;
   if (!(unit in units)) throw new Error(`the unit ${unit} of ${flag} has no Python type: add it to ${import.meta.url}`);
   const [type, format] = units[unit];
   const facts = [format, range, `default: ${fallbacks[path] ?? fallback}`].filter(Boolean).join('; ');

@@ -19,8 +19,8 @@ describe('das', () => {
       '0:3',
       '--param',
       'n=5',
-      '--timeout',
-      '2s',
+      '--set',
+      'progress-timeout=2s',
       '--tolerate',
       '5%',
     ]);
@@ -45,7 +45,7 @@ describe('das', () => {
         end(JSON.stringify({ ...JSON.parse(body), input: 'JSON lines of 3 files' }))) as typeof response.end;
       accept(request, response);
     };
-    const { code, err } = await das(['run', 'job.py', '--input', 'a', 'b', 'c', '--retries', '0']);
+    const { code, err } = await das(['run', 'job.py', '--input', 'a', 'b', 'c', '--retries', '1']);
     expect([code, err]).toEqual([0, expect.stringContaining('3 items: JSON lines of 3 files\n')]);
     expect(uploads[0]).toMatch(/filename="a"[^]*\{"n":"a"\}\n[^]*filename="b"[^]*\{"n":"b"\}\n[^]*\{"n":"c"\}\n/);
   });

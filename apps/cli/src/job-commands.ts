@@ -97,7 +97,7 @@ function addJobGroup(program: Command, bound: Bind): void {
     .action(bound(async () => (await load()).pauseJob));
   job
     .command('resume <id>')
-    .description('continue a paused job, with the concurrency that it had')
+    .description('continue a paused job, with the workers that it had')
     .action(bound(async () => (await load()).resumeJob));
   job
     .command('delete <id>')

@@ -119,5 +119,6 @@ function toFlag(field: OptionField): [usage: string, Flag] {
   const { flag, unit, help, range, fallback, choices } = field;
   const isRepeatable = ['variables', 'labels', 'paths'].includes(unit);
   const text = `${help}${additions[flag] ?? ''}${isRepeatable ? '; can be repeated' : ''}${range === undefined ? '' : `, ${range}`}`;
-  return [formatOptionUsage(field), [`${text} (default: ${fallback})`, isRepeatable ? collect : undefined, choices]];
+  const usage = `${flag === '--jobs' ? '-j, ' : ''}${formatOptionUsage(field)}`;
+  return [usage, [`${text} (default: ${fallback})`, isRepeatable ? collect : undefined, choices]];
 }

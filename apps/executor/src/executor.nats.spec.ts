@@ -340,7 +340,7 @@ describe('the executor over NATS', () => {
         'import time\ndef map(item):\n    if item == 1: time.sleep(1000)\n    time.sleep(0.06)\n    return item\n';
       const commit = await run(text, { to: 3, options: { timeoutMs: 1_500 } });
       expect(commit.failures).toMatchObject([
-        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 2: no progress for 1.5 s; raise --timeout' },
+        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 2: no progress for 1.5 s; raise --set progress-timeout' },
       ]);
       expect(commit.done).toEqual([{ from: 0, to: 1 }]);
     });

@@ -15,11 +15,26 @@ it('the second machine has neither the account, the files nor the programs of th
   expect([await site.run('id -u'), stdout]).toEqual(['65534', '1\nfuse\n']);
 });
 
-it.each(['node-1', 'lab-2'])('--max-time applies to each item on %s', async (node) => {
-  const options = `--node ${node} --range 0:16 --set items-per-part=99 --max-time 2s --retries 0 --tolerate 16`;
+it.each(['node-1', 'lab-2'])('--timeout applies to each item on %s', async (node) => {
+  const options = `--node ${node} --range 0:16 --set items-per-part=99 --timeout 2s --retries 1 --tolerate 16`;
   const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
   await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
   expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 16 /);
+});
+
+it('a copy waits for the processes that an item leaves running', async () => {
+  const command = '(sleep 1; seq 3 > {}.txt) > /dev/null 2>&1 &';
+  expect(await site.run(`mkdir ~/late; cd ~/late; das run --node lab-2 '${command}' ::: a >&2; cat a.txt`)).toMatch(
+    /^1\n2\n3/,
+  );
+});
+
+it('a copy that is stopped within an item discards its part', async () => {
+  const command = 'echo x > {}.txt; if [ {} = 2 ]; then sleep 600; fi';
+  const flags = '--detach --node lab-2 --range 0:4 --set items-per-part=4';
+  await site.run(`mkdir ~/stop; cd ~/stop; das run ${flags} --command '${command}'
+until das job last | grep -Eq '^[23] +2 +lab-2'; do sleep 0.2; done; das cancel last`);
+  expect(await site.run('ls ~/stop; das job last | grep ^items')).toMatch(/^items +0 done/);
 });
 
 describe('a job on a copy equals the shell', () => compareWithShell(() => site.terminal, smallTasks, onCopy(site)));

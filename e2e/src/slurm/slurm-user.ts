@@ -77,7 +77,7 @@ export class SlurmUser {
   /** Submits a job whose items wait for the gate. Resolves with its ID. */
   readonly submit = (words: string): Promise<string> =>
     this.run(
-      `: > shared/gate; das run gated.py --detach --read shared --param gate=$PWD/shared/gate --retries 0 ${words}`,
+      `: > shared/gate; das run gated.py --detach --read shared --param gate=$PWD/shared/gate --retries 1 ${words}`,
     );
 
   /** Opens the gate, and resolves with the results. */

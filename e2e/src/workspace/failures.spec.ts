@@ -22,7 +22,7 @@ describe('the failures of a job in place', () => {
     const failed = await runOnce('echo {} >> plain; exit 3');
     expect([failed.code, countLines('plain')]).toEqual([1, 1]);
     await das('retry', readJobId(failed));
-    await runOnce('echo {} >> explicit; exit 3', '--retries', '1');
+    await runOnce('echo {} >> explicit; exit 3', '--retries', '2');
     expect([countLines('plain'), countLines('explicit')]).toEqual([2, 2]);
   });
 

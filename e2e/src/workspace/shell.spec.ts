@@ -21,7 +21,7 @@ describe('das exec as the shell of make', () => compareWithShell(openTerminal, m
 describe('a command that exits with an error', () => {
   it.each([
     ['runs once', '', 'ran\n'],
-    ['runs twice with --retries 1', '--retries 1', 'ran\nran\n'],
+    ['runs twice with --retries 2', '--retries 2', 'ran\nran\n'],
   ])('%s', async (_, flags, runs) => {
     const line = `das run --range 0:1 ${flags} --command 'echo ran >> runs-{}; exit 3'; echo $?; cat runs-0`;
     expect((await openTerminal().shell(line)).stdout).toBe(`1\n${runs}`);

@@ -29,7 +29,14 @@ const inlineSchema = z.string().max(limits.inlineCharsMax);
 
 /** The share of its node that an attempt occupies while it runs. */
 const occupied = {
-  slots: z.int().min(1).optional().describe('number of slots that the attempt occupies (default: 1)'),
+  slots: z
+    .number()
+    .min(0)
+    .optional()
+    .describe(
+      'number of slots that the attempt occupies; a fraction if workers share them, 0 in a lent slot (default: 1)',
+    ),
+  jobSlot: z.int().min(1).optional().describe('number that no other live attempt of the command has (default: 1)'),
   gpus: count('number of GPUs that the attempt occupies (default: 0)').optional(),
 };
 
@@ -242,6 +249,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
   slots: occupied.slots,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
+  jobSlot: occupied.jobSlot,
 });
 export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;
 

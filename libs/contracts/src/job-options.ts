@@ -4,6 +4,7 @@ import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
+import { haltPattern } from './values/option-text.js';
 import { originSchema } from './values/origin.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { schedulingOptions } from './values/scheduling-options.js';
@@ -117,9 +118,9 @@ export const jobOptionsSchema = z.strictObject({
     needs: 'items',
   }),
   retries: defineOption(z.int().min(0).max(100), {
-    flag: '--retries',
+    flag: '--set retries',
     unit: 'count',
-    group: 'common',
+    group: 'failures',
     help: 'number of retries of a failed item',
     fallback: `${jobDefaults.retries}; a command in place is retried only after a crash`,
     needs: 'repeatable',
@@ -140,20 +141,19 @@ export const jobOptionsSchema = z.strictObject({
     fallback: String(jobDefaults.tolerate),
     needs: 'items',
   }),
-  halt: defineOption(z.enum(['soon', 'now']), {
+  halt: defineOption(z.string().regex(haltPattern, 'expected a text like "now", "soon,fail=3" or "now,fail=10%"'), {
     flag: '--halt',
-    unit: 'text',
-    placeholder: 'when',
+    unit: 'halt',
     group: 'failures',
-    help: 'stop when more items failed than tolerated: soon (running work ends normally) or now',
+    help: 'stop soon (running items end normally) or now, when more items failed than tolerated; now,fail=3 or soon,fail=10% name the failures',
     fallback: 'all items run',
     needs: 'items',
   }),
   timeoutMs: defineOption(z.int().min(100).max(limits.timeoutMsMax), {
-    flag: '--timeout',
+    flag: '--set progress-timeout',
     unit: 'duration',
     group: 'failures',
-    help: 'time without progress after which an attempt is stopped; see also --max-time',
+    help: 'time without progress after which an attempt is stopped',
     fallback: 'none',
   }),
   deadlineMs: defineOption(z.int().min(1_000).max(limits.deadlineMsMax), {

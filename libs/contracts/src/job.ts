@@ -165,6 +165,7 @@ export const jobSpecSchema = z.object({
   options: storedOptionsSchema,
   workspace: workspaceSchema.optional(),
   retriesOnlyCrashes: z.boolean().optional().describe('set for a command in place whose submission has no `retries`'),
+  mayExceedSlots: z.boolean().optional().describe('`concurrency` can give a node more workers than it has slots'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
   cancelling: z
     .object({ reason: z.string().max(1000), graceMs: count('time in which the running items may end (ms)') })

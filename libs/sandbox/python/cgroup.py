@@ -73,6 +73,19 @@ class Group:
         if 'pids' in self.controllers:
             write(path, 'pids.max', str(limits['processes'] + PROCESSES_MORE))
 
+    def let_go(self, worker: int) -> None:
+        """Moves the processes of a worker to the cgroup of the executor's own process."""
+        aside = os.path.join(self.base, MEMBERS)
+        for _ in range(MOVES_MAX):
+            if members(self.path(worker)):
+                self._move(self.path(worker), aside if os.path.isdir(aside) else self.base)
+
+    def _move(self, source: str, target: str) -> None:
+        for pid in members(source):
+            # The process may have exited.
+            with contextlib.suppress(ProcessLookupError):
+                write(target, 'cgroup.procs', str(pid))
+
     def limit_total(self, memory: int) -> None:
         """Limits the memory of all workers together, so that the rest stays free for the node."""
         if 'memory' in self.controllers:
@@ -169,12 +182,6 @@ class UnifiedGroup(Group):
             self._hand_down(self.base, '-')
             self._move(self._aside, self.base)
             remove(self._aside)
-
-    def _move(self, source: str, target: str) -> None:
-        for pid in members(source):
-            # The process may have exited.
-            with contextlib.suppress(ProcessLookupError):
-                write(target, 'cgroup.procs', str(pid))
 
 
 def handed_over(path: str) -> bool:

@@ -63,6 +63,12 @@ class Cgroups:
             hits.update(group.limit_hits(pid))
         return hits
 
+    def let_go(self, pid: int) -> None:
+        """Moves the processes of a worker out of its cgroups, so that they outlive them."""
+        for group in self._groups:
+            with contextlib.suppress(OSError):
+                group.let_go(pid)
+
     def remove(self, pid: int) -> None:
         """Removes the cgroups of a worker, and kills the processes in them."""
         self._left += [group.path(pid) for group in self._groups]

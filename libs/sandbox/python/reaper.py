@@ -5,7 +5,8 @@ two workers of the machine have the same user ID.
 
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
 {"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
-{"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}} | {"limitHits": pid} | {"end": pid} | {"release": uid}
+{"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}} | {"limitHits": pid} | {"spare": pid} |
+{"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
@@ -103,6 +104,8 @@ class Reaper:
             send({'claimed': request['claim'], 'uid': uid})
         elif 'watch' in request:
             self._watch(request['watch'], request)
+        elif 'spare' in request:
+            self._watched.get(request['spare'], {})['isSpared'] = True
         elif 'release' in request:
             self._user_ids.release(request['release'])
         elif 'limit' in request:
@@ -149,6 +152,8 @@ class Reaper:
         kill_group(pid)
         if worker['uid'] is not None and self._user_ids.adopt(worker['uid']):
             kill_user(worker['uid'])
+        elif worker.get('isSpared'):
+            self._cgroups.let_go(pid)
         else:
             kill_descendants(pid, worker['mark'])
         self._cgroups.remove(pid)

@@ -8,7 +8,8 @@ import { describe, itemChars, scrub, short } from './failures.mjs';
 import { Pairs, PairsError } from './pairs.mjs';
 import { mustSettle } from './script.mjs';
 
-export const failuresMax = 20;
+const failuresMax = 20;
+export const getFailuresMax = ({ endsAtFailure }) => (endsAtFailure ? 1 : failuresMax);
 export const flushChars = 64 * 1024;
 const flushMs = 50;
 /**
@@ -87,6 +88,7 @@ export class Mapper {
     const call = head.startsAhead === undefined ? map : (item) => channel.startWhenPermitted(() => map(item));
     this.call = output === undefined ? call : (item) => (output.enter(this.at, item), call(item));
     this.outcomes = new Outcomes(channel, script.sources, head.from);
+    this.outcomes.failuresMax = getFailuresMax(head);
     this.pairs = head.buckets ? new Pairs(script, head.buckets) : undefined;
   }
 

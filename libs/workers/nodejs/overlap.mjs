@@ -1,7 +1,7 @@
 /** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isValid } from './channel.mjs';
-import { Full, beginSlice, failuresMax } from './mapping.mjs';
+import { Full, beginSlice, getFailuresMax } from './mapping.mjs';
 
 /** Maximum time between two checks of the timeouts (ms). */
 const tickMsMax = 250;
@@ -34,6 +34,7 @@ export class Overlap {
     this.timeoutMs = head.overlap.timeoutMs ?? Number.POSITIVE_INFINITY;
     this.wallMs = head.overlap.wallMs ?? Number.POSITIVE_INFINITY;
     this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4, this.wallMs / 10);
+    this.failuresMax = getFailuresMax(head);
     this.next = head.from;
     this.to = head.to;
     this.arrived = head.base === undefined ? head.from : head.to;
@@ -106,7 +107,7 @@ export class Overlap {
   }
 
   #isHalted() {
-    return this.#hasGivenUp || this.#failed >= failuresMax || this.state.hasReached('finish');
+    return this.#hasGivenUp || this.#failed >= this.failuresMax || this.state.hasReached('finish');
   }
 
   #wantsMore() {

@@ -20,6 +20,7 @@ import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
 import { sendLargeFiles } from '../input/code.js';
+import { createNestedOrigin } from '../input/origin.js';
 import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
@@ -83,6 +84,7 @@ function createSpec({ options, io }: Context<ExecOptions>, words: readonly strin
   return {
     ...given,
     ...resolveFolders(options, io),
+    origin: createNestedOrigin(io),
     command: { run: 'words', words, once: true, ...(given['command'] as object | undefined) },
   };
 }

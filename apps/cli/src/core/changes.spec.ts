@@ -5,16 +5,16 @@ describe('the words of das job set', () => {
   const parse = (words: string) => parseChanges('j-1', words.split(' '));
 
   it('have the units of the flags', () =>
-    expect(parse('priority=200 concurrency=0 rate=50/s tolerate=5% deadline=3h')).toEqual({
+    expect(parse('priority=200 jobs=50% rate=50/s tolerate=5% deadline=3h')).toEqual({
       priority: 200,
-      concurrency: 0,
+      concurrency: '50%',
       rate: '50/s',
       tolerate: '5%',
       deadlineMs: 10_800_000,
     }));
 
-  it('remove a limit with none, or with the name of its default', () =>
-    expect(parse('rate=none concurrency=all')).toEqual({ rate: null, concurrency: null }));
+  it('remove a limit with none', () =>
+    expect(parse('rate=none jobs=none deadline=none')).toEqual({ rate: null, concurrency: null, deadlineMs: null }));
 
   it.each([
     ['priority', '"priority" has no value'],

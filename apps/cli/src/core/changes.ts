@@ -65,7 +65,7 @@ export const changesHelp = `
 Names:
 ${changeableFields.map((field) => `  ${getOptionName(field).padEnd(12)} ${field.help}`).join('\n')}
 
-The value none removes a limit. concurrency=0 pauses the job, and every other concurrency resumes it.
+The value none removes a limit. A value for jobs also resumes a paused job.
 Work that a node has already received finishes with the old options.
 
-Example: das job set last priority=200 concurrency=8 rate=50/s`;
+Example: das job set last priority=200 jobs=8 rate=50/s`;

@@ -45,8 +45,8 @@ export function parseJobOptions(
   return buildOptions(values);
 }
 
-/** Flags that `das exec` does not offer: it returns no files, and `--max-time` replaces the other one. */
-const omittedByExec = ['--output-dir', '--timeout'];
+/** Flags that `das exec` does not offer: it returns no files, and `--timeout` replaces the other one. */
+const omittedByExec = ['--output-dir', '--set progress-timeout'];
 /** The options of a job that apply to a command that runs once. */
 export const execFields = optionFields.filter(
   ({ flag, needs }) => [undefined, 'native', 'steps'].includes(needs) && !omittedByExec.includes(flag),

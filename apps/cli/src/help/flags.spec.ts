@@ -16,13 +16,13 @@ describe('das run --help', () => {
     expect(/^[\w ]+:$/m.exec(await readHelp('run'))?.[0]).toBe('Common options:'));
 
   it.each(['run', 'retry'])('has every option of the schema, like das %s', async (command) => {
-    const help = await readHelp(command);
+    const help = (await readHelp(command)).replace('-j, ', '');
     for (const field of optionFields)
       expect(help).toContain(`  ${formatOptionUsage(field).replace(/^--\w+ (?=\w)/, '')} `);
   });
 
   it.each([
-    '--retries <n> number of retries of a failed item, 0 to 100 (default: 2; a command in place is retried only after a crash)',
+    'retries=<n> number of retries of a failed item, 0 to 100 (default: 2; a command in place is retried only after a crash)',
     'if it has not ended, 1s to 30d (default: none)',
     'Names for --limit: cpu-time=<time> CPU time limit for one item or step, rounded to seconds, 1s to 1d (default: none)',
   ])('states the range and the default: %s', async (text) =>
@@ -34,7 +34,7 @@ it('das run -h fits on one screen, and names only flags that exist', async () =>
   const { code, out } = await stub.das(['run', '-h']);
   const lines = out.trimEnd().split('\n');
   expect([code, lines.length <= 24, lines.filter((line) => line.length > 80)]).toEqual([0, true, []]);
-  expect(listFlags(out)).toHaveLength(12);
+  expect(listFlags(out)).toHaveLength(11);
   expect(listFlags(await readHelp('run'))).toEqual(expect.arrayContaining(listFlags(out)));
 });
 

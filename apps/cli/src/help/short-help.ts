@@ -17,9 +17,8 @@ const text = `Usage: das run [flags] COMMAND [::: ITEM...]
   -f, --follow          print results as soon as they exist
   --dry-run             show what would run, and run nothing
   --resume              skip the items that have succeeded before
-  --retries N           retries of a failed item
-  --max-time TIME       time limit for one item, such as 10m
-  --concurrency N       use at most N workers (default: one for each core)
+  --timeout TIME        time limit for one item, such as 10m
+  -j, --jobs N          run N items at once (default: one for each core)
   --sandbox             give the items only what you send
   --detach              print the ID of the job and exit
 

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';
 import { isOutside } from '@das/bundles';
 import type { ClusterClient } from '@das/client';
-import { type JobView, type Origin, type Submission, api, limits } from '@das/contracts';
+import { type JobView, type Origin, type Submission, api, limits, originSchema } from '@das/contracts';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { findCodeFiles } from './code.js';
@@ -42,9 +42,20 @@ export async function readSubmission(client: ClusterClient, { id, owner }: JobVi
 /** Returns whether this user has submitted the job on this machine. The origin must come from {@link readSubmission}. */
 export const isOwn = (origin: Origin | undefined): origin is Origin => origin?.client === getClient();
 
+/** Returns the job and the node of the item in which this process runs. */
+function findParent({ DAS_JOB: job, DAS_NODE: node }: Context['io']['env']): Origin['parent'] {
+  return job === undefined ? undefined : originSchema.shape.parent.safeParse({ job, node }).data;
+}
+
+/** Returns the origin of a command that runs once, which has no local files. */
+export function createNestedOrigin({ env }: Context['io']): Origin | undefined {
+  const parent = findParent(env);
+  return parent && { client: getClient(), sources: [], parent };
+}
+
 /** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */
 export function createOrigin(
-  { options, io: { cwd }, clock }: Pick<Context, 'io' | 'clock'> & { readonly options: LocalOptions },
+  { options, io: { cwd, env }, clock }: Pick<Context, 'io' | 'clock'> & { readonly options: LocalOptions },
   script: string | undefined,
   kept: readonly Source[] = [],
 ): Origin {
@@ -63,6 +74,7 @@ export function createOrigin(
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
     withItems: options.withItems,
+    parent: findParent(env),
     sources: sources.slice(0, limits.originSourcesMax),
   };
 }

@@ -114,7 +114,7 @@ describe('the clone of a job', () => {
     expect(
       toCommandLine(clone({ ...options, code: program, command, params: { id: '5' } }), fields, 'numbers', []),
     ).toBe(
-      `das run --include FILE… --line-by-line --range 0:1000 --param 'id="5"' --sandbox --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --set output-format=json -- ./count.sh -l`,
+      `das run --include FILE… --line-by-line --range 0:1000 --param 'id="5"' --sandbox --output-dir DIR --set progress-timeout=90s --label gpu --label zone=a,b --per-item --set output-format=json -- ./count.sh -l`,
     ));
 });
 

@@ -122,7 +122,7 @@ export class ExecutorShell {
 
   #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
-    this.attemptContext.pools.endJob(ended.job, ended.belowGeneration);
+    this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
     this.attemptContext.copies.forget(ended.job);
   }
 

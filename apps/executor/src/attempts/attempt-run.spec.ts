@@ -126,7 +126,7 @@ describe('an attempt without progress', () => {
     async (kind) => {
       expect(await runUntilKilled(kind)).toBeUndefined();
       const name = { map: 'item 1', hook: 'on_success' }[kind as string] ?? kind;
-      const reason = `${name}: no progress for 20 s; raise --timeout`;
+      const reason = `${name}: no progress for 20 s; raise --set progress-timeout`;
       expect(await runUntilKilled(kind, 20_000)).toEqual({ afterMs: 20_000, reason });
     },
   );
@@ -215,7 +215,7 @@ describe('an attempt with limits', () => {
     const beganMs = clock.monotonic();
     expect(await runWithLimits(worker, { wallMs: 5_000 }, clock)).toMatchObject({
       failures: [
-        { code: 'ITEM_LIMIT', item: 2, message: 'item 3: ran for more than 5 s (limit of the job; raise --max-time)' },
+        { code: 'ITEM_LIMIT', item: 2, message: 'item 3: ran for more than 5 s (limit of the job; raise --timeout)' },
       ],
     });
     expect(killedMs - beganMs).toBe(5_000);

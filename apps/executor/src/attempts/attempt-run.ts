@@ -231,7 +231,8 @@ export class AttemptRun {
     this.#attempt.enter('start');
     const keepMs = getOpenInput(this.spec)?.idleMs;
     const { binding, copy } = this.#environment;
-    const worker = await this.context.pools.acquire({ ...binding, language, job, generation, python, gpus, keepMs });
+    const wanted = { language, job, generation, python, gpus, keepMs, share: Math.min(1, this.assignment.slots ?? 1) };
+    const worker = await this.context.pools.acquire({ ...binding, ...wanted });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#environment.mask);
     worker.onPrint = logs.hear;
     this.#outputs = openOutputs(this.context, this.spec, {
@@ -249,7 +250,7 @@ export class AttemptRun {
       const commit = await withSpan('worker-run', {}, () => this.#runIn(worker));
       await copy?.complete(commit, worker);
       await drainEventLoop();
-      if (this.#early.isRequested) await worker.cancel();
+      if (this.#early.isRequested) await this.#early.end(worker, options.halt?.startsWith('soon') === true);
       else if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);
       else worker.kill();
       await this.#command?.end();

@@ -1,5 +1,5 @@
 import type { Cancel, Clock } from '@das/kernel';
-import type { RuntimeWorker } from '@das/workers';
+import type { PooledWorker, RuntimeWorker } from '@das/workers';
 import type { StartPermits } from '../rate/start-times.js';
 
 /** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
@@ -46,6 +46,12 @@ export class EarlyFinish {
       this.clock.callAfter(waitMs, () => worker.cutRun()),
     );
     return true;
+  }
+
+  /** Ends the worker after its commit was prepared. With `halt: soon`, what its items left running lives on. */
+  async end(worker: PooledWorker, haltsSoon: boolean): Promise<void> {
+    if (haltsSoon && worker.loaded) worker.retire();
+    await worker.cancel();
   }
 
   /** Returns permits that no longer arrive after the request. */

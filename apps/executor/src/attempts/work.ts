@@ -44,6 +44,8 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         items: toItems(spec, inputs.pages),
         runMs: part.timeSlice?.runMs,
         overlap: toOverlap(spec.options),
+        jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
+        endsAtFailure: spec.options.halt !== undefined || undefined,
         startsAhead: countStartsAhead(spec.options.rate),
       };
     case 'split':

@@ -112,7 +112,10 @@ export class Copies implements Environments {
 function withViewVariables(script: JobEnvironment['script'], hasGpus: boolean): JobEnvironment['script'] {
   const { workspace } = script;
   if (workspace?.variables === undefined) return script;
-  return { ...script, workspace: { ...workspace, variables: addViewVariables(workspace.variables, hasGpus) } };
+  return {
+    ...script,
+    workspace: { ...workspace, isCopy: true, variables: addViewVariables(workspace.variables, hasGpus) },
+  };
 }
 
 /** The worker of a command is a Python program too, and the view shows only the submitter's interpreters. */

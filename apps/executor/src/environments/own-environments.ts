@@ -41,7 +41,12 @@ export async function createOwnEnvironment(
   settings: OwnSettings,
 ): Promise<JobEnvironment> {
   const { folder, codeFolder, modulePath, umask, interpreter: path } = settings;
-  const variables = createVariables(settings, spec.options.cpus);
+  // A job that an item submits names these two, so that the item lends its slot.
+  const variables: Variables = {
+    ...createVariables(settings, spec.options.cpus),
+    DAS_JOB: spec.job,
+    DAS_NODE: context.node,
+  };
   const interpreter = path === undefined ? undefined : { path, folder, variables };
   const wanted = { ...settings.limits, ...limitFiles(spec, context.limits) };
   const { limits, lowered } = fitProcessLimits(wanted, nodeProcessLimits);

@@ -23,7 +23,8 @@ export class Workspaces implements Environments {
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
     if (checked.shares === 'files')
       await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
-    return createOwnEnvironment(this.context, spec, this.#toSettings(checked));
+    const own = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
+    return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined } };
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */

@@ -1,5 +1,5 @@
 import type { JobSpec, Submission } from '@das/contracts';
-import { checkOptions, explainConcurrency } from './check-options.js';
+import { checkOptions } from './check-options.js';
 
 const check = (limits: object, language: JobSpec['language']) => () =>
   checkOptions({ limits } as Submission, { language, functions: { map: true }, input: { kind: 'blocks' } } as JobSpec);
@@ -25,11 +25,6 @@ it.each<[Partial<Submission>, JobSpec['language'], string | undefined]>([
   const checking = expect(() => checkOptions(options as Submission, kind));
   if (reason === undefined) checking.not.toThrow();
   else checking.toThrow(reason);
-});
-
-it('suggests --items-per-slot only if the concurrency exceeds the slots', () => {
-  expect(explainConcurrency(5, 2)).toEqual([expect.stringContaining('--concurrency 1 --items-per-slot 5 runs 5')]);
-  expect([...explainConcurrency(4, 4), ...explainConcurrency(4, 0)]).toEqual([]);
 });
 
 it.each([{ halt: 'now' }, { resume: true }, { sample: 3 }])('an open job refuses %j', (option) => {

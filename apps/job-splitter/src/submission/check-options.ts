@@ -6,7 +6,6 @@ import {
   formatOptions,
   getOpenInput,
   jobDefaults,
-  limits,
   optionFields,
   optionNeeds,
 } from '@das/contracts';
@@ -77,15 +76,4 @@ function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void
     field: 'itemsPerSlot',
     hint: `use --set items-per-part=${itemsPerSlot} or more`,
   });
-}
-
-/** Returns a note if the user probably expects `--concurrency` to run more items at once than there are slots. */
-export function explainConcurrency(concurrency: number, slots: number): string[] {
-  if (slots === 0 || concurrency <= slots) return [];
-  // The number is often the limit of a server, so the advice must not exceed it, even if more nodes join.
-  const workers = Math.min(slots, Math.ceil(concurrency / limits.itemsPerSlotMax));
-  const each = Math.min(limits.itemsPerSlotMax, Math.floor(concurrency / workers));
-  return [
-    `--concurrency ${concurrency} only limits the slots of the job, and the cluster has ${slots}; if the items mostly wait, --concurrency ${workers} --items-per-slot ${each} runs ${workers * each} at once`,
-  ];
 }

@@ -11,6 +11,7 @@ import {
   limits,
   noteLimits,
   readItems,
+  hasScope,
 } from '@das/contracts';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
@@ -21,7 +22,7 @@ import { checkMode, checkRetryMode, checkVariableSource } from '../core/job-mode
 import { mayRunOnCopy } from '../core/submission-scopes.js';
 import { createJobName } from './command.js';
 import { checkObjects } from './input/check-objects.js';
-import { explainConcurrency } from './check-options.js';
+import { explainJobs } from './explain-jobs.js';
 import { CodeInspector, type JobCode } from './code-inspector.js';
 import { type UploadedInput, cutBlocks } from './cut-blocks.js';
 import { JobCreator } from './job-creator.js';
@@ -152,7 +153,7 @@ export class Submitter {
         ...used.notes,
         ...listNumberNotes(submission, schema),
         ...earlierNotes,
-        ...(await this.explainConcurrency(submission)),
+        ...(await this.explainJobs(submission, options)),
       ],
     };
     const spec =
@@ -227,26 +228,33 @@ export class Submitter {
       workspace: workspace && { ...workspace, mayCopy: mayRunOnCopy(submission, caller.scopes) },
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
+      mayExceedSlots: ownsCluster(caller) || undefined,
       contact: this.node,
       traceparent,
     };
   }
 
-  private async explainConcurrency({ concurrency, itemsPerSlot }: CheckedSubmission): Promise<string[]> {
-    if (concurrency === undefined || itemsPerSlot !== undefined) return [];
-    return explainConcurrency(concurrency, (await this.countSlots()) ?? 0);
+  private async explainJobs(submission: CheckedSubmission, { caller }: SubmitOptions): Promise<string[]> {
+    if (submission.concurrency === undefined) return [];
+    return explainJobs(submission, ownsCluster(caller), (await this.listNodes()) ?? []);
   }
 
-  /** Returns the number of slots of the cluster, or undefined if the leader does not reply soon. */
   private async countSlots(): Promise<number | undefined> {
+    return (await this.listNodes())?.reduce((sum, { slots }) => sum + slots, 0);
+  }
+
+  /** Returns undefined if the leader does not reply soon. */
+  private async listNodes(): Promise<{ readonly slots: number }[] | undefined> {
     try {
       const pages = await requestPages(this.bus, clusterStatus, { timeoutMs: 500 });
-      return pages.flatMap(({ nodes }) => nodes).reduce((sum, { slots }) => sum + slots, 0);
+      return pages.flatMap(({ nodes }) => nodes);
     } catch {
       return undefined;
     }
   }
 }
+
+const ownsCluster = ({ scopes }: SubmitOptions['caller']): boolean => hasScope(scopes, 'admin');
 
 const withWorkspace = (submission: CheckedSubmission, id: string | undefined): CheckedSubmission =>
   id === undefined ? submission : { ...submission, workspace: { id, ownNodes: submission.ownNodes } };

@@ -55,11 +55,12 @@ export class LatestHeartbeats {
 
 function toStatus({ epoch: _, sequence: _sequence, attempts, ...own }: ExecutorHeartbeat, agoMs: number): NodeStatus {
   const count = (phase: string): number => attempts.filter((attempt) => attempt.phase === phase).length;
-  // An attempt with several slots counts once for each of them.
-  const jobSlots: Record<string, number> = {};
+  // An attempt with several slots counts once for each of them. With --jobs, it can also have a fraction of one.
+  const shares = new Map<string, number>();
   for (const { job, phase, slots = 1 } of attempts)
-    if (phase === 'running') jobSlots[job] = (jobSlots[job] ?? 0) + Math.min(slots, own.slots);
-  const running = Object.values(jobSlots).reduce((sum, slots) => sum + slots, 0);
+    if (phase === 'running') shares.set(job, (shares.get(job) ?? 0) + Math.min(slots, own.slots));
+  const jobSlots = Object.fromEntries([...shares].map(([job, slots]) => [job, Math.ceil(slots)]));
+  const running = Math.ceil([...shares.values()].reduce((sum, slots) => sum + slots, 0));
   const load = { running, queued: count('queued'), committing: count('committing') };
   return { ...own, ...load, agoMs, ...(running > 0 && { jobSlots }) };
 }

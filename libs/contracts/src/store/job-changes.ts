@@ -3,7 +3,9 @@ import { changeableOptionsSchema } from '../job-options.js';
 import { jobRecordSchema } from '../job.js';
 import { defineOperation } from '../operation.js';
 import { jobIdSchema } from '../values/ids.js';
+import { limits } from '../values/limits.js';
 import { listOptionFields } from '../values/option.js';
+import { perNodeSchema } from '../values/scheduling-options.js';
 
 /** The options that can change while a job runs, with their flags and units. */
 export const changeableFields = listOptionFields(changeableOptionsSchema);
@@ -11,16 +13,13 @@ export const changeableFields = listOptionFields(changeableOptionsSchema);
 const orDefault = <Value extends z.ZodType>(option: z.ZodOptional<Value>) =>
   option.unwrap().nullable().optional().describe(`${option.description}; null restores the default`);
 const { priority, concurrency, rate, tolerate, deadlineMs } = changeableOptionsSchema.shape;
-const workersMax = concurrency.unwrap().maxValue ?? Number.MAX_SAFE_INTEGER;
 
 /** New values for options of a job. An omitted option keeps its value. */
 export const jobChangesSchema = z.strictObject({
   priority: orDefault(priority),
   concurrency: orDefault(
     z
-      .int()
-      .min(0)
-      .max(workersMax)
+      .union([z.int().min(0).max(limits.concurrencyMax), perNodeSchema])
       .optional()
       .describe(`${concurrency.description}; 0 pauses the job until the next value`),
   ),

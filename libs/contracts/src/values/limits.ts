@@ -112,6 +112,9 @@ export const limits = {
   tracebackChars: 8_000,
   /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */
   itemsPerSlotMax: 200,
+  concurrencyMax: 100_000,
+  /** Workers of one job on a node that has fewer slots. Each needs about 15 MB. GNU parallel has a similar limit, from its open files. */
+  workersPerNodeMax: 256,
   /** Number of failures after which a worker starts no further item of its part. Later failures of the part are shortened. */
   fullFailuresMax: 20,
   /** Maximum number of failures in a commit: `fullFailuresMax`, and the items that still ran at that time. */

@@ -83,6 +83,10 @@ function parseVariables(text: string): Record<string, string | null> | undefined
 /** Only a comma before a slash separates two paths, because names can contain commas and spaces. */
 const splitPaths = (text: string): string[] => text.trim().split(/,\s*(?=\/)/);
 
+export const perNodePattern = /^(max|[+-]\d{1,6}|\d{1,6}(\.\d{1,6})?%)$/;
+
+export const haltPattern = /^(now|soon)(,fail=([1-9]\d{0,8}|[1-9]\d?%|100%))?$/;
+
 const toggleValues = new Map(Object.entries({ on: true, off: false }));
 
 const units = {
@@ -126,6 +130,21 @@ const units = {
       const percent = /^(\d{1,3}(?:\.\d+)?) ?%$/.exec(text.trim())?.[1];
       return Number(percent) <= 100 ? `${percent}%` : parseCount(text);
     },
+    format: String,
+  },
+  /** As in GNU parallel, 0 stands for as many as possible. */
+  jobs: {
+    placeholder: 'n',
+    noun: 'valid',
+    expected: 'a number for the whole job, or 50%, +2, -1 or 0 for each node',
+    parse: (text) => (parseCount(text) === 0 ? 'max' : (parseCount(text) ?? perNodePattern.exec(text.trim())?.[0])),
+    format: String,
+  },
+  halt: {
+    placeholder: 'when',
+    noun: 'valid',
+    expected: 'now or soon, optionally with ,fail=N or ,fail=N%',
+    parse: (text) => haltPattern.exec(text.trim())?.[0],
     format: String,
   },
   rate: {

@@ -1,15 +1,20 @@
 import { z } from 'zod';
+import { jobIdSchema, nodeIdSchema } from './ids.js';
 import { limits } from './limits.js';
 
 const pathSchema = z.string().min(1).max(4_096);
 
-/** The local files of a job that `das run` submitted. The cluster only stores them. `das retry` uses them on the same machine. */
+/** The local files of a job that `das run` submitted. `das retry` uses them on the same machine. The cluster reads only `parent`. */
 export const originSchema = z
   .strictObject({
     client: z.string().max(400).describe('user and machine that have these files'),
     output: pathSchema.optional().describe('absolute path of --output'),
     outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
+    parent: z
+      .strictObject({ job: jobIdSchema, node: nodeIdSchema })
+      .optional()
+      .describe('the job whose item has submitted this one; the item lends its slot'),
     sources: z
       .array(
         z.strictObject({

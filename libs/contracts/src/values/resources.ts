@@ -28,7 +28,7 @@ export const resourceLimitsSchema = z
       needs: 'processLimits',
     }),
     wallMs: defineLimit(100, 24 * hourMs, {
-      flag: '--max-time',
+      flag: '--timeout',
       unit: 'duration',
       help: 'time limit for one item or step',
       fallback: 'none',

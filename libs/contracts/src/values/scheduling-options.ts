@@ -2,8 +2,14 @@ import { z } from 'zod';
 import { jobDefaults } from './job-defaults.js';
 import { limits } from './limits.js';
 import { defineOption } from './option.js';
+import { perNodePattern } from './option-text.js';
 import { placementSchema } from './placement.js';
 import { rateSchema } from './rate.js';
+
+/** A number of workers for each node: a share of its slots, a difference to them, or as many as a node permits. */
+export const perNodeSchema = z
+  .string()
+  .regex(perNodePattern, 'expected a number, or a text like "50%", "+2", "-1" or "max"');
 
 /** The options of a job that decide where and when its items run. They are a part of `jobOptionsSchema`. */
 export const schedulingOptions = {
@@ -37,19 +43,19 @@ export const schedulingOptions = {
     help: 'weight of the job when jobs share the slots',
     fallback: String(jobDefaults.priority),
   }),
-  concurrency: defineOption(z.int().min(1).max(100_000), {
-    flag: '--concurrency',
-    unit: 'count',
+  concurrency: defineOption(z.union([z.int().min(1).max(limits.concurrencyMax), perNodeSchema]), {
+    flag: '--jobs',
+    unit: 'jobs',
     group: 'scheduling',
-    help: 'maximum number of workers that run the job at the same time',
-    fallback: 'all',
+    help: 'number of workers of the whole job; or of each node, from its slots: 50%, +2, -1 or max',
+    fallback: 'one for each slot',
     needs: 'items',
   }),
   itemsPerSlot: defineOption(z.int().min(1).max(limits.itemsPerSlotMax), {
     flag: '--items-per-slot',
     unit: 'count',
     group: 'scheduling',
-    help: 'number of items that each worker runs at the same time, if they mostly wait; it multiplies --concurrency',
+    help: 'number of items that each worker runs at the same time, if they mostly wait; it multiplies --jobs',
     fallback: '1',
     needs: 'singleItems',
   }),

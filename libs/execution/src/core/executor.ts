@@ -256,21 +256,23 @@ function returnQueued(state: ExecutorState, isMeant = (_: Attempt) => true): Ste
 function startNext(state: ExecutorState): Step {
   if (state.holdFull || state.draining) return toStep(state);
   const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
-  if (running.length >= state.slots) return toStep(state);
   const effects: ExecutorEffect[] = [];
   const attempts = new Map(state.attempts);
-  const numbers = listFreeNumbers(state, running);
+  const busy = new Set(running.map(({ slot }) => slot));
   let free = subtract(state, running);
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
     free = subtract(state, [queued], free);
-    const slot = numbers.shift();
-    if (slot === undefined || free.slots < 0 || free.gpus < 0) break;
+    // An attempt in a lent slot waits for nothing, because the attempts before it may wait for its job.
+    if ((free.slots < 0 || free.gpus < 0) && queued.assignment.slots !== 0) continue;
+    let slot = 0;
+    while (busy.has(slot)) slot += 1;
+    busy.add(slot);
     const attempt = { ...move<AttemptState, Attempt>(attemptTransitions, queued, 'running', 'executor'), slot };
     attempts.set(attempt.key, attempt);
     effects.push({ kind: 'start', attempt });
   }
-  return { state: { ...state, attempts }, effects, verdict: 'accepted' };
+  return effects.length === 0 ? toStep(state) : { state: { ...state, attempts }, effects, verdict: 'accepted' };
 }
 
 type Room = Pick<ExecutorState, 'slots' | 'gpus'>;
@@ -287,12 +289,6 @@ function subtract(node: Room, attempts: readonly Attempt[], { slots, gpus }: Roo
   return { slots, gpus };
 }
 
-/** Returns the slot numbers that no running attempt has, in ascending order. */
-function listFreeNumbers({ slots }: ExecutorState, running: readonly Attempt[]): number[] {
-  const busy = new Set(running.map(({ slot }) => slot));
-  return Array.from({ length: slots }, (_, slot) => slot).filter((slot) => !busy.has(slot));
-}
-
 const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step => ({
   ...next,
   effects: [...effects, ...next.effects],
@@ -302,7 +298,7 @@ const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step =>
 export function countFreeSlots(state: ExecutorState): number {
   if (state.holdFull || state.draining || countInState(state, 'queued') > 0) return 0;
   const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
-  return subtract(state, running).slots;
+  return Math.floor(subtract(state, running).slots);
 }
 
 export function countInState(state: ExecutorState, wanted: Attempt['state']): number {

@@ -27,7 +27,7 @@ export function toNodeAttempt(
   { state, assignment, slot }: Attempt,
   progress: Pick<NodeAttempt, 'items' | 'runningMs'> = { items: 0, runningMs: 0 },
 ): NodeAttempt {
-  const { job, generation, part, attempt, slots } = assignment;
+  const { job, generation, part, attempt, slots, jobSlot } = assignment;
   const phase = state === 'queued' || state === 'running' ? state : 'committing';
-  return { job, generation, part, attempt, phase, ...progress, slot, slots };
+  return { job, generation, part, attempt, phase, ...progress, slot, slots, jobSlot };
 }

@@ -26,9 +26,9 @@ export function toRecallOutcome(range: Range, kept: Range, failures: readonly It
 export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitResult): Assignment | undefined {
   const { kept, node } = commit.request;
   if (kept === undefined) return undefined;
-  const { job, generation, kind, tries, items, slots, gpus, mayEndJob, timeSlice } = divided;
+  const { job, generation, kind, tries, items, slots, gpus, jobSlot, mayEndJob, timeSlice } = divided;
   const part = formatPartId(kind, kept.from, kept.to, tries);
   const live = reply.children.find((child) => child.part === part)?.live ?? [];
   if (!live.some((one) => one.attempt === 1 && one.node === node)) return undefined;
-  return { job, generation, part, attempt: 1, kind, ...kept, tries, items, slots, gpus, mayEndJob, timeSlice };
+  return { job, generation, part, attempt: 1, kind, ...kept, tries, items, slots, gpus, jobSlot, mayEndJob, timeSlice };
 }

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
 PR_SET_PDEATHSIG = 1
+PR_SET_CHILD_SUBREAPER = 36
 OOM_SCORE_MAX = 1000
 # Since this Linux version, the processes of a user namespace are counted separately from the user's other processes.
 COUNTS_NAMESPACES = (5, 14)
@@ -32,6 +33,11 @@ def die_with(parent: int) -> None:
     # If the parent exited before the call above, the kernel does not kill this process. So it exits here.
     if os.getppid() != parent:
         os._exit(70)
+
+
+def adopt_orphans() -> None:
+    """Makes this process the parent of each descendant whose own parent exits."""
+    ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 
 
 def kill_first(pid: int | str) -> None:

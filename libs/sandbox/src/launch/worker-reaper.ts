@@ -166,6 +166,11 @@ export class WorkerReaper {
     return this.#watched.has(pid) ? this.#request({ limitHits: pid }) : Promise.resolve(noLimitHits);
   }
 
+  /** Lets the processes that have left the process group of a worker outlive it. This has no effect on a worker with its own user ID. */
+  spare(pid: number): void {
+    this.#send({ spare: pid });
+  }
+
   /** Stops all processes of a worker. Resolves when they have ended, with the number of times that the worker has hit its limits. */
   end(pid: number): Promise<LimitHits> {
     if (!this.#watched.has(pid) || this.#lost) return Promise.resolve(noLimitHits);

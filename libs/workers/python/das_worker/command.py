@@ -4,11 +4,13 @@ job."""
 from __future__ import annotations
 
 import signal
+from itertools import count
 
 from . import failures
 from .failures import Limit
 from .files import open_files
 from .in_place import enter_folder
+from .orphans import Orphans
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
@@ -52,6 +54,9 @@ class Command:
         self._env = environment(head)
         self.env = self._env
         self.is_in_place = 'workspace' in head
+        # The job slots of the running items.
+        self._slots: set[int] = set()
+        self.orphans = Orphans(head)
         self.temp_folders = TempFolders(not self.is_in_place and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
@@ -60,6 +65,7 @@ class Command:
 
     def begin(self, head: JsonObject) -> None:
         self.has_input = head.get('hasInput', False)
+        self._first_slot = head.get('jobSlot') or 1
         cpu_ms = head['cpuMs']
         self.cpu_s = None if cpu_ms is None else cpu_ms / 1000
         self.env = {**self._env, **part_environment(head)}
@@ -76,17 +82,20 @@ class Command:
     ) -> Run:
         """Starts the command and returns the started `Run`. `items`: the number of items that it can receive. Raises
         BadItem, or Hopeless if the command cannot be started."""
+        slot = next(free for free in count(self._first_slot) if free not in self._slots)
         argv, variables = self.program.prepare(item or b'', number or 0, path)
-        env = self.env if number is None else {**self.env, **variables}
-        env = {**env, **self.temp_folders.take()}
+        env = self.env if number is None else {**self.env, **variables, 'PARALLEL_SEQ': str(number + 1)}
+        env = {**env, **self.temp_folders.take(), 'PARALLEL_JOBSLOT': str(slot)}
         cpu_s = self.cpu_s and min(self.cpu_s * items, CPU_S_MAX)
         try:
-            return Run(self.program, argv, env, self.state, source, on_output, log, cpu_s)
+            run = Run(self.program, argv, env, self.state, source, on_output, log, cpu_s)
         except (OSError, ValueError) as fault:
             reason = fault.strerror if isinstance(fault, OSError) else fault
             shown = failures.short(str(argv[0]), 200)
             hints = [self._noexec_hint] if self._noexec_hint and isinstance(fault, PermissionError) else []
             raise Hopeless('%s cannot be started on %s: %s' % (shown, self.node, reason), *hints) from None
+        self._slots.add(slot)
+        return run
 
     def finish(self, run: Run) -> None:
         """Waits until a run has ended, and deletes its temporary files."""
@@ -94,6 +103,7 @@ class Command:
             run.finish(self.is_in_place)
         finally:
             self.temp_folders.release(run.env)
+            self._slots.discard(int(run.env['PARALLEL_JOBSLOT']))
 
     def failure_of(self, run: Run, output: bytes = b'') -> JsonObject:
         """Returns the failure of a run, with a message for the user. `output`: the end of its standard output."""

@@ -16,7 +16,7 @@ from .encode import check_result
 from .failures import Limit
 from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
-from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
+from .mapping import FLUSH_BYTES, FLUSH_S, Full, get_failures_max
 from .output_relay import OutputRelay
 from .piping import Run
 from .started import Outcome
@@ -44,7 +44,7 @@ class CommandMapper:
         self.to = head['to']
         self.at = self.sent = head['from']
         self.failed = 0
-        self.failures_max = FAILURES_MAX
+        self.failures_max = get_failures_max(head)
         self.lines: list[bytes] = []
         self.size = 0
         self.flushed_at = monotonic()

@@ -104,6 +104,8 @@ class Worker:
         if output:
             output.begin(head)
         done = self.dispatch(script, head)
+        if isinstance(script, Command) and head['kind'] == 'map' and not done.get('isSpent'):
+            script.orphans.wait()
         if output:
             output.end()
         else:

@@ -52,6 +52,10 @@ class Full(Exception):
     """Too many items failed, or the time slice or the input has ended, so the rest of the part is returned to the leader."""
 
 
+def get_failures_max(head: JsonObject) -> int:
+    return 1 if head.get('endsAtFailure') else FAILURES_MAX
+
+
 class Mapper:
     """Runs `map` for the items of one part. Reports the items in order. Frames `O` and `Q` contain results, and `F` a
     failed item."""
@@ -65,7 +69,7 @@ class Mapper:
         self.to = head['to']
         self.first = self.at = self.sent = head['from']
         self.failed = 0
-        self.failures_max = FAILURES_MAX
+        self.failures_max = get_failures_max(head)
         self.call = script.caller('map', 1)
         self.cpu_ms = head.get('cpuMs')
         if self.cpu_ms is not None:

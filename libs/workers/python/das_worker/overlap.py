@@ -11,7 +11,7 @@ from typing import Protocol
 
 from . import failures
 from .channel import FD, U32, Channel, Closed, is_valid
-from .mapping import FAILURES_MAX, Full
+from .mapping import Full, get_failures_max
 from .started import Outcome, Started
 from .state import FINISH, REPORT, current
 from .time_slice import begin_slice
@@ -52,6 +52,7 @@ class Overlap:
         self._unreported: deque[Started] = deque()
         self._running: dict[Started, asyncio.Future[Outcome]] = {}
         self._ended = self._failed = self._asked = 0
+        self._failures_max = get_failures_max(head)
         self._starts_ahead = head.get('startsAhead', 0)
         self._slice_end = begin_slice(head, state)
         self._checked_at = monotonic()
@@ -90,7 +91,7 @@ class Overlap:
         return bool(self._unreported) or self._wants_more() or (self._asked > 0 and not self._is_halted())
 
     def _is_halted(self) -> bool:
-        return self._has_given_up or self._failed >= FAILURES_MAX or self._state.view[3] >= FINISH
+        return self._has_given_up or self._failed >= self._failures_max or self._state.view[3] >= FINISH
 
     def _wants_more(self) -> bool:
         # Until the first item ends, the part lasts anyway. So further items start even after the time slice.

@@ -68,7 +68,7 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
       hint: 'compute less per item, or raise the limit',
     },
     wall: {
-      message: `ran for more than ${formatSeconds(at.wallMs)} (${describeJobLimit(at.wallMs, '--max-time')})`,
+      message: `ran for more than ${formatSeconds(at.wallMs)} (${describeJobLimit(at.wallMs, '--timeout')})`,
       hint: 'do less per item, or raise the limit',
     },
     processes: {

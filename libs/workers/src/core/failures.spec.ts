@@ -27,9 +27,11 @@ describe('the message of a failure', () => {
   it('names a step by its kind, and an item by its number', () => {
     expect(createTimeoutFailure('map', 17, 10_000)).toMatchObject({
       code: 'ITEM_TIMEOUT',
-      message: 'item 18: no progress for 10 s; raise --timeout',
+      message: 'item 18: no progress for 10 s; raise --set progress-timeout',
     });
-    expect(createTimeoutFailure('split', 0, 1_500).message).toBe('split: no progress for 1.5 s; raise --timeout');
+    expect(createTimeoutFailure('split', 0, 1_500).message).toBe(
+      'split: no progress for 1.5 s; raise --set progress-timeout',
+    );
     expect(createImportTimeoutFailure(60_000).message).toContain('within 60 s');
   });
 
@@ -54,7 +56,7 @@ describe('the failure of an item whose worker ended', () => {
     ['the limit that the executor enforced', fail('SIGKILL', { ended: 'cpu' }), 'item 4: cpu exceeded'],
     ['the memory limit of the cgroup', fail('SIGKILL', { memory: true }), 'item 4: memory exceeded'],
     ['the limit of the kernel', fail('SIGXFSZ'), 'item 4: file exceeded'],
-    ['the timeout', fail('SIGKILL', { ended: 'stuck' }), 'item 4: no progress for 2 s; raise --timeout'],
+    ['the timeout', fail('SIGKILL', { ended: 'stuck' }), 'item 4: no progress for 2 s; raise --set progress-timeout'],
     ['the signal', fail('SIGBUS'), 'item 4: the worker process was killed by SIGBUS'],
   ])('names %s', (_, { message }, expected) => expect(message).toBe(expected));
 

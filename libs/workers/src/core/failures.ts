@@ -124,8 +124,8 @@ export function explainFailure(
 export function createTimeoutFailure(kind: PartLabel, item: number, timeoutMs: number): Failure {
   return {
     code: 'ITEM_TIMEOUT',
-    message: `${getStepName(kind, item)}: no progress for ${formatSeconds(timeoutMs)} s; raise --timeout`,
-    hint: 'raise --timeout, or call das.progress() while a long item makes progress',
+    message: `${getStepName(kind, item)}: no progress for ${formatSeconds(timeoutMs)} s; raise --set progress-timeout`,
+    hint: 'raise --set progress-timeout, or call das.progress() while a long item makes progress',
   };
 }
 
@@ -133,7 +133,7 @@ export function createTimeoutFailure(kind: PartLabel, item: number, timeoutMs: n
 export function createImportTimeoutFailure(timeoutMs: number): Failure {
   return {
     code: 'ITEM_TIMEOUT',
-    message: `the script was not imported within ${formatSeconds(timeoutMs)} s; raise --timeout`,
+    message: `the script was not imported within ${formatSeconds(timeoutMs)} s; raise --set progress-timeout`,
     hint: 'move work out of the top level of the script, into split or map',
   };
 }

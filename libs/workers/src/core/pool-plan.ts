@@ -9,6 +9,8 @@ export interface IdleWorker<Id> {
   readonly idleSinceMs: number;
   /** Replaces {@link boundIdleMs} for this worker. */
   readonly keepMs?: number | undefined;
+  /** The share of a slot that the worker has used. @default 1 */
+  readonly share?: number | undefined;
 }
 
 /** Time after which an unused bound worker is stopped (ms). */
@@ -26,8 +28,11 @@ export function pickWorker<Id>(idle: readonly IdleWorker<Id>[], binding: string)
  */
 export function listSurplusWorkers<Id>(idle: readonly IdleWorker<Id>[], slots: number, nowMs: number): Id[] {
   const bound = sortNewestFirst(idle.filter((worker) => worker.binding !== undefined));
+  let used = 0;
   return bound
-    .filter((worker, place) => place >= slots || nowMs - worker.idleSinceMs >= (worker.keepMs ?? boundIdleMs))
+    .filter(
+      ({ share = 1, idleSinceMs, keepMs = boundIdleMs }) => (used += share) > slots || nowMs - idleSinceMs >= keepMs,
+    )
     .map(({ id }) => id);
 }
 

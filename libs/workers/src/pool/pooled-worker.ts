@@ -20,6 +20,8 @@ export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;
 export interface WorkerGroup {
   limit(limits: WorkerLimits, perProcess?: ProcessLimits): Promise<void>;
   readLimitHits(): Promise<LimitHits>;
+  /** Lets the commands of the worker outlive it. */
+  spare(): void;
   /** Resolves when all processes of the worker have ended. The result says how often they have hit each limit. */
   readonly ended: Promise<LimitHits>;
 }
@@ -36,6 +38,10 @@ export class PooledWorker {
   binding: string | undefined;
   /** See `Binding.keepMs`. */
   keepMs: number | undefined;
+  /** See `Binding.share`. */
+  share: number | undefined;
+  /** See `Binding.sparesChildren`. */
+  sparesChildren = false;
   job: string | undefined;
   generation = 0;
   idleSinceMs = 0;
@@ -123,6 +129,12 @@ export class PooledWorker {
 
   kill(): void {
     this.process.signal('SIGKILL');
+  }
+
+  /** Ends a worker that is no longer needed. */
+  retire(): void {
+    if (this.sparesChildren) this.group.spare();
+    this.kill();
   }
 
   /** Kills the worker, and stores the reason. Further calls do not change the reason. */

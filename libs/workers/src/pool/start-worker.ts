@@ -17,7 +17,7 @@ import { PooledWorker, type WorkerLimits } from './pooled-worker.js';
 export interface StartOptions {
   readonly runtime: Runtime;
   readonly launcher: Launcher;
-  readonly reaper: Pick<WorkerReaper, 'claim' | 'release' | 'watch' | 'limit' | 'limitHits' | 'end'>;
+  readonly reaper: Pick<WorkerReaper, 'claim' | 'release' | 'watch' | 'limit' | 'limitHits' | 'spare' | 'end'>;
   /** If false, the workers of root run as root. @default true */
   readonly hasOwnAccount?: boolean;
   readonly scratch: Scratch;
@@ -93,6 +93,7 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
       if (limits.memoryBytes !== place.limits.memoryBytes) await process.resize(limits.memoryBytes);
     },
     readLimitHits: () => reaper.limitHits(pid),
+    spare: () => reaper.spare(pid),
     ended,
   };
   const worker = runtime.attach(process, place, stateFile);

@@ -29,6 +29,10 @@ export interface Binding {
   readonly gpus?: number | undefined;
   /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
   readonly keepMs?: number | undefined;
+  /** The share of a slot that the worker uses. @default 1 */
+  readonly share?: number | undefined;
+  /** What the items leave running outlives the worker, unless it is killed or its job is cancelled. @default false */
+  readonly sparesChildren?: boolean | undefined;
 }
 
 /** Pause after the failed start of a worker (ms). */
@@ -114,6 +118,8 @@ export class WorkerPool {
     worker.binding = name;
     worker.job = binding.job;
     worker.keepMs = binding.keepMs;
+    worker.share = binding.share;
+    worker.sparesChildren = binding.sparesChildren === true;
     worker.generation = binding.generation;
     this.#replenishSoon(kind);
     return worker;
@@ -121,7 +127,7 @@ export class WorkerPool {
 
   /** Returns a worker to the pool, which keeps it for the next part of the same job. */
   release(worker: PooledWorker): void {
-    if (!worker.alive || this.#running.closed) return worker.kill();
+    if (!worker.alive || this.#running.closed) return worker.retire();
     this.#addIdle(worker);
     this.#sweep();
     this.options.gpus?.wake();
@@ -157,11 +163,12 @@ export class WorkerPool {
   }
 
   /** Stops the idle workers of a job. Workers that run a part must be stopped by the callers that have acquired them. */
-  endJob(job: string, belowGeneration = Number.POSITIVE_INFINITY): void {
+  endJob(job: string, belowGeneration = Number.POSITIVE_INFINITY, isCancelled = false): void {
     for (const worker of this.#idle) {
       if (worker.job !== job || worker.generation >= belowGeneration) continue;
       this.#idle.delete(worker);
-      worker.kill();
+      if (isCancelled) worker.kill();
+      else worker.retire();
     }
   }
 
@@ -175,6 +182,7 @@ export class WorkerPool {
     this.#running.closed = true;
     for (const cancel of [...this.#cancels, this.#cancelSoon]) cancel?.();
     this.#endPause?.();
+    for (const worker of this.#idle) worker.retire();
     // Workers that are still being started are killed as soon as they run.
     for (const worker of this.#running.all) worker.kill();
     await Promise.all(this.#kinds.map((kind) => kind.waitUntilIdle()));
@@ -207,7 +215,10 @@ export class WorkerPool {
   }
 
   #listIdle(): IdleWorker<PooledWorker>[] {
-    return [...this.#idle].map((id) => ({ id, binding: id.binding, idleSinceMs: id.idleSinceMs, keepMs: id.keepMs }));
+    return [...this.#idle].map((id) => {
+      const { binding, idleSinceMs, keepMs, share } = id;
+      return { id, binding, idleSinceMs, keepMs, share };
+    });
   }
 
   #addIdle(worker: PooledWorker): void {
@@ -226,7 +237,7 @@ export class WorkerPool {
     );
     for (const worker of [...surplus, ...surplusFresh]) {
       this.#idle.delete(worker);
-      worker.kill();
+      worker.retire();
     }
   }
 

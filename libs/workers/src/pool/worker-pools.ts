@@ -124,8 +124,8 @@ export class WorkerPools {
     return this.#findPool(code.language).inspect(code, folder, python);
   }
 
-  endJob(job: string, belowGeneration?: number): void {
-    for (const pools of this.#all) pools.endJob(job, belowGeneration);
+  endJob(job: string, belowGeneration?: number, isCancelled?: boolean): void {
+    for (const pools of this.#all) pools.endJob(job, belowGeneration, isCancelled);
   }
 
   hasIdle(job: string): boolean {

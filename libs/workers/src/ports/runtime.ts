@@ -66,6 +66,8 @@ export interface ScriptText {
 
 /** Where a job in place runs. */
 export interface WorkerWorkspace {
+  /** The files are a copy. A part of a command then ends only after all processes of its items, because they can still write. */
+  readonly isCopy?: boolean | undefined;
   /** The working directory. */
   readonly folder: string;
   /** The real folder of the script or program. Omitted for other commands, and for a bundle. */
@@ -180,6 +182,10 @@ export type Work =
       /** Time after which the worker stops between two items and returns the remaining ones (ms). */
       readonly runMs?: number | undefined;
       readonly overlap?: Overlap | undefined;
+      /** The first of the numbers that the running items of a command get as {%}. @default 1 */
+      readonly jobSlot?: number | undefined;
+      /** The part ends after its first failed item, so that the leader learns of it before another item starts. */
+      readonly endsAtFailure?: boolean | undefined;
       /** Set if each item needs a {@link StartPermit}: the number of permits for which the worker may wait at the same time. */
       readonly startsAhead?: number | undefined;
     })

@@ -26,6 +26,8 @@ export function encodeWorkHeader(work: Work): Record<string, unknown> {
     runMs: work.runMs,
     startsAhead: work.startsAhead,
     overlap: work.overlap,
+    jobSlot: work.jobSlot,
+    endsAtFailure: work.endsAtFailure,
   };
 }
 

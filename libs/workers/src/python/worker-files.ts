@@ -43,6 +43,7 @@ const modules = [
   'piping',
   'stderr',
   'temp_folders',
+  'orphans',
   'command',
   'loading',
   'once',

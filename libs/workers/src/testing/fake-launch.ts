@@ -88,6 +88,7 @@ export async function fakeStart(
       watch: () => void did.push('watch'),
       limit: async () => undefined,
       limitHits: async () => noLimitHits,
+      spare: () => undefined,
       end: async () => {
         did.push('end');
         return noLimitHits;

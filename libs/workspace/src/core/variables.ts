@@ -2,7 +2,7 @@ import type { Variables } from '@das/contracts';
 import { containsSecret, isSecretName } from '@das/kernel';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
-const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|TRACEPARENT)$/;
+const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
 /** These variables describe the host, so another host has its own. */
 const ofHost = /^(SLURM_\w+|TMPDIR|CUDA_VISIBLE_DEVICES)$/;
 

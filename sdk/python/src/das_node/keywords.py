@@ -34,8 +34,7 @@ class Options(TypedDict, total=False):
             none after an exception).
         retry_delay: Pause before the first retry, which doubles with each retry (seconds; 0 to 10m; default: none,
             then 1s, 2s, up to 60s).
-        call_timeout: Time without progress after which an attempt is stopped; see also `max_time` (seconds; 100ms
-            to 1d; default: none).
+        call_timeout: Time without progress after which an attempt is stopped (seconds; 100ms to 1d; default: none).
         cpus: Number of slots that each worker occupies, and the value of OMP_NUM_THREADS (1 to 4096; default: 1).
         gpus: Number of GPUs that each worker has for itself (0 to 64; default: 0).
         labels: Labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for

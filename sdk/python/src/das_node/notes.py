@@ -43,7 +43,7 @@ def name_keywords(text: str) -> str:
 
 def _name_keyword(flag: re.Match[str]) -> str:
     name, word = (flag[2] or '').replace('-', '_'), flag[3] or ''
-    name = {'timeout': 'call_timeout', 'concurrency': 'max_workers'}.get(name, name)
+    name = {'progress_timeout': 'call_timeout', 'timeout': 'max_time', 'jobs': 'max_workers'}.get(name, name)
     if name not in FIELDS and name not in Options.__annotations__:
         return flag[0]
     unit = FIELDS[name][1] if name in FIELDS else {'sandbox': 'switch', 'include': 'paths'}.get(name)

@@ -14,7 +14,7 @@ class NoteTextsTest(unittest.TestCase):
             '(9 per second; --limit log-rate) and (--limit log-size)': '(9 per second; log_rate=) and (log_size=)',
             'use --limit processes=10, or': 'use processes=10, or',
             'To send it, add --include data/a.csv': "To send it, add include=['data/a.csv']",
-            'raise --timeout, or add --sandbox': 'raise call_timeout=, or add sandbox=True',
+            'raise --set progress-timeout, or add --sandbox': 'raise call_timeout=, or add sandbox=True',
             '--set second-attempts=off saves this work': 'second_attempts=False saves this work',
         }.items():
             self.assertEqual(name_keywords(note), expected)

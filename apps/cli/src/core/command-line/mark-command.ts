@@ -1,5 +1,6 @@
 /* Finds where the flags of `das run` end. The parser takes flags anywhere, so `--` must protect a command and its items. */
 import { type Translated, type UsedHabit, findHabit, translateHabits } from '../habits/habits.js';
+import { schedulingHabits } from '../habits/scheduling-habits.js';
 import { UsageError } from '../parse.js';
 import { isSeparator } from './lists.js';
 import { namesItem } from './placeholders.js';
@@ -32,6 +33,7 @@ interface Reading {
  */
 export function markCommand(args: readonly string[], vocabulary: Vocabulary): MarkedLine {
   const start = readFlags({ own: [], used: [], rest: args }, vocabulary);
+  if (start.rest[0] === 'retry' && start.used.length === 0) return translateRetry(start, vocabulary);
   if (start.rest[0] !== 'run' || start.used.length > 0) return { args, options: {} };
   const first = readFlags({ own: [], used: [], rest: start.rest.slice(1) }, vocabulary);
   const [word = '--'] = first.rest;
@@ -40,6 +42,20 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): Ma
   const { own, used, rest } = isCommand ? mark(first, vocabulary) : readAfterScript(first, vocabulary);
   const { flags, options } = translateHabits(used);
   return { args: [...start.own, 'run', ...flags, ...own, ...rest], options };
+}
+
+/** A retry keeps the items of its job, so it has only the habits of scheduling. The parser reports all others. */
+function translateRetry(start: Reading, vocabulary: Vocabulary): MarkedLine {
+  const [own, used] = [[] as string[], [] as UsedHabit[]];
+  let rest = start.rest.slice(1);
+  while (rest.length > 0 && rest[0] !== '--') {
+    const flag = readFlag(rest, vocabulary);
+    const next = flag?.rest ?? rest.slice(1);
+    if (flag?.used !== undefined && schedulingHabits.includes(flag.used.habit)) used.push(flag.used);
+    else own.push(...rest.slice(0, rest.length - next.length));
+    rest = [...next];
+  }
+  return { args: [...start.own, 'retry', ...translateHabits(used).flags, ...own, ...rest], options: {} };
 }
 
 /** Reads known flags with their values, up to another word. `isEnd` gets the remaining words before each flag. */

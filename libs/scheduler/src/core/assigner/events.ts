@@ -9,7 +9,7 @@ import {
   setCapacity,
   toAttemptKey,
 } from './state.js';
-import { addPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
+import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
 import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
@@ -156,7 +156,7 @@ function onJobCreated(
   keepLines(job, 0, record.items, lines);
   setDeadline(job, now);
   addJob(state, job);
-  if (part !== undefined) addPart(state, job, part, now);
+  if (part !== undefined) addStartedPart(state, job, part, now);
 }
 
 /** Takes new items of an open job without a read. If an earlier announcement is missing, the store must tell who owns its items. */
@@ -165,7 +165,7 @@ function onItemsAdded(state: AssignerState, id: JobId, added: AddedItems, now: n
   if (job !== undefined && added.to <= job.record.items) return;
   if (job?.record.items !== added.from || job.reload !== undefined) return void state.loads.add(id);
   addItems(job, added);
-  if (added.part !== undefined) addPart(state, job, added.part, now);
+  if (added.part !== undefined) addStartedPart(state, job, added.part, now);
   state.changed.add(id);
 }
 
@@ -194,7 +194,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
   removePart(state, job, part);
   recordCopyCommit(state, job, part, finished, now);
-  for (const child of finished.children) addPart(state, job, child, now);
+  for (const child of finished.children) addStartedPart(state, job, child, now, live);
   updateCounts(job, finished, live?.isFetching !== true);
 }
 

@@ -37,9 +37,9 @@ export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
     const hint = `the first ${failed} items failed and none succeeded, so the job ended early`;
     return { failure: describeFailure(job, failed, hint), unlessDone: true };
   }
-  if (!exceedsTolerance(job) || !hasStopped(job)) return undefined;
+  if (!(exceedsTolerance(job) || isHalted(job)) || !hasStopped(job)) return undefined;
   const allowed = countAllowed(job);
-  const tolerated = allowed === 0 ? '' : `, but --tolerate permits only ${allowed}`;
+  const tolerated = allowed === 0 || failed <= allowed ? '' : `, but --tolerate permits only ${allowed}`;
   return { failure: describeFailure(job, failed, `${failed} items failed${tolerated}; this is the first`) };
 }
 
@@ -55,17 +55,23 @@ export function awaitSuccess(job: TrackedJob, now: number): boolean {
 }
 
 /** Returns whether no further part of the job may start, because too many items failed. */
-export const isHalted = (job: TrackedJob): boolean =>
-  job.record.spec.options.halt !== undefined && job.record.decision === undefined && exceedsTolerance(job);
+export function isHalted(job: TrackedJob): boolean {
+  const { spec, decision, sealed, items } = job.record;
+  if (spec.options.halt === undefined || decision !== undefined) return false;
+  const [, limit] = spec.options.halt.split('=');
+  if (limit === undefined) return exceedsTolerance(job);
+  if (!limit.endsWith('%')) return countFailedItems(job) >= Number(limit);
+  return sealed && countFailedItems(job) >= Math.max(1, (Number.parseFloat(limit) * items) / 100);
+}
 
 /**
  * Returns whether a job with too many failed items can end now. With `halt: now`, it ends immediately. With `halt: soon`, it ends when no
- * `map` part runs. Without `halt`, all items run first.
+ * `map` part runs. Otherwise, all items run first.
  */
-function hasStopped({ record, parts }: TrackedJob): boolean {
-  const { halt } = record.spec.options;
-  if (halt === 'now') return true;
-  if (halt !== 'soon') return record.sealed && record.cut >= record.items && parts.size === 0;
+function hasStopped(job: TrackedJob): boolean {
+  const { record, parts } = job;
+  if (!isHalted(job)) return record.sealed && record.cut >= record.items && parts.size === 0;
+  if (record.spec.options.halt?.startsWith('now') === true) return true;
   for (const { kind, live } of parts.values()) if (kind === 'map' && live.size > 0) return false;
   return true;
 }

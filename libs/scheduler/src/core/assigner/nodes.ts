@@ -12,6 +12,7 @@ import {
 } from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
+import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
@@ -116,6 +117,8 @@ function compareAttempt(
 function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt, now: number): void {
   const job = state.jobs.get(reported.job);
   if (job === undefined) return;
+  if (live.jobSlot === undefined && needsJobSlots(job)) state.changed.add(reported.job);
+  job.attempts.number(live, reported.jobSlot ?? 1);
   if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
   if (live.isFetching) return;
   recordItemTime(job, live, reported.itemMs ?? 0);

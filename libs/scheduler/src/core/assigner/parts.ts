@@ -18,7 +18,7 @@ import {
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import type { EndCause } from './checks/incidents.js';
-import { countUsableSlots } from './conditions/usable-slots.js';
+import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { lacksWorkspace } from './conditions/compatibility.js';
@@ -111,6 +111,7 @@ export function addAttempt(
   state.rooms.markChanged(tracked);
   state.liveAttempts += 1;
   job.liveAttempts += 1;
+  job.attempts.add(live);
   job.liveSlots += live.slots;
   return live;
 }
@@ -126,6 +127,20 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   if (node !== undefined) state.rooms.markChanged(node);
 }
 
+/** Adds a part that the store has assigned. Its attempt continues `before`, or is the only one of its job. */
+export function addStartedPart(
+  state: AssignerState,
+  job: TrackedJob,
+  open: OpenPart,
+  now: number,
+  before?: LiveAttempt,
+): void {
+  for (const live of addPart(state, job, open, now).live.values()) {
+    job.attempts.number(live, before === undefined ? 1 : before.jobSlot);
+    resizeAttempt(state, live, before?.slots ?? live.slots);
+  }
+}
+
 /** Removes an attempt from its node, and from the counts of its job. */
 function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
   const node = state.nodes.get(live.node);
@@ -133,6 +148,7 @@ function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt
   state.liveAttempts -= 1;
   job.slowAttempts.delete(live);
   job.liveAttempts -= 1;
+  job.attempts.delete(live);
   job.liveSlots -= live.slots;
 }
 
@@ -314,7 +330,8 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(sealed ? { items } : {}),
     ...(part.kind === 'hook' ? { decision } : {}),
     ...(lines === undefined ? {} : { lines }),
-    ...(live.slots > 1 ? { slots: live.slots } : {}),
+    ...(live.slots === 1 ? {} : { slots: live.slots }),
+    ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
     ...(live.copy === undefined ? {} : { copy: live.copy }),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),

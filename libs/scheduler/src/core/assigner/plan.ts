@@ -10,7 +10,8 @@ import {
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
-import { countUsableSlots } from './conditions/usable-slots.js';
+import { planLoans } from './capacity/loans.js';
+import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
   type AssignerState,
@@ -146,18 +147,24 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
 function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, now: number): void {
   const cutJobs = new Set<TrackedJob>();
   const passed = new Map<TrackedPart, TrackedJob>();
+  const assignNext = (job: TrackedJob, node: TrackedNode, isLoan = false): void => {
+    const pending = findPendingFor(job, node.node);
+    if (pending === undefined) cutJobs.add(job);
+    const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
+    const live = startAttempt(state, job, part, node, now);
+    if (isLoan) resizeAttempt(state, live, 0);
+    addToPlan(state, planned, job, part, live, now);
+  };
+  planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, true));
   while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
+    updateCrowding(state, job);
     const next = findNextPending(job);
     const node = nodes.choose(job, next);
-    if (node !== undefined) {
-      const pending = findPendingFor(job, node.node);
-      if (pending === undefined) cutJobs.add(job);
-      const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
-      assignPart(state, planned, job, part, node, now);
-    } else if (nodes.reserve(job, next) && next?.needsMemory === true) {
+    if (node !== undefined) assignNext(job, node);
+    else if (nodes.reserve(job, next) && next?.needsMemory === true) {
       // Only this retry is so wide. The other parts of the job and of its group may still fit.
       passed.set(next, job);
       job.pending.delete(next);
@@ -185,7 +192,9 @@ function resend(state: AssignerState, planned: Plan): void {
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
     if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
-    resizeAttempt(state, live, countAttemptSlots(job, node, part));
+    // The job slot of a loaded attempt is unknown. It ends after the next heartbeat, and its part gets a new one.
+    if (live.jobSlot === undefined && needsJobSlots(job)) continue;
+    if (live.slots > 0) resizeAttempt(state, live, countAttemptSlots(job, node, part));
     addSend(state, planned, job, part, live);
   }
 }
@@ -220,21 +229,20 @@ function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: n
   }
 }
 
-function assignPart(
+function startAttempt(
   state: AssignerState,
-  planned: Plan,
   job: TrackedJob,
   part: TrackedPart,
   node: TrackedNode,
   now: number,
-): void {
+): LiveAttempt {
   const { spec } = job.record;
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
   live.copy = job.copying.assign(node.node);
   recordTrial(job, live, now);
-  addToPlan(state, planned, job, part, live, now);
+  return live;
 }
 
 function addToPlan(
@@ -245,6 +253,7 @@ function addToPlan(
   live: LiveAttempt,
   now: number,
 ): void {
+  job.attempts.number(live);
   planned.attempts.push({ ...live.ref, node: live.node, ...(live.isSecond && { isSecond: true }) });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);

@@ -14,6 +14,7 @@ import {
 import type { JobId, NodeId, PartId } from '@das/kernel';
 import type { Incident, ReadCause } from './checks/incidents.js';
 import { Copying } from './queues/copying.js';
+import { JobAttempts } from './queues/job-attempts.js';
 import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
@@ -106,6 +107,9 @@ export class TrackedJob {
   /** Number of open parts with an item that is retried. */
   retrying = 0;
   liveAttempts = 0;
+  readonly attempts = new JobAttempts();
+  /** Number of workers for each slot that the `concurrency` of the job needs, at least 1. */
+  crowding = 1;
   /** Sum of the slots of the live attempts. */
   liveSlots = 0;
   /** Live attempts with a slow item, the slowest first. */
@@ -203,6 +207,8 @@ export class AssignerState {
    */
   readonly lost = new Map<NodeId, { readonly reason: string; readonly at: number }>();
   readonly jobs = new Map<JobId, TrackedJob>();
+  /** The jobs that an item of another job has submitted. Ended ones are removed with the next plan. */
+  readonly nested = new Set<JobId>();
   /** Number of jobs ever added to `jobs`. */
   jobsAdded = 0;
   /** Jobs that changed since the last plan. */
@@ -285,6 +291,7 @@ export function addJob(state: AssignerState, job: TrackedJob): void {
   const id = job.record.spec.job;
   job.order = state.jobs.get(id)?.order ?? state.jobsAdded++;
   state.jobs.set(id, job);
+  if (job.record.spec.options.origin?.parent !== undefined) state.nested.add(id);
   state.changed.add(id);
 }
 

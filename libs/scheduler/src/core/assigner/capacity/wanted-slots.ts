@@ -11,7 +11,7 @@ export function countWantedSlots({ jobs }: AssignerState, waiting: readonly Wait
   const blocked = new Set(waiting.filter((one) => lacksNodes(one.waiting)).map(({ job }) => job));
   let slots = 0;
   for (const [id, job] of jobs) slots += job.liveSlots + (blocked.has(id) ? countFurtherSlots(job) : 0);
-  return slots;
+  return Math.ceil(slots);
 }
 
 function countFurtherSlots(job: TrackedJob): number {

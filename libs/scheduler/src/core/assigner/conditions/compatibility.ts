@@ -226,8 +226,10 @@ const isRestricted = (job: TrackedJob): boolean =>
 
 /** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
+  const { command, options, job: id } = job.record.spec;
+  // The workers that such a job has on a node decide whether it has room.
+  if (typeof options.concurrency === 'string' || job.crowding > 1) return id;
   if (!isRestricted(job)) return '';
-  const { command, options } = job.record.spec;
   const { placement, cpus, gpus, limits: wanted } = options;
   const needs = [cpus, gpus, wanted?.memoryBytes, ...listNewOptions(options)];
   const rejecting = [...new Set([...job.incompatible.keys(), ...job.copying.nodes.keys()])].filter((name) => {

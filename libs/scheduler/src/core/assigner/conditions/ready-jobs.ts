@@ -1,5 +1,5 @@
 import type { JobId, NodeId } from '@das/kernel';
-import { getAttemptsMax } from './usable-slots.js';
+import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
 import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
@@ -23,6 +23,7 @@ export function listJobsToReview({ changed, reviews }: AssignerState, now: numbe
 export function updateReady(state: AssignerState, job: TrackedJob, now: number): void {
   const { spec } = job.record;
   job.pending.endCooldowns(now);
+  updateCrowding(state, job);
   const isWaiting = hasWork(job, now);
   job.copying.waitingSince = isWaiting ? (job.copying.waitingSince ?? now) : undefined;
   job.copying.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
@@ -85,6 +86,7 @@ export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | und
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
+  if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
   return job.stopping === undefined && job.liveAttempts < getAttemptsMax(job);
 }
 

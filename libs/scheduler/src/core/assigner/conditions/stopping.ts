@@ -1,5 +1,6 @@
 import { type AttemptRef, stopGraceMs } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { isHalted } from '../failed-items.js';
 import type { NextStep } from '../next-step.js';
 import type { AssignerState, LiveAttempt, TrackedJob } from '../state.js';
 
@@ -12,15 +13,18 @@ import type { AssignerState, LiveAttempt, TrackedJob } from '../state.js';
 const repeatMs = 500;
 /** Maximum time for which the end of a job waits for an attempt that still runs, and for one that sends its output (ms). */
 const waitMsMax = { running: 10_000, committing: 60_000 };
+/** With `halt: soon`, running items may take as long as a timer can wait (ms). */
+const endlessMs = 2 ** 31 - 1;
 
 /** Returns whether the next step of the job must wait for running parts. Asks their nodes to commit the finished items. */
 export function awaitFinishedItems(state: AssignerState, job: TrackedJob, next: NextStep, now: number): boolean {
-  const sinceMs = job.stopping?.sinceMs ?? now;
-  const isAwaited = ({ committing }: LiveAttempt): boolean =>
-    now - sinceMs < waitMsMax[committing ? 'committing' : 'running'];
-  const awaited = endsEarly(job, next) ? listItemAttempts(job).filter(isAwaited) : [];
   const before = job.stopping;
-  const graceMs = job.record.spec.cancelling?.graceMs ?? stopGraceMs;
+  const isPatient = next.kind === 'none' && isHalted(job);
+  const graceMs = isPatient ? endlessMs : (job.record.spec.cancelling?.graceMs ?? stopGraceMs);
+  const sinceMs = before === undefined || before.graceMs === endlessMs ? now : before.sinceMs;
+  const isAwaited = ({ committing }: LiveAttempt): boolean =>
+    isPatient || now - sinceMs < waitMsMax[committing ? 'committing' : 'running'];
+  const awaited = isPatient || endsEarly(job, next) ? listItemAttempts(job).filter(isAwaited) : [];
   if (awaited.length === 0) job.stopping = undefined;
   else if (before === undefined || now >= before.repeatAt || graceMs < before.graceMs) {
     job.stopping = { sinceMs, graceMs, repeatAt: now + repeatMs };

@@ -1,5 +1,6 @@
 import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
 import { isFinal, isSelective, isSuitable } from './compatibility.js';
+import { findWorkersMax, mayShareSlots } from '../slots.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 
 /**
@@ -7,13 +8,29 @@ import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, count
  * of parts and rests and the estimate of the remaining time all use this number.
  */
 export const countUsableSlots = (state: AssignerState, job: TrackedJob): number =>
-  Math.min(countRoom(state, job), getAttemptsMax(job));
+  Math.min(countWorkers(state, job), getAttemptsMax(job));
+
+/** Sets how many workers of the job share a slot. The number follows the nodes that can run the job. */
+export function updateCrowding(state: AssignerState, job: TrackedJob): void {
+  const { spec } = job.record;
+  const { concurrency } = spec.options;
+  const room = typeof concurrency === 'number' && mayShareSlots(spec) ? countRoom(state, job) : 0;
+  job.crowding = room > 0 ? Math.max(1, Number(concurrency) / room) : 1;
+}
+
+const countWorkers = (state: AssignerState, job: TrackedJob): number =>
+  Math.round(countRoom(state, job) * job.crowding);
+
+/** Returns whether the items of the job get a job slot, see {@link JobAttempts}. */
+export const needsJobSlots = ({ record: { spec } }: TrackedJob): boolean =>
+  spec.command !== undefined && spec.functions.map;
 
 /** Returns how many live attempts the user permits. A pause does not apply to the hook, because a finalizing job cannot be resumed. */
 export function getAttemptsMax(job: TrackedJob): number {
   const { spec, decision } = job.record;
   if (spec.paused === true && decision === undefined) return 0;
-  return Math.min(spec.options.concurrency ?? Number.POSITIVE_INFINITY, countRateSlots(job));
+  const { concurrency } = spec.options;
+  return Math.min(typeof concurrency === 'number' ? concurrency : Number.POSITIVE_INFINITY, countRateSlots(job));
 }
 
 /** A job with a rate has enough slots for items of this duration (ms). Longer items are known from heartbeats before they end. */
@@ -32,12 +49,15 @@ function countRateSlots({ record: { spec, state }, msPerItem = 0, slowAttempts }
 /** Returns how many attempts fit on the nodes that may run the job. */
 function countRoom(state: AssignerState, job: TrackedJob): number {
   const { options } = job.record.spec;
+  const isPerNode = typeof options.concurrency === 'string';
   const countOn = (node: TrackedNode | undefined): number => {
     if (node === undefined || node.draining || node.drained || !isSuitable(job, node)) return 0;
     const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
-    return node.slots && Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
+    const workers = isPerNode ? (findWorkersMax(job, node) ?? 0) : node.slots;
+    const forSlots = workers > node.slots ? workers : node.slots / countNeededSlots(options, node);
+    return node.slots && Math.floor(Math.min(workers, forSlots, forGpus));
   };
-  let room = isSelective(job) ? countOnce(state, options, countOn) : countSlots(state);
+  let room = isSelective(job) || isPerNode ? countOnce(state, options, countOn) : countSlots(state);
   for (const [name, refusal] of job.incompatible) if (isFinal(refusal)) room -= countOn(state.nodes.get(name));
   return room;
 }

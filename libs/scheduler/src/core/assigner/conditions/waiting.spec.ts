@@ -62,7 +62,7 @@ describe('the reason why a job waits', () => {
     cluster.load(createJobRecord('j', 10, { spec: { options: { ...options, concurrency: 1 } } }));
     expect(find(cluster)).toEqual({
       code: 'concurrency',
-      text: 'It uses the 1 slot that its concurrency allows.',
+      text: 'It has the 1 worker that --jobs allows.',
       used: 1,
     });
   });

@@ -12,7 +12,7 @@ import {
   lacksWorkspace,
 } from './compatibility.js';
 import { explainMissingFiles } from './copies.js';
-import { type Room, findRoom } from './room.js';
+import { type Room, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
@@ -70,25 +70,28 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
     return explainDrained(state, job) ?? job.awaited ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
-  const rooms = state.rooms.listBest((node) => getRoom(node) === 'fits').map(getRoom);
+  const open = state.rooms.listBest((node) => getRoom(node) === 'fits');
+  const rooms = open.map(getRoom);
   if (rooms.includes('fits')) return undefined;
   if (isAtRate(job)) return explainLimit(job);
   const countSuitable = (node: TrackedNode): number =>
     isSuitable(job, node) && !lacksWorkspace(job.incompatible.get(node.node)?.reason) ? node.slots : 0;
+  if (rooms.includes('blocked') && open.some((node) => hasAllWorkers(job, node))) return explainLimit(job, true);
   if (!rooms.includes('blocked') && !rooms.includes('full'))
     return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
-    used: job.liveSlots,
+    used: Math.ceil(job.liveSlots),
   };
 }
 
 /** Explains that the concurrency or the rate of the job permits no further attempt. */
-function explainLimit({ record, liveAttempts, liveSlots: used }: TrackedJob): Waiting {
-  const { concurrency = Number.POSITIVE_INFINITY, rate } = record.spec.options;
-  return liveAttempts >= concurrency
-    ? { code: 'concurrency', text: `It uses the ${count(used, 'slot')} that its concurrency allows.`, used }
+function explainLimit({ record, liveAttempts, liveSlots }: TrackedJob, isOfNodes = false): Waiting {
+  const { concurrency, rate } = record.spec.options;
+  const used = Math.ceil(liveSlots);
+  return isOfNodes || (typeof concurrency === 'number' && liveAttempts >= concurrency)
+    ? { code: 'concurrency', text: `It has the ${count(liveAttempts, 'worker')} that --jobs allows.`, used }
     : { code: 'rate', text: `Its items start as fast as its rate of ${rate} allows.`, used };
 }
 
@@ -127,7 +130,7 @@ function explainSlots(
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
   const all = suitable === 1 ? `The only slot${where} is` : `All ${suitable} slots${where} are`;
   // Attempts that wait for their commit are live too.
-  const used = Math.min(liveSlots, suitable);
+  const used = Math.min(Math.ceil(liveSlots), suitable);
   const own = `It runs in ${suitable === 1 ? 'the only slot' : `all ${suitable} slots`}${where}.`;
   return {
     code: 'slots',

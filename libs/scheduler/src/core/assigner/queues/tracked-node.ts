@@ -19,8 +19,10 @@ export interface LiveAttempt {
   isCompared: boolean;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
-  /** Number of slots that the attempt occupies. */
+  /** Number of slots that the attempt occupies. It is 0 in a slot that another job has lent. */
   slots: number;
+  /** See {@link JobAttempts}. */
+  jobSlot?: number | undefined;
   readonly gpus: number;
   /** Slot of the attempt in the latest heartbeat. */
   slot: number | undefined;

@@ -129,7 +129,7 @@ function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live 
 
 function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {
   const free = countFree(node);
-  if (free !== 0) return free < 0;
+  if (free < 0 || free >= 1) return free < 0;
   const id = ready.peek(now);
   const next = id === undefined ? undefined : jobs.get(id);
   return next !== undefined && canAssign(next, node, now) && findRoom(node, next, findNextPending(next)) !== 'blocked';

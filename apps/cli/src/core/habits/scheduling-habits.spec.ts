@@ -1,0 +1,32 @@
+import { findHabit, translateHabits } from './habits.js';
+
+function translate(text: string): string {
+  const [flag = '', value = ''] = text.split(' ');
+  return translateHabits([{ habit: findHabit(flag)!, flag, value }]).flags.join(' ');
+}
+
+describe('a habit of scheduling', () => {
+  it.each([
+    ['--halt 0', ''],
+    ['--halt 1', '--halt=soon,fail=1'],
+    ['--halt 20%', '--halt=soon,fail=20%'],
+    ['--halt now,fail,3', '--halt=now,fail=3'],
+    ['--timeout 1.5', '--timeout=1500ms'],
+    ['--timeout 1h2m3', '--timeout=3723000ms'],
+    ['--retries 1', '--set=retries=0'],
+    ['--delay 0', ''],
+    ['--delay .2', '--rate=18000/h'],
+    ['--delay 7', '--rate=514/h'],
+    ['--delay 0.001', '--rate=1000/s'],
+  ])('%s becomes %j', (habit, flags) => expect(translate(habit)).toBe(flags));
+
+  it.each([
+    '--halt now,success=1',
+    '--halt soon,done=3',
+    '--halt -1',
+    '--timeout 200%',
+    '--retries 0',
+    '--delay 1auto',
+    '--delay 2h',
+  ])('%s is refused', (habit) => expect(() => translate(habit)).toThrow(habit.split(' ')[1]));
+});

@@ -1,0 +1,45 @@
+import type { NodeId } from '@das/kernel';
+import type { LiveAttempt } from './tracked-node.js';
+
+/**
+ * The live attempts of one job on each node, and their job slots. A job slot is a number from 1 that no other live attempt of the job has.
+ * Commands get it as {%}. The store does not keep it, so the number of a loaded attempt is unknown until a heartbeat reports it.
+ */
+export class JobAttempts {
+  readonly #onNode = new Map<NodeId, number>();
+  readonly #used = new Set<number>();
+  /** No lower number is free. */
+  #lowest = 1;
+  #unnumbered = 0;
+
+  /** True if a new number could be that of a running attempt. */
+  get hasUnnumbered(): boolean {
+    return this.#unnumbered > 0;
+  }
+
+  countOn(node: NodeId): number {
+    return this.#onNode.get(node) ?? 0;
+  }
+
+  add({ node }: LiveAttempt): void {
+    this.#onNode.set(node, this.countOn(node) + 1);
+    this.#unnumbered += 1;
+  }
+
+  /** Gives an attempt without a number this one, or else the lowest that is free. */
+  number(live: LiveAttempt, jobSlot?: number): void {
+    if (live.jobSlot !== undefined) return;
+    while (this.#used.has(this.#lowest)) this.#lowest += 1;
+    live.jobSlot = jobSlot ?? this.#lowest;
+    this.#used.add(live.jobSlot);
+    this.#unnumbered -= 1;
+  }
+
+  delete({ node, jobSlot }: LiveAttempt): void {
+    if (this.countOn(node) > 1) this.#onNode.set(node, this.countOn(node) - 1);
+    else this.#onNode.delete(node);
+    if (jobSlot === undefined) return void (this.#unnumbered -= 1);
+    this.#used.delete(jobSlot);
+    this.#lowest = Math.min(this.#lowest, jobSlot);
+  }
+}
