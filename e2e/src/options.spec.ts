@@ -112,6 +112,8 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   share: ['7%', '7%'],
   variables: ['KEY=value', { KEY: null }],
   rate: ['90/m', '90/m'],
+  jobs: ['50%', '50%'],
+  halt: ['now,fail=3', 'now,fail=3'],
   paths: [venv, [venv]],
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };

@@ -16,8 +16,10 @@ rmdir slot-$PARALLEL_JOBSLOT; test $PARALLEL_JOBSLOT -le $1`,
 
 /** Each line runs with GNU parallel and with `das run` in the place of `RUN`. The cluster has two nodes with four slots each. */
 const succeeding = String.raw`
-seq 30 | RUN -j1 'mkdir lock && echo {} $PARALLEL_SEQ $PARALLEL_JOBSLOT >> order && rmdir lock'
-seq 9 | RUN -P 3 bash meet.sh 3
+seq 30 | RUN -j1 'mkdir lock && echo {} {%} $PARALLEL_SEQ $PARALLEL_JOBSLOT >> order && rmdir lock'
+seq 9 | RUN -P 3 'test {%} = $PARALLEL_JOBSLOT && bash meet.sh 3'
+RUN -j1 echo slot{%} ::: a b
+RUN -j1 --slotreplace SLOT 'echo $((SLOT - 1)) {%}' {} ::: a b
 seq 26 | RUN --max-procs=13 bash meet.sh 13
 seq 11 | RUN -j0 bash meet.sh 11
 RUN --halt never --timeout 1m30s echo ::: a b

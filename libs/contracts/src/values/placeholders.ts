@@ -17,8 +17,11 @@ export const fieldUseSchema = z.object({
 });
 export type FieldUse = z.infer<typeof fieldUseSchema>;
 
-/** The placeholders that describe the run of an item instead of its value. They never name a field. `#` is the number of the item, from 1. */
-export const runPlaceholders: readonly string[] = ['#'];
+/**
+ * The placeholders that describe the run of an item instead of its value. They never name a field. `#` is the number of the item, from 1.
+ * `%` is its job slot: a number from 1 that no other running item of the job has.
+ */
+export const runPlaceholders: readonly string[] = ['#', '%'];
 
 const wordSchema = z.string().max(1_000);
 

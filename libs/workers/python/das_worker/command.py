@@ -83,7 +83,7 @@ class Command:
         """Starts the command and returns the started `Run`. `items`: the number of items that it can receive. Raises
         BadItem, or Hopeless if the command cannot be started."""
         slot = next(free for free in count(self._first_slot) if free not in self._slots)
-        argv, variables = self.program.prepare(item or b'', number or 0, path)
+        argv, variables = self.program.prepare(item or b'', number or 0, path, slot)
         env = self.env if number is None else {**self.env, **variables, 'PARALLEL_SEQ': str(number + 1)}
         env = {**env, **self.temp_folders.take(), 'PARALLEL_JOBSLOT': str(slot)}
         cpu_s = self.cpu_s and min(self.cpu_s * items, CPU_S_MAX)

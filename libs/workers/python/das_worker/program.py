@@ -59,10 +59,12 @@ class Program:
         self.shell = find_shell()
         self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
 
-    def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
+    def prepare(
+        self, item: bytes = b'', number: int = 0, path: str | None = None, slot: int = 1
+    ) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
         file, if the item is the name of a file. Raises BadItem."""
-        values = ItemValues(self._head, item, {'#': str(number + 1)}, path)
+        values = ItemValues(self._head, item, {'#': str(number + 1), '%': str(slot)}, path)
         if self._head.get('runsItems'):
             # After a space, the shell cannot take the item for its own option.
             return [self.shell, '-c', ' ' + values.join(), 'das'], {}

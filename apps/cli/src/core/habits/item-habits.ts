@@ -208,6 +208,7 @@ const commands: readonly Habit[] = [
   respell('--dirnamereplace --dnr', '//'),
   respell('--basenameextensionreplace --bner', '/.'),
   respell('--seqreplace', '#'),
+  respell('--slotreplace', '%'),
   {
     names: '--work-dir --wd',
     value: 'DIR',

@@ -11,7 +11,7 @@ describe('the fields of a command', () => {
   it('are the names that the first items have', () =>
     expect(resolve('cp', '{b/.}', 'x{a}', '{}', '${HOME}')).toEqual({ fields: ['a', 'b'], notes: [] }));
 
-  it.each(['price (EUR)', '2024', 'No.', 'km/h', ' a', '%'])('can be called %j', (name) =>
+  it.each(['price (EUR)', '2024', 'No.', 'km/h', ' a', '% done'])('can be called %j', (name) =>
     expect(resolveFields(findWordFields(['echo', `{${name}}`]), [name])).toEqual({ fields: [name], notes: [] }),
   );
 
