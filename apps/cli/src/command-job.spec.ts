@@ -2,6 +2,8 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StubCluster, view } from './testing/stub-cluster.js';
 
+const typedRules = { perItem: true, values: { count: 1, fields: true } };
+
 describe('das run with a command', () => {
   const stub = StubCluster.forTests();
 
@@ -62,7 +64,7 @@ describe('das run with a command', () => {
       request.resume().once('end', () => response.writeHead(400).end(JSON.stringify(problem)));
     };
     expect(await submitCommand('filter.py')).toEqual([
-      spec({ run: 'file', words: ['{}'] }),
+      spec({ run: 'file', words: ['{}'], ...typedRules }),
       'filter.py',
       expect.any(String),
     ]);
@@ -102,7 +104,11 @@ describe('das run with a command', () => {
     async (name, text, mode) => {
       writeFileSync(join(stub.cwd, name), text);
       chmodSync(join(stub.cwd, name), mode);
-      expect(await submitCommand(name, 'a b')).toEqual([spec({ run: 'file', words: ['a b', '{}'] }), name, text]);
+      expect(await submitCommand(name, 'a b')).toEqual([
+        spec({ run: 'file', words: ['a b', '{}'], ...typedRules }),
+        name,
+        text,
+      ]);
     },
   );
 

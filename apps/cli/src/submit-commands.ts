@@ -28,7 +28,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
   const common = {
     '--command [text]':
       'shell text to which no item is appended, or a program with unchanged arguments: --command -- PROGRAM ARGUMENT…',
-    '--dry-run': 'print the first commands, the number of items, the nodes and what would be sent; run nothing',
+    '--dry-run': 'print the commands, the number of items, the nodes and what would be sent; run nothing',
   };
   const input = {
     '--line-by-line': 'write the items as lines to the standard input of the command, which prints one line for each',

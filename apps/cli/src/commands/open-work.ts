@@ -61,7 +61,12 @@ function readsOwnFormat({ format, header, itemOptions, itemUse, itemFormat, list
 
 async function openLines(context: InputContext, program: Program, { lists }: NamedInput): Promise<Work> {
   const { options, io } = context;
-  if (options.itemOptions?.blocks !== undefined) return openPipeBlocks(context, program);
+  if (io.env['PARALLEL'])
+    context.note('the options in the variable PARALLEL have no effect; write them in the command line');
+  if (options.itemOptions?.blocks !== undefined) {
+    if (options.follow === true) context.note('with --pipe, the job starts when its input is complete');
+    return openPipeBlocks(context, program);
+  }
   if (lists !== undefined) return openValues(context, program, lists);
   const live = openLiveInput(context);
   if (live !== undefined) {

@@ -19,7 +19,7 @@ import { checkUnordered, copyResults, listRowNotes, printFollowed } from './resu
 import type { InputOptions } from './open-input.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
-import { type LiveSource, runPipe } from './run-pipe.js';
+import { type UploadSource, runPipe } from './run-pipe.js';
 import { watchJob } from './watch-job.js';
 
 export interface RunOptions
@@ -39,7 +39,7 @@ export interface RunOptions
 
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
 export async function runJob(
-  given: Context<RunOptions> & LiveSource & Pick<PrintContext, 'habits'> & { readonly mode: JobMode },
+  given: Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & { readonly mode: JobMode },
   submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
 ): Promise<void> {
   const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
@@ -62,8 +62,8 @@ export async function runJob(
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
-    // The items after `:::` need no description.
-    const input = options.lists === undefined ? job.input : undefined;
+    // The cluster has not seen what the person gave, if this process has cut it into items.
+    const input = context.getUpload?.()?.isCut === true ? undefined : job.input;
     opening = announce(context, { ...job, input });
     const resume = formatResumeCommand(job.id, options);
     const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;

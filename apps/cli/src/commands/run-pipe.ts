@@ -2,19 +2,19 @@ import type { Readable } from 'node:stream';
 import { type ClusterClient, Condition, JobFeeder, ProblemError, abandonJob, followCompletedLines } from '@das/client';
 import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../context.js';
-import { type FormatFlags, parseFormat } from '../input/input.js';
+import { type FormatFlags, type Upload, parseFormat } from '../input/input.js';
 import { liveInput, readLiveItems } from '../input/pipe/live-items.js';
 import type { JobMode } from '../modes/mode.js';
 import type { CommandResults } from '../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../output/result-window.js';
 import { type ResultsOptions, printFollowed } from './results.js';
 
-export interface LiveSource {
-  /** Returns the items of a typed command as NDJSON. Without them, the items are the lines of standard input. */
-  readonly getLiveItems?: () => AsyncIterable<Uint8Array> | undefined;
+export interface UploadSource {
+  /** Returns the input of a new job, as soon as it is open. */
+  readonly getUpload?: () => Upload | undefined;
 }
 
-type PipeContext = Context<FormatFlags & ResultsOptions> & LiveSource & { readonly mode: Pick<JobMode, 'headers'> };
+type PipeContext = Context<FormatFlags & ResultsOptions> & UploadSource & { readonly mode: Pick<JobMode, 'headers'> };
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -133,7 +133,7 @@ class Pipe {
   async *#readItems(): AsyncGenerator<string, void> {
     const { io, options } = this.context;
     try {
-      const own = this.context.getLiveItems?.();
+      const own = this.context.getUpload?.()?.liveItems?.();
       const format = own ? ({ format: 'ndjson' } as const) : parseFormat(options);
       yield* readLiveItems(own ?? (io.stdin as Readable), format ?? { format: 'lines' });
     } catch (thrown) {

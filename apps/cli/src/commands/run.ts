@@ -46,7 +46,7 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const program = await mode.resolveProgram(words, options).then((found) => (habits ? requireCommand(found) : found));
   let opened: Upload | undefined;
   const onInput = (upload: Upload | undefined): void => void (opened = upload);
-  return runJob({ ...context, mode, habits, getLiveItems: () => opened?.liveItems?.() }, (client, interrupt) =>
+  return runJob({ ...context, mode, habits, getUpload: () => opened }, (client, interrupt) =>
     submitRun({ context, mode, client, interrupt, spec, onInput, habits }, program, named),
   );
 }

@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { relative } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -26,8 +26,10 @@ export interface Upload {
   readonly input: FormatOptions | { readonly format: 'files' } | { readonly open: OpenInput };
   /** The files, in order. An open job has none, because it gets its items after the submission. */
   readonly parts: readonly InputPart[];
-  /** Closes standard input, which would otherwise keep this process running. Undefined if the input consists of files. */
+  /** Closes standard input, which would otherwise keep this process running. Undefined if the input can be read again. */
   readonly close?: () => void;
+  /** True if this process cuts the input into items, by the rules of GNU parallel. */
+  readonly isCut?: boolean;
   /** For an open job: yields lines with the JSON texts of its items, if they are not in a format of `--input`. */
   readonly liveItems?: InputPart['open'] | undefined;
   /** For the blocks of `--pipe`: reads them, and yields the JSON text of the name of each. */
@@ -84,8 +86,17 @@ export async function openInput(
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
   if (parts.some(({ name }) => isParquet(name)) && (format?.format ?? 'auto') !== 'auto')
     throw new UsageError('--format does not apply to Parquet files', { field: '--format', hint: 'omit it' });
-  return { input: format ?? { format: 'auto' }, parts, skipped: list.skipped };
+  const isReadOnce = list.files.some(({ path }) => statSync(path, { throwIfNoEntry: false })?.isFile() === false);
+  return {
+    input: format ?? { format: 'auto' },
+    parts,
+    skipped: list.skipped,
+    ...(isReadOnce && { close: closeNothing }),
+  };
 }
+
+/** A pipe such as `<(ls)` closes when it has been read. */
+const closeNothing = (): void => undefined;
 
 /**
  * Returns a file as a part of the submission. The name of the part is the path relative to the current folder, because the user probably

@@ -39,4 +39,11 @@ const printBytes: Task = {
   prints: /^\d+ \d{7}\n$/,
 };
 
-export const smallTasks = [sortInSwedish, packWithOwnTool, printBytes];
+const readBlocks: Task = {
+  title: 'a command reads the small and the large blocks of --pipe',
+  serial: 'seq 100000 | cksum; seq 100001 100003 | cksum',
+  das: 'seq 100003 | das run --pipe -N 100000 cksum',
+  prints: /^\d+ 588895\n\d+ 21\n$/,
+};
+
+export const smallTasks = [readBlocks, sortInSwedish, packWithOwnTool, printBytes];

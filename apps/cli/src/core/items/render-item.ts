@@ -45,7 +45,8 @@ export function createItemRenderer(command: ItemCommand): ItemRenderer {
     },
     fillText(text, json, number, slot) {
       const item = toItem(json, number, slot);
-      return fillText(text, { ...toRules(item), values }, item);
+      // `--tag` means the item, even if `-I` has given it another text.
+      return fillText(text, text === '{}' ? {} : { ...toRules(item), values }, item);
     },
   };
 }

@@ -2,6 +2,7 @@
 import type { ValueRules } from '@das/contracts';
 import { type List, combineLists } from '../command-line/lists.js';
 import type { ItemOptions } from '../habits/item-options.js';
+import { UsageError } from '../parse.js';
 import { type Room, type Row, groupRows, isGrouped } from './groups.js';
 import { type Batches, parseColumnSeparator, selectLines, trimValue } from './lines.js';
 
@@ -86,7 +87,7 @@ async function* readRows(sources: readonly Source[], options: ValueOptions): Asy
   // A group of the pattern that takes no part in a match gives an empty value, as in Perl.
   const split = (line: string): string[] =>
     separator ? line.split(separator).map((value?: string) => value ?? '') : [line];
-  const toRow = (lines: Row): Row => lines.flatMap(split).map((value) => trimValue(value, trim));
+  const toRow = (lines: Row): Row => lines.flatMap(split).map((value) => checkValue(trimValue(value, trim)));
   const [first, second] = sources;
   if (first !== undefined && second === undefined) {
     for await (const lines of selectLines(first.batches, options)) yield lines.map((line) => toRow([line]));
@@ -96,6 +97,13 @@ async function* readRows(sources: readonly Source[], options: ValueOptions): Asy
   for (const lines of combineLists(await collectLists(sources, options), options.links))
     if (rows.push(toRow(lines)) === batchRows) yield rows.splice(0);
   yield rows;
+}
+
+function checkValue(value: string): string {
+  if (!value.includes('\0')) return value;
+  throw new UsageError('an item contains a NUL character, which is not possible in an argument', {
+    hint: 'if NUL ends each item, add -0; to give the input to the command in blocks, add --pipe',
+  });
 }
 
 /** Returns the JSON text of an item. A single value is a text, so that every client shows it as it was typed. */

@@ -64,7 +64,7 @@ export function toUpload(name: string, readItems: () => Batches<string>): Upload
   async function* open(): AsyncGenerator<Uint8Array, void> {
     for await (const items of readItems()) if (items.length > 0) yield Buffer.from(`${items.join('\n')}\n`);
   }
-  return { input: { format: 'ndjson' }, parts: [{ name, open }], skipped: [] };
+  return { input: { format: 'ndjson' }, parts: [{ name, open }], isCut: true, skipped: [] };
 }
 
 /** Number of items in one write to the connection. */
@@ -91,7 +91,7 @@ export async function openScriptLists({ sources, name }: Lists, options: ItemOpt
 export async function openBlocks(
   typed: readonly TypedList[] | undefined,
   options: ItemOptions,
-  slots: number,
+  { slots, blocksMax }: { readonly slots: number; readonly blocksMax: number },
   io: Io,
 ): Promise<Upload> {
   const files = listBlockFiles(typed, options);
@@ -99,7 +99,12 @@ export async function openBlocks(
   const sized =
     blockBytes > 0 ? options : { ...options, blockBytes: await divideFiles(files, -blockBytes * slots, io) };
   async function* readBlocks(): AsyncGenerator<Uint8Array, void> {
-    for (const file of files) yield* cutBlocks(readFile(file, io), sized);
+    let count = 0;
+    for (const file of files)
+      for await (const block of cutBlocks(readFile(file, io), sized)) {
+        yield block;
+        if ((count += 1) >= blocksMax) return;
+      }
   }
   async function* listBlocks(): AsyncGenerator<string, void> {
     let count = 0;

@@ -15,6 +15,7 @@ import { type PlaceOptions, describeCommand, placeItems, watchPlaceholders } fro
 interface ValueContext {
   readonly options: PlaceOptions & {
     readonly lists?: readonly TypedList[] | undefined;
+    readonly sample?: string | undefined;
     readonly colsep?: string | undefined;
     readonly concurrency?: string | undefined;
   };
@@ -40,7 +41,8 @@ export async function openPipeBlocks(context: ValueContext, given: Program): Pro
   const { lists, itemOptions = {} } = options;
   const values = { blocks: itemOptions.blocks, count: Number(itemOptions.blocks === 'file') };
   const program = placeItems(given, { values }, options, note);
-  return { program, upload: await openBlocks(lists, itemOptions, countSlots(context), io) };
+  const sizes = { slots: countSlots(context), blocksMax: Number(options.sample ?? Infinity) };
+  return { program, upload: await openBlocks(lists, itemOptions, sizes, io) };
 }
 
 /** Returns a command with the items of its lists, or else of the bytes of standard input. @throws UsageError. */
@@ -61,8 +63,12 @@ export async function openValues(
   const watch = await watchPlaceholders(program, undefined, note);
   const room = { ...measureCommand(program), slots: countSlots(context), onCut: createCutNote(note) };
   const upload = toUpload(lists.name, async function* () {
-    for await (const rows of readValues(sources, valueOptions, room))
-      yield rows.map((values) => (watch?.(values), formatItem(values, count)));
+    let left = Number(options.sample ?? Infinity);
+    for await (const rows of readValues(sources, valueOptions, room)) {
+      yield rows.slice(0, left).map((values) => (watch?.(values), formatItem(values, count)));
+      // The input of a sample can be endless.
+      if ((left -= rows.length) <= 0) return;
+    }
   });
   return { program, upload: isPiped ? { ...upload, close: () => closeInput(io) } : upload };
 }

@@ -105,6 +105,7 @@ describe('das run', () => {
     [['--colsep', '\\h', 'echo', ':::', 'a'], /is not a separator/],
     [['--pipe', 'wc', ':::', 'a'], /--pipe reads only standard input/],
     [['echo', '::::', 'missing'], /missing cannot be read/],
+    [['--dry-run', 'echo', ':::', 'a\0b'], /add -0/],
   ])('refuses the input of %j', async (words, reason) =>
     expect(await run(...words)).toMatchObject({ code: 2, err: expect.stringMatching(reason) as string }),
   );
