@@ -78,6 +78,7 @@ export const table = {
   ffmpeg: { programs: ['ffmpeg'], apt: ['ffmpeg'] },
   fonts: { paths: ['/usr/share/fonts/truetype/dejavu'], apt: ['fonts-dejavu-core'] },
   tesseract: { programs: ['tesseract'], apt: ['tesseract-ocr'] },
+  tmux: { programs: ['tmux'], apt: ['tmux'] },
   make: { programs: ['make'], apt: ['make'] },
   locales: { programs: ['localedef'], paths: ['/usr/share/i18n/locales/sv_SE'], apt: ['locales'] },
   genomics: { programs: ['minimap2', 'samtools'], apt: ['minimap2', 'samtools'] },
