@@ -26,6 +26,15 @@ describe('the output of a command that has failed', () => {
     expect(Buffer.from(await response.arrayBuffer()).equals(Buffer.from(expected, 'latin1'))).toBe(true);
   });
 
+  it('has a cursor in input order, from which a client continues', async () => {
+    const headers = { authorization: `Bearer ${running.cluster.token}` };
+    const url = `${running.node(1).url}/v1/jobs/${id}/results?follow=1&partial=1`;
+    const read = async (after: string) =>
+      (await (await fetch(url + after, { headers })).text()).match(/^\{"(item":\d|end)/gm);
+    expect(await read('')).toEqual(['{"item":0', '{"item":1', '{"item":2', '{"end']);
+    expect(await read('&after=1.1.0')).toEqual(['{"item":1', '{"item":2', '{"end']);
+  });
+
   it('is on the page as text, or as a download', async () => {
     const page = await openPage(getBrowser(), { bypassCSP: true });
     await page.goto(running.node(1).url);
@@ -34,7 +43,10 @@ describe('the output of a command that has failed', () => {
     const first = page.getByRole('listitem').filter({ hasText: 'exit code 3' });
     expect(await first.getByRole('group', { name: 'Standard output' }).textContent()).toBe('<b>a</b>\n');
     expect(await first.getByRole('group', { name: 'Standard error' }).textContent()).toBe('no\n');
-    for (const [item, expected] of [[2, 'ÿ'], [3, large]] as const) {
+    for (const [item, expected] of [
+      [2, 'ÿ'],
+      [3, large],
+    ] as const) {
       const link = page.getByRole('link', { name: `Download mixed-${item}.stdout` });
       const [download] = await Promise.all([page.waitForEvent('download'), link.click()]);
       expect((await buffer(await download.createReadStream())).toString('latin1') === expected).toBe(true);

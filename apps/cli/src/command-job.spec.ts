@@ -82,7 +82,8 @@ describe('das run with a command', () => {
     const toText = (values: object[]) => values.map((value) => `${JSON.stringify(value)}\n`).join('');
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(job);
     stub.routes['POST /v1/jobs'] = (request, response) => void request.resume().once('end', () => response.end(job));
-    stub.routes['GET /v1/jobs/j-1/results?*'] = (_, response) => response.end(toText(lines));
+    stub.routes['GET /v1/jobs/j-1/results?*'] = (_, response) =>
+      response.end(toText([...lines, { cursor: '3.3.0' }, { end: {} }]));
     stub.routes[`GET /v1/objects/${large.stdout.sha256}`] = (_, response) => response.end('L');
     expect(await stub.das(['results', 'j-1'])).toEqual({ code: 0, out: 'A "b"\nL', err: 'e' });
     expect((await stub.das(['run', '--command', 'x', '--range', '0:1'])).out).toBe('A "b"\nL');

@@ -13,6 +13,7 @@ RUN --tag 'printf "a\r\nb\n\nc"; : {}' ::: 'x y' z ::: 1
 RUN -v --tagstring '{#}:{.}\t' 'echo {}; echo e >&2' ::: a.b "it's" 2> >(grep -v '^job ' > errors); wait $!
 RUN -t --tag echo ::: a b 2>&1 > out | grep -v '^job '
 RUN --tag -v ::: 'echo a' true
+RUN -j 3 --tagstring {%} 'touch {%}; until [ -e 1 -a -e 2 -a -e 3 ]; do sleep 0.02; done; echo {%}' ::: a b c | sort
 RUN -v ./tool.sh ::: 'a b'
 RUN --tag --dry-run echo ::: a
 RUN --tag -n 2 seq ::: 1 200000 3 | cksum

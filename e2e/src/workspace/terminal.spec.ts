@@ -15,6 +15,14 @@ t new-session -d -x 120 -y 30 "trap : INT; . ./line"
 show '^item 3.*errc'; show '2/3 items'; t send-keys C-c; show '^exit'; t capture-pane -p | grep .; t kill-server`);
   const lines = stdout.trim().replaceAll(/j-\w+/g, 'ID').split('\n');
   const [own, ofItems] = [lines.filter((line) => line.includes('ID')), lines.filter((line) => !line.includes('ID'))];
-  expect(ofItems.sort()).toEqual(['exit 130', 'item 1 (a): erra', 'item 2 (b): errb', 'item 3 (c): errc', 'open', 'outa', 'outb']);
+  expect(ofItems.sort()).toEqual([
+    'exit 130',
+    'item 1 (a): erra',
+    'item 2 (b): errb',
+    'item 3 (c): errc',
+    'open',
+    'outa',
+    'outb',
+  ]);
   for (const line of own) expect(line).toMatch(/^(job ID|cancelling job ID|note: finished items)[^█░]*$/);
 });

@@ -23,16 +23,17 @@ export async function* followCompleted(
     for (const line of lines) yield JSON.parse(line) as CompletedItem | End;
 }
 
-/** Like {@link followCompleted}, but yields batches of unparsed lines, in which numbers keep all digits. */
+/** Like {@link followCompleted}, but yields batches of unparsed lines, in which numbers keep all digits. `isOrdered`: in input order. */
 export async function* followCompletedLines(
   client: ClusterClient,
   job: string,
   signal?: AbortSignal,
+  isOrdered = false,
 ): AsyncGenerator<string[], void> {
   let after: string | undefined;
   for (let stalls = 1; stalls <= stallsMax; stalls++) {
     const broken = new AbortController();
-    const request = { job, unordered: true, after };
+    const request = { job, ...(isOrdered ? { partial: true } : { unordered: true }), after };
     const { body, node } = await openWatched(client, api.followResults, request, {
       signal: withSignal(broken, signal),
     });

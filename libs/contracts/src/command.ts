@@ -83,7 +83,10 @@ export const commandSchema = z
       .describe(
         `for \`once\`: time between SIGTERM and SIGKILL when the command is stopped (ms; default: ${graceMsDefault})`,
       ),
-    timed: z.boolean().optional().describe('add the node, the start and the duration to the result of each item'),
+    timed: z
+      .boolean()
+      .optional()
+      .describe('add the node, the slot, the start and the duration to the result of each item'),
     live: z.boolean().optional().describe('also send the output of the items as `output` events while they run'),
     skip: z
       .array(z.tuple([z.int().min(0), z.int().min(1)]))

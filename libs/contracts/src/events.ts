@@ -79,6 +79,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
       at: z.number(),
       node: nodeIdSchema,
       run: z.string().max(64).describe('differs between two runs of an item'),
+      slot: z.int().min(1).optional().describe('the value of `{%}`, if a worker runs one item at a time'),
       pieces: z.array(outputPieceSchema).max(outputPiecesMax),
     })
     .describe('with `command.live`: output of items that run. It can be lost; the results are complete'),

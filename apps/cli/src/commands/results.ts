@@ -73,7 +73,7 @@ async function printCommand(context: Context<ResultsOptions>, client: ClusterCli
   const [job] = await Promise.all([watching, results.follow(stop.signal)]).finally(() => stop.abort());
   const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;
   const pending = hasFlags || job.state === 'cancelled' ? {} : await findPendingDownloads(context, client, job);
-  const output = results.isOnStandardOutput ? pending.output : options.output;
+  const output = results.isStreamed ? pending.output : (options.output ?? '-');
   if (output !== undefined) await copyResults({ ...context, options: { ...options, ...pending } }, client, job, output);
   if (pending.output !== undefined) context.note(`the result is in ${pending.output}`);
   if (job.state === 'succeeded') return deliverFiles(context, job, options.outputDir ?? pending.outputDir);

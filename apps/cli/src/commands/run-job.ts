@@ -82,7 +82,7 @@ export async function runJob(
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     printOutcome(context, ended, opening, input);
-    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
+    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled, results), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
     if (job.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
   } catch (thrown) {
@@ -151,16 +151,17 @@ async function finish(
   client: ClusterClient,
   job: JobView,
   interrupted: boolean,
+  results: CommandResults | undefined,
 ): Promise<void> {
   const { io, options } = context;
   // A cancelled job continues with `das retry`, so its beginning must not replace a complete file.
-  if (printsBytes(job) && job.state !== 'cancelled' && (options.output ?? '-') !== '-')
+  if (results?.isStreamed === false && (job.state !== 'cancelled' || (options.output ?? '-') === '-'))
     await copyResults(context, client, job, options.output);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
     await deliverFiles(context, job, options.outputDir);
-    if (printsBytes(job) || (options.follow === true && (options.output ?? '-') === '-')) return;
+    if (results !== undefined || (options.follow === true && (options.output ?? '-') === '-')) return;
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }

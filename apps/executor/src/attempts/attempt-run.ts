@@ -237,6 +237,7 @@ export class AttemptRun {
     worker.onPrint = logs.hear;
     this.#outputs = openOutputs(this.context, this.spec, {
       logs,
+      slot: this.assignment.jobSlot,
       logBytesMax: this.#bounds.logBytes,
       mask: this.#environment.mask,
       findItemText: (item) => this.#findItemText(item),

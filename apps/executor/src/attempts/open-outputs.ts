@@ -7,18 +7,19 @@ import type { AttemptLogs } from './attempt-logs.js';
 
 type Attempt = Pick<OutputsContext, 'mask' | 'findItemText' | 'onLost' | 'logBytesMax'> & {
   readonly logs: AttemptLogs;
+  readonly slot: number | undefined;
 };
 
 /** Connects the output of a command's items to the storage, the log and the events of its job. */
 export function openOutputs(
   context: AttemptContext,
   { job, command }: JobSpec,
-  { logs, ...attempt }: Attempt,
+  { logs, slot, ...attempt }: Attempt,
 ): ItemOutputs {
   const { node, clock, objects } = context;
   const run = command?.live === true ? context.createId() : undefined;
   const send = (pieces: OutputPiece[]): Promise<void> =>
-    context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', pieces });
+    context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
   return new ItemOutputs({
     ...attempt,
     startUpload: () => new Upload(objects, job),

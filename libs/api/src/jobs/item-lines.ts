@@ -42,3 +42,5 @@ function labelError(line: Buffer): Buffer {
   const { item, ...error } = (JSON.parse(line.toString()) as { $error: { item: number } }).$error;
   return Buffer.from(`${JSON.stringify({ item, error })}\n`);
 }
+
+export const formatLine = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);

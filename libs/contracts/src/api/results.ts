@@ -39,10 +39,10 @@ export const followResults = defineRoute({
   scope: 'read',
   request: ofJob.extend({
     partial: flag(
-      'return {"item":…,"value":…} or {"item":…,"error":{…}} as soon as all earlier items have ended; after the end of the job, whatever its state, also for the items behind a gap',
+      'return the lines of `unordered` in input order; after the end of the job, also those behind a missing item',
     ),
     unordered: flag('with follow, return the result of each item as soon as it is stored'),
-    after: after.describe('with unordered, the last `cursor` received from any node'),
+    after: after.describe('with unordered or partial, the last `cursor` received from any node'),
   }),
   download: { 'application/x-ndjson': text, ...getResults.download },
 });

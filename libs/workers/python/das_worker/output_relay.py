@@ -51,4 +51,4 @@ class OutputRelay:
         if not self._command.spec.get('timed'):
             return describe_ending(run.exit)
         times = {'startedAt': round(self._started_at * 1000), 'runMs': round((monotonic() - self._began) * 1000)}
-        return {**describe_ending(run.exit), **times}
+        return {**describe_ending(run.exit), **times, 'slot': int(run.env['PARALLEL_JOBSLOT'])}

@@ -1,6 +1,6 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/client';
-import { type CommandOutcome, type JobEvent, type JobView, api, parseCommandOutcome, splitPages } from '@das/contracts';
+import { type CommandOutcome, type JobEvent, type JobView, api, parseCommandOutcome } from '@das/contracts';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
@@ -13,6 +13,7 @@ import { LivePrinter } from './live-printer.js';
 export interface PrintOptions extends GlobalOptions, HabitOptions {
   readonly output?: string;
   readonly withItems?: boolean;
+  readonly follow?: boolean;
   readonly unordered?: boolean;
   readonly quiet?: boolean;
 }
@@ -21,7 +22,7 @@ export interface PrintOptions extends GlobalOptions, HabitOptions {
 export interface HabitPrinting {
   /** Whether this process must see the end of the job. */
   readonly writesFiles: boolean;
-  decorate(job: JobView, json: string, item: number): Decoration;
+  decorate(job: JobView, json: string, item: number, slot: number | undefined): Decoration;
   writeFiles(
     job: JobView,
     batches: AsyncIterable<CommandOutcome[]>,
@@ -47,9 +48,10 @@ export class CommandResults {
     private readonly isWatched: boolean,
   ) {}
 
-  /** Whether the results go to standard output. A file gets them when the job has ended, see {@link copy}. */
-  get isOnStandardOutput(): boolean {
-    return (this.context.options.output ?? '-') === '-';
+  /** Whether {@link follow} prints the results. A file gets them when the job has ended, and so do rows without `--follow`. */
+  get isStreamed(): boolean {
+    const { output = '-', withItems, follow } = this.context.options;
+    return output === '-' && (withItems !== true || follow === true);
   }
 
   /** Whether {@link follow} prints the standard error of the items. */
@@ -68,9 +70,7 @@ export class CommandResults {
     // The output of strangers must not control a terminal.
     const isTrusted = this.isWatched && this.job.workspace !== undefined;
     const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
-    const stdout: Write | undefined = this.isOnStandardOutput
-      ? (bytes) => io.write('stdout', bytes, isTrusted)
-      : undefined;
+    const stdout: Write | undefined = this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined;
     const lines = stdout && this.#readJson(signal);
     // As in GNU parallel, the files of `--results` take the place of the output.
     if (options.resultsDir !== undefined) return this.#printBytes({}, signal, onPrinted);
@@ -114,7 +114,8 @@ export class CommandResults {
     const readItem = createItemReader(this.client, this.job.id, signal);
     const isDecorated = (options.tagString ?? options.verbose ?? options.traces) !== undefined;
     const decorate = isDecorated
-      ? habits && (async (item: number) => habits.decorate(this.job, await readItem(item), item))
+      ? habits &&
+        (async (item: number, slot: number | undefined) => habits.decorate(this.job, await readItem(item), item, slot))
       : undefined;
     return new ItemPrinter(new BatchWriter(into), this.#readObjects(signal), decorate);
   }
@@ -169,9 +170,7 @@ export class CommandResults {
     const { client, job } = this;
     const { withItems, unordered, json } = this.context.options;
     if (unordered === true)
-      return toBytes(followCompletedLines(client, job.id, signal), (line) =>
-        line.startsWith('{"item":') ? `${line}\n` : '',
-      );
+      return toBytes(followCompletedLines(client, job.id, signal), (line) => (isOutcome(line) ? `${line}\n` : ''));
     if (withItems === true)
       return readWithFailover(client, api.getRows, { job: job.id, follow: true, partial: true }, { signal });
     if (json !== true) return undefined;
@@ -179,10 +178,12 @@ export class CommandResults {
   }
 
   async *#readOutcomes(signal: AbortSignal): AsyncGenerator<CommandOutcome[], void> {
-    const body = readWithFailover(this.client, api.followResults, { job: this.job.id, partial: true }, { signal });
-    for await (const lines of splitPages(body)) yield lines.map(parseCommandOutcome);
+    for await (const lines of followCompletedLines(this.client, this.job.id, signal, true))
+      yield lines.filter(isOutcome).map(parseCommandOutcome);
   }
 }
+
+const isOutcome = (line: string): boolean => line.startsWith('{"item":');
 
 async function* toBytes<T>(batches: AsyncIterable<T[]>, format: (one: T) => string): AsyncGenerator<Uint8Array, void> {
   for await (const batch of batches) yield Buffer.from(batch.map(format).join(''));

@@ -57,12 +57,12 @@ export class ItemPrinter {
   constructor(
     readonly writer: BatchWriter,
     private readonly readObject: ReadObject,
-    private readonly decorate?: (item: number) => Promise<Decoration>,
+    private readonly decorate?: (item: number, slot: number | undefined) => Promise<Decoration>,
   ) {}
 
   /** Prints what precedes the output of an item. */
-  async open(item: number): Promise<RunPrinter> {
-    return RunPrinter.open(this.writer, await this.decorate?.(item));
+  async open(item: number, slot: number | undefined): Promise<RunPrinter> {
+    return RunPrinter.open(this.writer, await this.decorate?.(item, slot));
   }
 
   /** `findBegun` returns the printer that has printed the beginning of a result. */
@@ -72,7 +72,10 @@ export class ItemPrinter {
   ): Promise<void> {
     for (const outcome of outcomes)
       if (outcome.output.skipped !== true)
-        await (findBegun?.(outcome) ?? (await this.open(outcome.item))).finish(outcome, this.readObject);
+        await (findBegun?.(outcome) ?? (await this.open(outcome.item, outcome.output.slot))).finish(
+          outcome,
+          this.readObject,
+        );
     await this.writer.flush();
   }
 }

@@ -10,6 +10,7 @@ const heldBytesMax = 32 * 1024 * 1024;
 
 /** What has arrived of one run of an item. */
 interface LiveRun {
+  readonly slot: number | undefined;
   readonly received: Record<OutputStream, number>;
   readonly held: Record<OutputStream, Buffer[]>;
   readonly cancel: Cancel;
@@ -40,10 +41,10 @@ export class LivePrinter {
     private readonly context: LiveContext,
   ) {}
 
-  add({ run: id, pieces }: Extract<JobEvent, { event: 'output' }>): void {
+  add({ run: id, slot, pieces }: Extract<JobEvent, { event: 'output' }>): void {
     for (const { item, stream, from, base64 } of pieces) {
       if (item < this.#next) continue;
-      const run = this.#find(item, id);
+      const run = this.#find(item, id, slot);
       const bytes = Buffer.from(base64, 'base64');
       if (from !== run.received[stream] || this.#heldBytes + bytes.length > heldBytesMax) continue;
       run.received[stream] += bytes.length;
@@ -68,10 +69,11 @@ export class LivePrinter {
     for (const item of [...this.#runs.keys()]) this.#forget(item);
   }
 
-  #find(item: number, id: string): LiveRun {
+  #find(item: number, id: string, slot: number | undefined): LiveRun {
     const runs = this.#runs.get(item) ?? new Map<string, LiveRun>();
     const onDue = (): void => ((run.isDue = true), this.#schedule(item));
     const run: LiveRun = runs.get(id) ?? {
+      slot,
       received: { stdout: 0, stderr: 0 },
       held: { stdout: [], stderr: [] },
       cancel: this.context.keepsOrder ? () => undefined : this.context.clock.callAfter(orderMs, onDue),
@@ -93,7 +95,7 @@ export class LivePrinter {
         const lines = this.#takeLines(run.held[stream]);
         if (lines === undefined) continue;
         if (run.printer === undefined) this.#noteRepetition(item);
-        await (run.printer ??= await this.printer.open(item)).write(stream, lines);
+        await (run.printer ??= await this.printer.open(item, run.slot)).write(stream, lines);
       }
     }
     await this.printer.writer.flush();

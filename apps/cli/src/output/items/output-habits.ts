@@ -62,16 +62,16 @@ export class OutputHabits implements HabitPrinting {
         hint: `write --results '${resultsDir.replace(/\/$/, '')}/{#}/'`,
       });
     this.#command = command;
-    return { timed: this.joblog && true, live: resultsDir === undefined ? lineBuffer : undefined, skip: this.skip };
+    return { timed: true, live: resultsDir === undefined ? lineBuffer : undefined, skip: this.skip };
   }
 
-  decorate({ inputFiles }: Pick<JobView, 'inputFiles'>, json: string, item: number): Decoration {
+  decorate({ inputFiles }: Pick<JobView, 'inputFiles'>, json: string, item: number, slot?: number): Decoration {
     const { tagString = '', verbose, traces } = this.context.options;
     const renderer = this.#getRenderer(inputFiles);
     const tag = encodeExactly(
-      tagString === '' ? '' : `${renderer.fillText(unescapeText(tagString), json, item + 1)}\t`,
+      tagString === '' ? '' : `${renderer.fillText(unescapeText(tagString), json, item + 1, slot)}\t`,
     );
-    const line = (verbose ?? traces) && encodeExactly(`${renderer.formatCommand(json, item + 1)}\n`);
+    const line = (verbose ?? traces) && encodeExactly(`${renderer.formatCommand(json, item + 1, slot)}\n`);
     return {
       tag,
       heads: line ? { stdout: verbose ? createTagger(tag)(line) : undefined, stderr: traces ? line : undefined } : {},
@@ -93,9 +93,21 @@ export class OutputHabits implements HabitPrinting {
         for (const outcome of outcomes.filter(({ output }) => output.skipped !== true)) {
           const [json, number] = [await readItem(outcome.item), outcome.item + 1];
           if (options.resultsDir !== undefined)
-            await saveResult(io.cwd, this.#nameResult(options.resultsDir, renderer, json, number), outcome, readObject);
+            await saveResult(
+              io.cwd,
+              this.#nameResult(options.resultsDir, renderer, json, number, outcome.output.slot),
+              outcome,
+              readObject,
+            );
           if (this.joblog)
-            entries.push(toJoblogEntry(outcome, renderer.formatCommand(json, number), job.contact, clock.now()));
+            entries.push(
+              toJoblogEntry(
+                outcome,
+                renderer.formatCommand(json, number, outcome.output.slot),
+                job.contact,
+                clock.now(),
+              ),
+            );
         }
         await this.joblog?.append(entries);
       }
@@ -104,8 +116,8 @@ export class OutputHabits implements HabitPrinting {
     }
   }
 
-  #nameResult(given: string, renderer: ItemRenderer, json: string, number: number): ResultPaths {
-    const filled = renderer.fillText(given, json, number);
+  #nameResult(given: string, renderer: ItemRenderer, json: string, number: number, slot?: number): ResultPaths {
+    const filled = renderer.fillText(given, json, number, slot);
     if (filled !== given) return nameResultFiles(filled);
     const { itemOptions: { groupSize, lineCount, grouping } = {}, lists } = this.context.options;
     // The values of a group belong to the lists in turn.

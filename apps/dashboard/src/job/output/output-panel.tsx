@@ -70,7 +70,9 @@ function Item({ name, outcome }: { readonly name: string; readonly outcome: Comm
     <li className={styles.failure}>
       <p>
         <b>Item {formatNumber(item + 1)}</b>
-        <span>{error === undefined ? describeEnding(outcome) : <b className={styles.error}>{describeEnding(outcome)}</b>}</span>
+        <span>
+          {error === undefined ? describeEnding(outcome) : <b className={styles.error}>{describeEnding(outcome)}</b>}
+        </span>
       </p>
       {(['stdout', 'stderr'] as const).map((stream) => (
         <Stream key={stream} stream={stream} bytes={output[stream]} file={`${name}-${item + 1}.${stream}`} />

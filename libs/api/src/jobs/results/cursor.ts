@@ -1,4 +1,5 @@
 import { Fault } from '@das/contracts';
+import type { ReadPosition } from '@das/store';
 
 /**
  * Parses a cursor that consists of `count` numbers, separated by dots.
@@ -12,4 +13,17 @@ export function parseCursor(cursor: string, count: number): number[] {
       expected: 'the das-next header of the previous page',
     });
   return numbers.map(Number);
+}
+
+/** The position of a reader of the results in input order. */
+export type ItemCursor = Omit<ReadPosition, 'bytes'>;
+
+/** Returns `<first unread item>.<first item of the last row + 1>.<seq of that row>`. */
+export const formatItemCursor = ({ last = { from: -1, seq: 0 }, reach }: ItemCursor): string =>
+  `${reach}.${last.from + 1}.${last.seq}`;
+
+/** @throws Fault REQUEST_INVALID. */
+export function parseItemCursor(cursor: string): ItemCursor {
+  const [reach = 0, next = 0, seq = 0] = parseCursor(cursor, 3);
+  return { reach, last: { from: next - 1, seq } };
 }

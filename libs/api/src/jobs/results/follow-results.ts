@@ -8,9 +8,17 @@ import { apiLimits } from '../../shared/config.js';
 import { type JobEndSignal, JobSignals } from '../job-end-signals.js';
 import { JobLeases } from '../job-leases.js';
 import { createRestartFault, formatFailure } from '../../shared/restarts.js';
-import { type LinePosition, labelLines } from '../item-lines.js';
+import { type LinePosition, formatLine, labelLines } from '../item-lines.js';
+import { type ItemCursor, formatItemCursor } from './cursor.js';
 import { Results, type RowsPage } from './results.js';
 import { toFailure } from '../view.js';
+
+/** The rows that follow the earlier ones, and the position after them. */
+interface OrderedPage {
+  readonly rows: RowsPage['body']['rows'];
+  readonly raw: Uint8Array;
+  readonly known: ReadPosition;
+}
 
 /** Streams the result of a running job in order. Rows are provisional until the job succeeds. */
 @Injectable()
@@ -29,7 +37,7 @@ export class FollowResults {
    * If the job does not succeed, or restarts with a new generation, the last line is `{"$failed":{…}}`.
    */
   async *follow(record: JobRecord, gone: () => boolean): AsyncGenerator<Uint8Array, void> {
-    const state = yield* this.readInOrder(record, { gone, passesGaps: false }, (_, raw) => raw);
+    const state = yield* this.readInOrder(record, { gone, passesGaps: false }, ({ raw }) => raw);
     if (state !== undefined && state !== 'succeeded')
       yield formatFailure(toFailure((await this.store.readJob(record.spec.job)).record));
   }
@@ -39,32 +47,54 @@ export class FollowResults {
    * job, yields the remaining items that have ended. Without `gone`, yields them at once.
    */
   async *followItems(record: JobRecord, gone?: () => boolean): AsyncGenerator<Uint8Array, void> {
-    let line: LinePosition = { item: 0, isOpen: false };
-    yield* this.readInOrder(record, { gone, passesGaps: true }, (rows, raw) => {
-      const { bytes, position } = labelLines(rows, raw, line);
-      line = position;
-      return bytes;
+    const label = createLabeller();
+    yield* this.readInOrder(record, { gone, passesGaps: true }, (page) => label(page).bytes);
+  }
+
+  /**
+   * Like {@link followItems}, for a client that can continue on any node. As in the unordered results, a cursor follows each batch of
+   * complete lines and each poll, and the last line is `{"end":{"state":…}}`.
+   */
+  async *followWithCursors(
+    record: JobRecord,
+    gone: () => boolean,
+    start: ItemCursor | undefined,
+  ): AsyncGenerator<Uint8Array, void> {
+    const label = createLabeller();
+    const state = yield* this.readInOrder(record, { gone, passesGaps: true, start }, (page) => {
+      const { bytes, position } = label(page);
+      return position.isOpen ? bytes : Buffer.concat([bytes, formatLine({ cursor: formatItemCursor(page.known) })]);
     });
+    yield formatLine({ end: { state: state ?? 'failed' } });
   }
 
   /** Returns the state in which the job has ended, or undefined if the stream ends for another reason. */
   private async *readInOrder(
     record: JobRecord,
-    { gone, passesGaps }: { readonly gone: (() => boolean) | undefined; readonly passesGaps: boolean },
-    format: (rows: RowsPage['body']['rows'], raw: Uint8Array) => Uint8Array,
+    {
+      gone,
+      passesGaps,
+      start = { last: undefined, reach: 0 },
+    }: {
+      readonly gone: (() => boolean) | undefined;
+      readonly passesGaps: boolean;
+      readonly start?: ItemCursor | undefined;
+    },
+    format: (page: OrderedPage) => Uint8Array,
   ): AsyncGenerator<Uint8Array, JobState | undefined> {
     const signal = this.signals.expectOutput(record.spec.job);
     const release = this.leases.hold(record.spec);
     const byItem = getResultKind(record.spec.functions) === 'map';
     let isFinal = passesGaps && (gone === undefined || isJobEnded(record.state));
     try {
-      for (let known: ReadPosition = { bytes: 0, last: undefined, reach: 0 }; gone?.() !== true;) {
+      for (let known: ReadPosition = { ...start, bytes: 0 }; gone?.() !== true;) {
         const { last, reach } = known;
         const read = () => this.results.readRows(record, last, isFinal ? undefined : reach);
         const { body, raw } = await this.store.retry(apiLimits.storeAwayMaxMs, read);
         if (body.generation !== record.generation) return void (yield formatRestart(body.generation));
         known = takeContiguousRows(body.rows, known, byItem && !isFinal);
-        if (known.bytes > 0) yield format(body.rows, raw.subarray(0, known.bytes));
+        const bytes = format({ rows: body.rows, raw: raw.subarray(0, known.bytes), known });
+        if (bytes.length > 0) yield bytes;
         if (known.bytes > 0 && body.more) continue;
         if (!isJobEnded(body.state)) {
           if (gone === undefined) return undefined;
@@ -89,6 +119,15 @@ export class FollowResults {
         return;
     }
   }
+}
+
+function createLabeller(): (page: OrderedPage) => ReturnType<typeof labelLines> {
+  let line: LinePosition = { item: 0, isOpen: false };
+  return ({ rows, raw }) => {
+    const labelled = labelLines(rows, raw, line);
+    line = labelled.position;
+    return labelled;
+  };
 }
 
 function formatRestart(generation: number): Uint8Array {

@@ -8,6 +8,7 @@ import { Metrics } from '../../shared/metrics.js';
 import { sendLines } from '../../shared/streaming.js';
 import { JobSignals } from '../job-end-signals.js';
 import { Jobs } from '../jobs.js';
+import { parseItemCursor } from './cursor.js';
 import { FollowResults } from './follow-results.js';
 import { ItemOutputs } from './item-outputs.js';
 import { PartialResults, checkItemResults } from './partial-results.js';
@@ -34,8 +35,8 @@ export class ResultsController {
     { job, unordered, partial, after }: RequestOf<typeof api.followResults>,
     @Res() response: Response,
   ): Promise<void> {
-    if (after !== undefined && !unordered)
-      throw new Fault('REQUEST_INVALID', 'after can be used only with unordered', { field: 'after' });
+    if (after !== undefined && !unordered && !partial)
+      throw new Fault('REQUEST_INVALID', 'after can be used only with unordered or partial', { field: 'after' });
     if (partial && unordered)
       throw new Fault('REQUEST_INVALID', 'partial cannot be used with unordered', { field: 'partial' });
     const { record } = await this.store.readJob(job);
@@ -45,7 +46,7 @@ export class ResultsController {
     const pages = unordered
       ? this.unordered.follow(record, this.unordered.findStart(record, after))
       : partial
-        ? this.following.followItems(record, gone)
+        ? this.following.followWithCursors(record, gone, after === undefined ? undefined : parseItemCursor(after))
         : this.following.follow(record, gone);
     const toText = unordered || partial ? undefined : this.output.chooseText(record, gone);
     const bytes = await sendLines(response, pages, { toText, isLive: true });

@@ -5,6 +5,7 @@ import { CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { createRestartFault } from '../../shared/restarts.js';
+import { formatLine } from '../item-lines.js';
 import { JobSignals } from '../job-end-signals.js';
 import { JobLeases } from '../job-leases.js';
 import { toFailure } from '../view.js';
@@ -26,8 +27,6 @@ interface Page extends LabelledPage {
   /** Set on the last page. */
   readonly end?: { readonly state: string; readonly error?: { readonly code: string; readonly message: string } };
 }
-
-const formatLine = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 
 /** Delivers the result of each item once, in the order of the commits. */
 @Injectable()

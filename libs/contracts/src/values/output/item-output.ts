@@ -22,6 +22,7 @@ export const itemEndingSchema = z.object({
   signal: z.string().max(20).optional().describe('signal that ended the command, for example SIGTERM'),
   startedAt: z.number().optional().describe('with `command.timed`: ms since 1970, clock of the node'),
   runMs: z.number().optional().describe('with `command.timed`: duration (ms)'),
+  slot: z.int().min(1).optional().describe('with `command.timed`: the value of `{%}`'),
   skipped: z.literal(true).optional().describe('the item is in `command.skip`, and has not run'),
 });
 export type ItemEnding = z.infer<typeof itemEndingSchema>;
