@@ -2,7 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StubCluster, view } from './testing/stub-cluster.js';
 
-const typedRules = { perItem: true, values: { count: 1, fields: true } };
+const typedRules = { perItem: true, values: { count: 1, fields: 'possible' } };
 
 describe('das run with a command', () => {
   const stub = StubCluster.forTests();

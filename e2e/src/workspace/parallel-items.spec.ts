@@ -43,11 +43,12 @@ it.each(listLines(lines))('das run equals GNU parallel: %s', (line) => compare(l
 describe('das run', () => {
   it.each([
     ['seq 5 | das run --sandbox --pipe -N3 wc -l', '3\n2\n'],
+    ['das run --input <(ls) echo {a} 2> /dev/null; echo $?', '2\n'],
     ['yes | das run --sample 2 echo; yes | das run --sample 1 --pipe -N3 wc -l', 'y\ny\n3\n'],
     ['seq 3 | das run --follow -N2 echo {2} {1}', '2 1\n3\n'],
     [`das run --input list 'echo "%{code}" '"'{.}'"`, '%{code} a\n%{code} two words\n'],
     [`das run --input list 'awk "END{print NR}"'`, '3\n1\n'],
-    ['das run --input pairs.csv echo {b}; das run --input <(cat pairs.csv) echo {a}', '1\n2\na\nb\n'],
+    ['das run --input pairs.csv echo {b}; das run --input <(echo a,b,c; echo d,e,f) echo {a}', '1\n2\nd\n'],
     ["das run -N2 'echo {2}; test -e ok' ::: a b > /dev/null; touch ok; das retry last", 'b\n'],
   ])('%s', async (line, stdout) => expect(await run(line)).toMatchObject({ stdout }));
 });

@@ -7,7 +7,7 @@ import { UsageError } from '../core/parse.js';
 import { type Lists, openScriptLists } from '../input/command/open-lists.js';
 import { type Work, openPipeBlocks, openValues } from '../input/command/open-values.js';
 import { describeCommand, placeItems, watchPlaceholders } from '../input/command/place-items.js';
-import { readAllItems, readFieldNames } from '../input/command/read-items.js';
+import { isReadOnce, readAllItems, readFieldNames } from '../input/command/read-items.js';
 import type { Upload } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import { type InputOptions, awaitPipe, openLiveInput, openStandardInput } from './open-input.js';
@@ -88,10 +88,12 @@ async function placeOwnItems(context: InputContext, given: Program, upload: Uplo
   const { options, note } = context;
   const source = { ...options, upload, command: describeCommand(given) };
   const fields = await readFieldNames(source);
-  const program = placeItems(given, { values: { count: 1, fields: true }, fields }, options, note);
+  // If the names are only assumed to be fields, no item is appended. So the cluster must refuse a name that is none.
+  const values = { count: 1, fields: isReadOnce(upload) ? 'required' : 'possible' } as const;
+  const program = placeItems(given, { values, fields }, options, note);
   const watch = await watchPlaceholders(program, fields, note);
   // A pipe can be read only once, and integers are harmless.
-  if (watch === undefined || upload?.close !== undefined || options.range !== undefined) return program;
+  if (watch === undefined || isReadOnce(upload) || options.range !== undefined) return program;
   const renderer = (await import('../core/items/render-item.js')).createItemRenderer(describeCommand(program));
   const named = fields.map((field) => `{${field}}`);
   for await (const item of readAllItems(source))

@@ -132,7 +132,7 @@ export class Submitter {
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) || 4) : 1);
     const plan = planJob(known, defined, buckets, old);
-    const fieldUses = selectFieldUses(inspected.fieldUses, submission.command, plan.input);
+    const fieldUses = selectFieldUses(inspected.fieldUses, submission.command);
     const keyed =
       options.key === undefined
         ? undefined

@@ -41,7 +41,12 @@ export const valueRulesSchema = z
       .optional()
       .describe('texts that take the place of placeholders; `name` is the text between the braces'),
     repeats: z.boolean().optional().describe('repeat the word around a placeholder for each value'),
-    fields: z.boolean().optional().describe('the items can be rows, whose fields are placeholders too'),
+    fields: z
+      .enum(['possible', 'required'])
+      .optional()
+      .describe(
+        'the items can be rows, whose fields are placeholders too; with `required`, an unknown name is refused',
+      ),
     blocks: z
       .enum(['input', 'file'])
       .optional()

@@ -21,6 +21,17 @@ export interface Room {
 /** Linux accepts 128 KiB in one argument, which has the text of the command. */
 const commandBytesMax = 125_000;
 
+/** With `-j0`, GNU parallel starts about this many commands, because each needs four of 1,024 file descriptors. */
+const unlimitedCommands = 250;
+
+/** Returns the number of commands that GNU parallel would run at once with this value of `-j`. */
+export function countCommands(jobs: string | undefined, cores: number): number {
+  const number = parseFloat(jobs ?? '');
+  if (jobs === undefined || Number.isNaN(number)) return cores;
+  if (/^[+-]/.test(jobs)) return Math.max(cores + number, 1);
+  return Math.ceil(jobs.endsWith('%') ? (cores * number) / 100 : number) || unlimitedCommands;
+}
+
 /** Returns whether an item can have several rows, or none. */
 export const isGrouped = ({ groupSize, lineCount, grouping }: ItemOptions): boolean =>
   (groupSize ?? lineCount ?? (grouping === undefined ? 1 : Infinity)) !== 1;

@@ -22,10 +22,10 @@ export interface ItemRenderer {
 }
 
 export function createItemRenderer(command: ItemCommand): ItemRenderer {
-  const { values = { count: 1, fields: true }, inputFiles } = command;
+  const { values = { count: 1, fields: 'possible' as const }, inputFiles } = command;
   const toItem = (json: string, number = 1, slot = 1): RenderedItem => ({
     values: listValues(json, command),
-    fields: values.fields === true && inputFiles !== true ? listFields(json) : undefined,
+    fields: values.fields !== undefined && inputFiles !== true ? listFields(json) : undefined,
     run: { '#': String(number), '%': String(slot) },
     isFile: inputFiles,
   });

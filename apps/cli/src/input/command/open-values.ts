@@ -3,7 +3,7 @@ import { findPlaceholders } from '@das/contracts';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';
 import type { TypedList } from '../../core/command-line/lists.js';
-import type { Room } from '../../core/items/groups.js';
+import { type Room, countCommands } from '../../core/items/groups.js';
 import { cutLines } from '../../core/items/lines.js';
 import { type ValueOptions, countValues, formatItem, readHeaders, readValues } from '../../core/items/values.js';
 import type { ProcessIo } from '../../process-io.js';
@@ -17,6 +17,7 @@ interface ValueContext {
     readonly lists?: readonly TypedList[] | undefined;
     readonly sample?: string | undefined;
     readonly colsep?: string | undefined;
+    readonly jobs?: string | undefined;
     readonly concurrency?: string | undefined;
   };
   readonly io: ProcessIo;
@@ -33,7 +34,8 @@ export interface Work {
 const referenceBytes = '${DAS_V10_1000+"$DAS_V10_1000"} '.length;
 
 /** The result must not depend on the cluster, so these are not its slots. */
-const countSlots = ({ options }: ValueContext): number => Number(options.concurrency) || countCores();
+const countSlots = ({ options }: ValueContext): number =>
+  countCommands(options.jobs ?? options.concurrency, countCores());
 
 /** Returns a command with the blocks of `--pipe`. @throws UsageError. */
 export async function openPipeBlocks(context: ValueContext, given: Program): Promise<Work> {

@@ -37,10 +37,13 @@ function listGridItems(grid: readonly string[], isText: boolean): Iterable<strin
   }
 }
 
+/** Returns whether an input is a pipe. */
+export const isReadOnce = (upload: Upload | undefined): boolean =>
+  upload !== undefined && (upload.close !== undefined || 'open' in upload.input);
+
 /** Returns the names in braces that are fields of the items. A pipe can be read only once, so each name counts for it. @throws UsageError. */
 export async function readFieldNames(source: Source): Promise<readonly string[]> {
-  const { upload } = source;
-  const isPiped = upload !== undefined && (upload.close !== undefined || 'open' in upload.input);
+  const isPiped = isReadOnce(source.upload);
   const names = await listUsedNames(source.command, isPiped);
   if (names.length === 0 || isPiped) return names;
   for await (const item of readAllItems(source)) return names.filter((name) => listMembers(item)?.has(name));

@@ -1,5 +1,5 @@
 /* A command names fields of its items as `{NAME}`. The first items show which fields exist, before the job is created. */
-import { type CommandSpec, Fault, type FieldUse, type JobSpec, findField, findPlaceholders } from '@das/contracts';
+import { type CommandSpec, Fault, type FieldUse, findField, findPlaceholders } from '@das/contracts';
 import { listMembers } from '@das/input';
 import { isSimilar } from '@das/kernel';
 import type { Block } from './block-builder.js';
@@ -15,19 +15,15 @@ const misspelledCharsMin = 4;
 /** Maximum number of names that are checked for misspellings, because each is compared with every field. */
 const comparedMax = 20;
 
-/**
- * Returns the names in braces that can be fields. By the rules of GNU parallel, an unknown name stays in the command. Only an open job
- * must take it for a field, because it has no items yet.
- */
+/** Returns the names in braces that can be fields. By the rules of GNU parallel, an unknown name stays in the command. */
 export function selectFieldUses(
   uses: readonly FieldUse[],
   { values }: Pick<CommandSpec, 'values'> = {},
-  input?: JobSpec['input'],
 ): readonly FieldUse[] {
   if (values === undefined) return uses;
-  if (values.fields !== true) return [];
+  if (values.fields === undefined) return [];
   const named = uses.filter(({ name }) => findPlaceholders(`{${name}}`, { values }, 'word').length === 0);
-  if (input?.kind === 'blocks' && input.open !== undefined) return named;
+  if (values.fields === 'required') return named;
   return named.map((use) => (use.kind === 'required' ? { ...use, kind: 'possible' } : use));
 }
 
