@@ -24,6 +24,8 @@ export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptio
 
 /** Time after which the user learns why nothing happens (ms). */
 const silentPipeMs = 1_000;
+/** Time after which a pipe that has sent items is possibly a queue, such as `tail -f` (ms). */
+const stalledPipeMs = 3_000;
 
 /** Checks that the options of the format have an input to which they apply. @throws UsageError. */
 export function checkFormatFlags(
@@ -101,4 +103,27 @@ export async function openStandardInput(context: Context<InputOptions>): Promise
 /** Waits for the first bytes of a pipe. If they are late, a note says why nothing happens. */
 export function awaitPipe<Opened>({ clock, note }: Context<InputOptions>, opening: Promise<Opened>): Promise<Opened> {
   return opening.finally(clock.callAfter(silentPipeMs, () => note('reading items from standard input')));
+}
+
+/** Yields the bytes of a pipe. If they stall, a note says why no item starts. GNU parallel would start them. */
+export async function* watchPipe(
+  { clock, note, options }: Context<InputOptions>,
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void> {
+  let isNoted = options.follow === true || options.dryRun === true;
+  const startTimer = () =>
+    clock.callAfter(stalledPipeMs, () => {
+      if (!isNoted) note('no item starts before standard input ends; with --follow, each line starts when it arrives');
+      isNoted = true;
+    });
+  let cancel = startTimer();
+  try {
+    for await (const chunk of bytes) {
+      cancel();
+      yield chunk;
+      cancel = startTimer();
+    }
+  } finally {
+    cancel();
+  }
 }

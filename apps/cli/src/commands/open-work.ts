@@ -10,7 +10,7 @@ import { describeCommand, placeItems, watchPlaceholders } from '../input/command
 import { isReadOnce, readAllItems, readFieldNames } from '../input/command/read-items.js';
 import type { Upload } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
-import { type InputOptions, awaitPipe, openLiveInput, openStandardInput } from './open-input.js';
+import { type InputOptions, awaitPipe, openLiveInput, openStandardInput, watchPipe } from './open-input.js';
 
 type InputContext = Context<InputOptions>;
 
@@ -74,7 +74,7 @@ async function openLines(context: InputContext, program: Program, { lists }: Nam
     return { ...work, upload: { ...live, liveItems: work.upload.parts[0]?.open } };
   }
   const { head, bytes } = await awaitPipe(context, peek(io.stdin as Readable, { bytesMax: 1 }));
-  return openValues(context, program, head.length === 0 ? noteEmptyInput(context) : bytes);
+  return openValues(context, program, head.length === 0 ? noteEmptyInput(context) : watchPipe(context, bytes));
 }
 
 function noteEmptyInput({ note, options }: InputContext): Lists {

@@ -4,7 +4,7 @@
  */
 import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts';
 import { formatShellWords } from '../format.js';
-import { editHint } from '../habits/refused-habits.js';
+import { checkPerl } from '../habits/refused-habits.js';
 import { UsageError } from '../parse.js';
 
 /** How a command gets its items. */
@@ -79,11 +79,6 @@ function needsItem(texts: readonly string[], placing: Placing, kind: 'shell' | '
     `with --line-by-line, the command reads the items from standard input, so it cannot use ${first.text}`,
     { hint: 'omit --line-by-line' },
   );
-}
-
-/** @throws UsageError if a text has a Perl expression of GNU parallel. */
-export function checkPerl(text: string): void {
-  if (/\{-?\d*=.*=\}/s.test(text)) throw new UsageError('das run has no Perl expressions in {= =}', { hint: editHint });
 }
 
 /** Returns the first position such as `{3}` that no item has. GNU parallel would remove it, but here it stays, as `grep -E 'x{3}'` needs. */

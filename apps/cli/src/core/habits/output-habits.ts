@@ -1,9 +1,12 @@
 import { UsageError } from '../parse.js';
 import type { Habit } from './habit.js';
+import { checkPerl } from './refused-habits.js';
+
+const placeholderHint = 'use a placeholder, such as {}, {/.} or {#}';
 
 /** For such a name, GNU parallel writes a table with its own columns. @throws UsageError. */
 function checkResults(name: string): string {
-  if (!/\.(csv|tsv|json)$/i.test(name)) return name;
+  if (!/\.(csv|tsv|json)$/i.test(name)) return checkPerl(name, placeholderHint);
   throw new UsageError('--results writes only folders here', { hint: 'for a table, write -o FILE.csv in its place' });
 }
 
@@ -28,7 +31,7 @@ export const outputHabits: readonly Habit[] = [
     names: '--tag-string',
     value: 'TEXT',
     meaning: 'This text, which can have placeholders, and a tab precede each line.',
-    translate: (tagString) => ({ tagString }),
+    translate: (text) => ({ tagString: checkPerl(text, placeholderHint) }),
   },
   {
     names: '-v',

@@ -1,7 +1,14 @@
+import { UsageError } from '../parse.js';
 import type { RefusedHabit } from './habit.js';
 
 /** The way to change an item before the command gets it. */
-export const editHint = "let the shell edit the item: das run 'f={}; echo ${f%%.*}'";
+const editHint = "let the shell edit the item: das run 'f={}; echo ${f%%.*}'";
+
+/** Returns the text. @throws UsageError if it has a Perl expression of GNU parallel. */
+export function checkPerl(text: string, hint = editHint): string {
+  if (!/\{-?\d*=.*=\}/s.test(text)) return text;
+  throw new UsageError('das run has no Perl expressions in {= =}', { hint });
+}
 
 const machinesHint = 'omit it; `das up --bind ADDR` and `das node invite` add machines, and --node NAME selects one';
 const terminalHint = 'items have no terminal; run such a command in a loop of the shell';

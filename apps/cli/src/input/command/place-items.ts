@@ -3,13 +3,13 @@ import { type CommandSpec, type ValueRules, runsItems } from '@das/contracts';
 import {
   type ItemUse,
   type Placing,
-  checkPerl,
   findMissingPosition,
   placeItemsInShell,
   placeItemsInWords,
   quoteWords,
   spellItem,
 } from '../../core/command-line/placeholders.js';
+import { checkPerl } from '../../core/habits/refused-habits.js';
 import { formatCount } from '../../core/format.js';
 import type { ItemOptions } from '../../core/habits/item-options.js';
 import type { Row } from '../../core/items/groups.js';
