@@ -1,0 +1,3 @@
+import { compareWithParallel, readCases } from './compare.js';
+
+compareWithParallel(readCases('manual.txt'));
