@@ -18,7 +18,6 @@ interface ValueContext {
     readonly sample?: string | undefined;
     readonly colsep?: string | undefined;
     readonly jobs?: string | undefined;
-    readonly concurrency?: string | undefined;
   };
   readonly io: ProcessIo;
   readonly note: (message: string) => void;
@@ -35,7 +34,7 @@ const referenceBytes = '${DAS_V10_1000+"$DAS_V10_1000"} '.length;
 
 /** The result must not depend on the cluster, so these are not its slots. */
 const countSlots = ({ options }: ValueContext): number =>
-  countCommands(options.jobs ?? options.concurrency, countCores());
+  countCommands(options.jobs, countCores());
 
 /** Returns a command with the blocks of `--pipe`. @throws UsageError. */
 export async function openPipeBlocks(context: ValueContext, given: Program): Promise<Work> {
