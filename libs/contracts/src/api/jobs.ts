@@ -81,6 +81,7 @@ export const setJobOptions = defineApiOperation('jobs.set', {
 export const cancelJob = defineApiOperation('jobs.cancel', {
   summary: 'Cancel a job, and wait up to 15 s until its finished items are stored. The request can be repeated.',
   http: 'POST /v1/jobs/{id}/cancel',
+  inQuery: true,
   scope: 'submit',
   request: ofJob.extend({ now: z.boolean().optional().describe('do not give the running items 2 s to end') }),
   reply: jobViewSchema,

@@ -33,8 +33,7 @@ export interface Work {
 const referenceBytes = '${DAS_V10_1000+"$DAS_V10_1000"} '.length;
 
 /** The result must not depend on the cluster, so these are not its slots. */
-const countSlots = ({ options }: ValueContext): number =>
-  countCommands(options.jobs, countCores());
+const countSlots = ({ options }: ValueContext): number => countCommands(options.jobs, countCores());
 
 /** Returns a command with the blocks of `--pipe`. @throws UsageError. */
 export async function openPipeBlocks(context: ValueContext, given: Program): Promise<Work> {
