@@ -1,5 +1,5 @@
 /* An item can have several values. A group is the part of shell text that is written once for each of them. */
-import type { Placeholder } from './placeholders.js';
+import { type Placeholder, meansAllValues } from './placeholders.js';
 import type { Quoting } from './shell-uses.js';
 
 /** A placeholder in its place in shell text. */
@@ -23,24 +23,50 @@ export const formatReference = ({ variable, placeholder }: Pick<Slot, 'variable'
 export const formatGroup = (group: Group): string =>
   group.map((piece) => (typeof piece === 'string' ? piece : formatReference(piece))).join('');
 
-/** Matches what separates two words. An operator is never repeated, because the next value could then become a program. */
-const separatorPattern = /([\s;&|<>()`]+)/;
+/**
+ * Matches what separates two words, or else a part of a word. An operator is never repeated, because the next value could then become a
+ * program. A substitution without placeholders, as in `$(pwd)/{}`, belongs to its word.
+ */
+const partPattern = /\$\([^()]*\)|`[^\s;&|<>()`]+`|([\s;&|<>()`])|[^\s;&|<>()`$]+|\$/g;
+
+export interface Grouping {
+  readonly groups: readonly Group[];
+  /** True if a word cannot be repeated. Its values would lose their surroundings, so `rm -r {}/'a b'` would delete whole folders. */
+  readonly hasCutWord: boolean;
+}
 
 /** Returns groups with one slot each, and the texts between them. With `repeats`, a group is the whole word around its slots. */
-export function groupPieces(pieces: Group, repeats: boolean): Group[] {
-  if (!repeats) return separate(pieces);
+export function groupPieces(pieces: Group, repeats: boolean): Grouping {
+  if (!repeats) return { groups: separate(pieces), hasCutWord: false };
+  const words = splitWords(pieces);
+  return {
+    groups: words.flatMap((word) => (hasWholeQuotes(word) ? [word] : separate(word))),
+    hasCutWord: words.some((word, at) => isCut(word, joinTexts(words[at - 1]), joinTexts(words[at + 1]))),
+  };
+}
+
+/** Returns words and their separators in turn. A word can be empty. */
+function splitWords(pieces: Group): Group[] {
   const words: Array<Array<string | Slot>> = [[]];
   for (const piece of pieces)
-    for (const [at, part] of (typeof piece === 'string' ? piece.split(separatorPattern) : [piece]).entries()) {
-      if (at % 2 === 1) words.push([part], []);
-      else words.at(-1)?.push(part);
+    for (const [part, separator] of typeof piece === 'string' ? piece.matchAll(partPattern) : [[piece] as const]) {
+      if (separator === undefined) words.at(-1)?.push(part);
+      else words.push([separator], []);
     }
-  return words.flatMap((word) => (hasWholeQuotes(word) ? [word] : separate(word)));
+  return words;
+}
+
+/** Returns whether the text around a placeholder for all values continues beyond a separator. */
+function isCut(word: Group, before: string, after: string): boolean {
+  const slot = word.find((piece): piece is Slot => typeof piece !== 'string' && meansAllValues(piece.placeholder));
+  if (slot === undefined || !/[^'"]/.test(joinTexts(word))) return false;
+  const touchesBacktick = slot.quoting !== 'other' && [before, after].includes('`');
+  return !hasWholeQuotes(word) || before === ')' || after === '(' || touchesBacktick;
 }
 
 const separate = (pieces: Group): Group[] => pieces.map((piece) => [piece]);
 
-function hasWholeQuotes(word: Group): boolean {
-  const text = word.filter((piece) => typeof piece === 'string').join('');
-  return ["'", '"'].every((quote) => text.split(quote).length % 2 === 1);
-}
+const joinTexts = (word: Group = []): string => word.filter((piece) => typeof piece === 'string').join('');
+
+const hasWholeQuotes = (word: Group): boolean =>
+  ["'", '"'].every((quote) => joinTexts(word).split(quote).length % 2 === 1);

@@ -167,6 +167,31 @@ describe('shell text with placeholders', () => {
   ])('has a fault for %s', (_, source) => expect(compileShell(source).fault).toBeDefined());
 });
 
+describe('the word around a placeholder for several values', () => {
+  const rules = { values: { repeats: true } };
+
+  it.each([
+    ['rm $(pwd)/{}', 'rm $(pwd)/a $(pwd)/b'],
+    ['rm "$(pwd -P)/{}"', 'rm "$(pwd -P)/a" "$(pwd -P)/b"'],
+    ['rm {}/`date`;ls', 'rm a/`date` b/`date`;ls'],
+    ['echo $(ls {}/x)', 'echo $(ls a/x b/x)'],
+    ['echo "got {}" "{1}/my dir"', 'echo "got a b" "a/my dir"'],
+  ])('is repeated as a whole in %s', (text, expected) => {
+    const shown = createRenderer({ run: 'shell', text, ...rules }).render({ values: ['a', 'b'], run: {} });
+    expect([shown, compileShell(text, rules).fault]).toEqual([expected, undefined]);
+  });
+
+  it('can end with the backticks around it', () => expect(compileShell('echo `ls {}/x`', rules).fault).toBeUndefined());
+
+  it.each(["rm {}/'my dir'", 'rm "my dir/{}"', 'rm $(dirname {1})/{}', 'rm {}/$(a $(b))', 'rm `pwd -P`/{}'])(
+    'is refused if it cannot be repeated, as in %s',
+    (text) => {
+      expect(compileShell(text, rules).fault?.message).toContain('repeat the word');
+      expect(compileShell(text, { values: { repeats: true, count: 1 } }).fault).toBeUndefined();
+    },
+  );
+});
+
 describe('names in braces', () => {
   it.each([
     ['cp {a} "{b.c/.}" $(( {größe} + 1 ))', 'a required, b.c required, größe required'],

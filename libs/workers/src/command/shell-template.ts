@@ -95,13 +95,24 @@ export function compileShell(given: string, rules: PlaceholderRules = {}): Shell
   const uses = findShellUses(mark(source, found));
   const variables: Record<string, Placeholder> = {};
   const pieces = cutPieces(source, found, (one) => createSlot(source, one, uses, variables));
-  const groups = groupPieces(pieces, rules.values?.repeats === true);
+  const { repeats = false, count = Infinity } = rules.values ?? {};
+  const { groups, hasCutWord } = groupPieces(pieces, repeats && count > 1);
   const quoted = findMarkers(uses.literals);
   const first = found.find(({ field, index }) => field === undefined && quoted.has(toMarker(index)));
   const notes = first === undefined ? [] : [formatNote(first.text, source.slice(0, first.index).split('\n').length)];
-  const fault = uses.error === undefined ? {} : { fault: createFault(uses.error) };
-  return { text: formatGroup(pieces), groups, variables, notes, ...fault };
+  const error = uses.error ?? (hasCutWord ? cutWordMessage : undefined);
+  return {
+    text: formatGroup(pieces),
+    groups,
+    variables,
+    notes,
+    ...(error !== undefined && { fault: createFault(error) }),
+  };
 }
+
+const cutWordMessage =
+  '-X, -N and -L repeat the word around a placeholder, but this word has a space, an operator or an unpaired quote in it; ' +
+  'put that part into a variable, as in d="my dir"; ls "$d"/{}, and omit -q';
 
 /** Ends the single quotes before each placeholder, and begins them again after it. A field keeps its quotes, because `jq '{a}'` needs them. */
 function leaveSingleQuotes(source: string, found: readonly FoundPlaceholder[]): [string, FoundPlaceholder[]] {
