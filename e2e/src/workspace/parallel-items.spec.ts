@@ -24,6 +24,7 @@ seq 5 | RUN -n2 ./tool.sh x{}y && seq 5 | RUN -N2 "printf '<%s>\n' x{}y \"{}\" {
 printf 'a \nb\nc\nd\n' | RUN -L2 ./tool.sh
 seq 7 | RUN -X ./tool.sh ./{}.x end && seq 7 | RUN -m echo x{}y && seq 2000 | RUN --xargs 'printf "%s\n" {} | cksum'
 RUN -q printf '%s;  $x\n' 'a {} b' '' ::: "it's"
+RUN -q {} ::: 'echo > ran'; RUN -q -n2 ::: echo 'a;b'
 f() { echo "[$1]"; }; export -f f; RUN --env f,HOME -q f 'a  {}' ::: b
 RUN -I @@ --seqreplace N 'echo @@ {} {.} N' ::: a.b && RUN -I% find % -exec echo {} '\;' ::: in
 printf ' a \n\n \nb\nEND\nc\n' | RUN -r --trim lr -E END ./tool.sh

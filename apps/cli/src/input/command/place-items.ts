@@ -44,7 +44,7 @@ export function placeItems(
   note: (message: string) => void,
 ): Program {
   const { itemUse, itemOptions = {}, quotedWords } = options;
-  const { spellings, repeats, prelude = '' } = itemOptions;
+  const { spellings, repeats, quotes, prelude = '' } = itemOptions;
   const { text: typed, ...command } = describeCommand(program);
   const isBare = command.run === 'shell' && ['{}', spellItem(itemOptions)].includes(typed);
   const values: ValueRules = { ...rules.values, repeats, spellings: isBare ? undefined : spellings };
@@ -59,7 +59,8 @@ export function placeItems(
     return { ...program, spec: withCommand(words.length === 0 ? {} : { words }) };
   }
   checkPerl(prelude);
-  const bare = prelude === '' ? '{}' : 'eval {}';
+  // Only the text `{}` runs an item as shell text. With `-q`, the values are a program and its arguments.
+  const bare = quotes === true ? "''{}" : prelude === '' ? '{}' : 'eval {}';
   const text = isBare ? bare : placeItemsInShell(quotedWords ? quoteWords(quotedWords, placing) : typed, placing);
   return { ...program, code: { ...program.code, bytes: Buffer.from(prelude + text) }, spec: withCommand({}) };
 }
