@@ -35,6 +35,23 @@ it.each(['--line-buffer', '-u'])('%s prints the lines of all items while they ru
   expect(stdout).toMatch(/^(ab|ba)\nend\nend\n$/);
 });
 
+it('a job with a joblog says how to continue it, and does not replace the file of -o by a part', async () => {
+  const { stdout } = await run(`
+    das run --joblog log -o out 'echo {}; exit {}' ::: 0 1 2>&1 | grep -o 'with --resume-failed'
+    das run --resume-failed --joblog log -o out echo ::: 0 1 2>&1 | grep -o 'without the skipped items'
+    cat out; rm log`);
+  expect(stdout).toBe('with --resume-failed\nwithout the skipped items\n0\n1\n');
+});
+
+it('--resume refuses a joblog whose client was killed, because its job went on', async () => {
+  const { stdout } = await run(`
+    das run -j1 --joblog log 'until [ {} = 1 -o -e killed ]; do sleep 0.02; done; echo {}' ::: 1 2 > /dev/null 2>&1 &
+    until [ -s log.running -a -s log ]; do sleep 0.02; done; kill -9 $!; wait $!; touch killed
+    das run --resume --joblog log echo again ::: 1 2 2>&1 | grep -o 'may lack finished items'
+    das results $(cat log.running); rm log log.running`);
+  expect(stdout).toBe('may lack finished items\n1\n2\n');
+});
+
 it('no item becomes shell text or leaves the folder of --results', async () => {
   const items = ['$(>ran)', '`>ran`', ';>ran', '..', '../../ran', '/', '{}', '\t>ran'];
   const { hasSucceeded, tree } = await run(

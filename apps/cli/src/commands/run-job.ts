@@ -147,7 +147,7 @@ function listNotes(job: JobView, options: RunOptions): string[] {
 }
 
 async function finish(
-  context: Context<RunOptions>,
+  context: Context<RunOptions> & Pick<PrintContext, 'habits'>,
   client: ClusterClient,
   job: JobView,
   interrupted: boolean,
@@ -169,6 +169,10 @@ async function finish(
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
+  if (context.habits?.writesFiles === true && options.json !== true)
+    context.note(
+      'das retry does not write --joblog and --results; to complete them, repeat this command with --resume-failed instead',
+    );
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 

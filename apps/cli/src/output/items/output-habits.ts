@@ -11,6 +11,7 @@ import { UsageError } from '../../core/parse.js';
 import type { HabitPrinting, PrintOptions } from './command-results.js';
 import { JoblogFile, readJoblog, saveResult, toJoblogEntry } from './item-files.js';
 import type { Decoration, ReadObject } from './item-printer.js';
+import { JoblogMarker } from './joblog-marker.js';
 
 type Options = PrintOptions & {
   readonly resume?: boolean;
@@ -25,19 +26,26 @@ export class OutputHabits implements HabitPrinting {
   private constructor(
     private readonly context: Context<Options>,
     private readonly joblog: JoblogFile | undefined,
+    private readonly marker: JoblogMarker | undefined,
     private readonly skip: CommandSpec['skip'],
   ) {}
 
   /** Opens the joblog, so that a wrong path stops the command before its job starts. @throws UsageError, OutputError. */
   static async open(context: Context<Options>): Promise<OutputHabits> {
-    const { joblog: name, dryRun } = context.options;
+    const { joblog: name, dryRun, output = '-', resume, resumeFailed = false } = context.options;
+    if (name !== undefined && resume === true && output !== '-')
+      throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
+        hint: 'append the output with >> FILE in every run, or omit --joblog',
+      });
     const path = name?.replace(/^\+/, '');
     const earlier = path === undefined ? '' : await readJoblog(path, context.io.cwd);
     const joblog = path === undefined || dryRun === true ? undefined : await JoblogFile.open(path, earlier, context.io);
-    const { resume, resumeFailed = false } = context.options;
+    const marker = path === undefined ? undefined : await JoblogMarker.find(path, context.io.cwd);
+    if (resume === true && earlier !== '') await marker?.check();
     return new OutputHabits(
       context,
       joblog,
+      marker,
       resume === true && earlier !== '' ? findSkipped(earlier, resumeFailed) : undefined,
     );
   }
@@ -87,6 +95,7 @@ export class OutputHabits implements HabitPrinting {
     const { io, clock, options } = this.context;
     const renderer = this.#getRenderer(job.inputFiles);
     try {
+      await this.marker?.set(job.id, this.context.note);
       await this.joblog?.begin(options.resume === true || options.joblog?.startsWith('+') === true);
       for await (const outcomes of batches) {
         const entries = [];
@@ -111,6 +120,7 @@ export class OutputHabits implements HabitPrinting {
         }
         await this.joblog?.append(entries);
       }
+      await this.marker?.clear();
     } finally {
       await this.joblog?.close();
     }
