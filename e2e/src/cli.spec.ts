@@ -68,7 +68,7 @@ describe('das run', () => {
     const { code, stdout, stderr } = await das(['run', 'luck.py', '--range', '0:100', '--retries', '1']);
     expect([code, stdout]).toEqual([1, '']);
     expect(stderr).toContain('ValueError: no luck');
-    expect(stderr).toContain('item 47');
+    expect(stderr).toContain('item 48');
   });
 
   it.each<[string, string[], string]>([

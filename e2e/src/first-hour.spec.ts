@@ -14,7 +14,11 @@ const accepted = [
   [`das run --command "echo '{}' {}" --range 0:1`, '{} 0\n', 'note: {} in line 1 is not replaced'],
   ['das run echo.py --range 0:1 --node node-1,node-9', '0\n', 'note: skipped: no node has name=node-9'],
   ['das exec --node node-1,node-9 -- echo {}', '{}\n', 'note: skipped: no node has name=node-9'],
-  ['das run up.sh --line-by-line --json --input g1.txt', '{"stdout":"ONE\\n","stderr":"","exitCode":0}\n', '"input":"lines of g1.txt"'],
+  [
+    'das run up.sh --line-by-line --json --input g1.txt',
+    '{"stdout":"ONE\\n","stderr":"","exitCode":0}\n',
+    '"input":"lines of g1.txt"',
+  ],
   ['seq 3 | das run echo.py', '1\n2\n3\n', '3 items: JSON lines of standard input'],
   ['das run echo.py --input records', '{"n":1}\n{"n":9007199254740993}\n', '2 items: JSON lines of records'],
   ['das run echo.js --input records.gz', '{"n":1}\n{"n":"9007199254740993"}\n', 'JSON lines of records.gz'],

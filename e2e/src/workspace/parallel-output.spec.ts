@@ -27,6 +27,14 @@ PARALLEL_HOME=$(echo ~/work-1) parallel --will-cite -k --joblog log 'exit {}' ::
 
 it.each(listLines(lines))('%s', (line) => compare(line, true));
 
+it('a retry has the tags, the joblog and the folder of its job', async () => {
+  const command = `'echo {}; test {} = a -o -e fixed' ::: a b`;
+  const { stdout } =
+    await run(`das run --tag --joblog ../log ${command} > /dev/null; das run --results r ${command}; touch fixed
+das retry last; cat r/1/b/stdout; das retry $(das jobs | awk 'NR == 4 { print $1 }'); cut -f 1,7 ../log`);
+  expect(stdout).toBe('b\na\ta\nb\tb\nSeq\tExitval\n1\t0\n2\t1\n2\t0\n');
+});
+
 it.each(['--line-buffer', '-u'])('%s prints the lines of all items while they run', async (flag) => {
   const command = `'echo {}; until [ -e read ]; do sleep 0.02; done; echo end'`;
   const { stdout } = await run(

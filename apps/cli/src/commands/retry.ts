@@ -7,13 +7,14 @@ import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm/packages.js';
-import { createOrigin, describeChanges, isOwn, readSubmission, recallOutputs } from '../input/origin.js';
+import { createOrigin, describeChanges, isOwn, readSubmission, recallHabits, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
 import { resumeService } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { openHabits, prepareRetry, withCommandFields } from './open-habits.js';
 import { type RunOptions, runJob } from './run-job.js';
 import { createSpec } from './run.js';
 
@@ -36,7 +37,11 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const isInPlace = job.workspace !== undefined;
   const files = isInPlace ? {} : { ...(await recallIncludes(given, old)), ...recallCommand(given, old) };
   checkCodeFlags({ ...given.options, ...files }, isInPlace ? ['entry', 'language'] : ['include', 'entry', 'language']);
-  const recalled = { ...(await recallOutputs(given, old.origin)), ...files };
+  const recalled = {
+    ...(await recallOutputs(given, old.origin)),
+    ...(await recallHabits(given, old.origin)),
+    ...files,
+  };
   const context = { ...given, mode, options: { ...given.options, ...recalled } };
   const { options, io } = context;
   const program = await resolveNewCode(context, old);
@@ -46,13 +51,16 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const kept = listKeptSources(old, program);
   const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
+  const habits = await openHabits(context, true);
+  const fields = habits && prepareRetry(habits, old, program);
   const spec = {
-    ...changes,
+    ...withCommandFields(changes, fields),
     items: options.all === true ? 'all' : 'failed',
     origin: createOrigin(context, options.script, kept),
   };
-  const draft = { retryOf: job.id, spec, program, input: undefined };
-  await runJob(context, (client, interrupt) => interrupt.waitFor(mode.submit(client, draft, interrupt)));
+  const sent = program && { ...program, spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined) };
+  const draft = { retryOf: job.id, spec, program: sent, input: undefined };
+  await runJob({ ...context, habits }, (client, interrupt) => interrupt.waitFor(mode.submit(client, draft, interrupt)));
 }
 
 /** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */

@@ -147,7 +147,7 @@ function listNotes(job: JobView, options: RunOptions): string[] {
 }
 
 async function finish(
-  context: Context<RunOptions> & Pick<PrintContext, 'habits'>,
+  context: Context<RunOptions>,
   client: ClusterClient,
   job: JobView,
   interrupted: boolean,
@@ -169,10 +169,6 @@ async function finish(
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
-  if (context.habits?.writesFiles === true && options.json !== true)
-    context.note(
-      'das retry does not write --joblog and --results; to complete them, repeat this command with --resume-failed instead',
-    );
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 
@@ -187,6 +183,8 @@ async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Pro
   ];
   // A job cannot continue if the cancellation came before all of its items were known.
   if (job.items.final) context.note(`finished items are kept; continue the job with: ${formatShellWords(words)}`);
+  if (job.items.final && output === undefined && context.io.isOutputTerminal !== true)
+    context.note('that command prints the whole output again, so redirect it in the same way');
   if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
 }
 

@@ -15,7 +15,7 @@ import { checkProgram, chooseMode } from '../modes/choose-mode.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { checkUnordered } from './results.js';
-import { openHabits, requireCommand } from './open-habits.js';
+import { countGroupedLists, openHabits, requireCommand } from './open-habits.js';
 import { checkFormatFlags, openNamedInput } from './open-input.js';
 import { submitRun } from './submit-run.js';
 import { type RunOptions, runJob } from './run-job.js';
@@ -24,7 +24,8 @@ import { type RunOptions, runJob } from './run-job.js';
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
   for (const note of given.options.habitNotes ?? []) given.note(note);
   const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
-  const options = { ...given.options, ...implied, ...checkUnordered(given.options) };
+  const all = { ...given.options, ...implied };
+  const options = { ...all, ...checkUnordered(all), ...countGroupedLists(all) };
   const { script } = options;
   const context = { ...withOneClient(given), options };
   await checkProgram(context, words, script);

@@ -14,7 +14,7 @@ const text = `Usage: das run [flags] COMMAND [::: ITEM...]
   --range A:B           items are the integers from A to B-1
   --param NAME=VALUE    parameter of the script
   -o, --output FILE     write the result to a file; .csv gets a table
-  -f, --follow          print results as soon as they exist
+  -f, --follow          run the lines of a pipe as they arrive
   --dry-run             show what would run, and run nothing
   --resume              skip the items that have succeeded before
   --timeout TIME        time limit for one item, such as 10m
@@ -22,7 +22,7 @@ const text = `Usage: das run [flags] COMMAND [::: ITEM...]
   --sandbox             give the items only what you send
   --detach              print the ID of the job and exit
 
-das run --help shows all flags.
+das run --help shows all our flags. Those of GNU parallel work too: --tag, -0, …
 `;
 
 /** Lets `das run -h` print the short text. `--help` still prints everything. */

@@ -5,6 +5,7 @@ import { isOutside } from '@das/bundles';
 import type { ClusterClient } from '@das/client';
 import { type JobView, type Origin, type Submission, api, limits, originSchema } from '@das/contracts';
 import type { Context } from '../context.js';
+import type { HabitOptions } from '../core/habits/habit.js';
 import { UsageError } from '../core/parse.js';
 import { findCodeFiles } from './code.js';
 import { findFiles } from './find-files.js';
@@ -20,7 +21,9 @@ interface Outputs {
   readonly withItems?: boolean;
 }
 
-interface LocalOptions extends Outputs {
+type Habits = NonNullable<Origin['habits']>;
+
+interface LocalOptions extends Outputs, HabitOptions {
   readonly include?: readonly string[];
   readonly input?: readonly string[];
   readonly files?: readonly string[];
@@ -74,9 +77,38 @@ export function createOrigin(
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
     withItems: options.withItems,
+    habits: describeHabits(options, cwd),
     parent: findParent(env),
     sources: sources.slice(0, limits.originSourcesMax),
   };
+}
+
+function describeHabits(options: HabitOptions, cwd: string): Habits | undefined {
+  const { tagString, verbose, traces, lineBuffer, keepsOrder, joblog, resultsDir, groupedLists } = options;
+  if ((tagString ?? verbose ?? traces ?? lineBuffer ?? joblog ?? resultsDir) === undefined) return undefined;
+  const paths = {
+    joblog: joblog === undefined || joblog === '-' ? undefined : resolve(cwd, joblog.replace(/^\+/, '')),
+    resultsDir: resultsDir && resolve(cwd, resultsDir),
+  };
+  return { tagString, verbose, traces, lineBuffer, keepsOrder, groupedLists, ...paths };
+}
+
+/**
+ * Returns the options of GNU parallel that a retry takes from the old job. The cluster must not choose where files are written. A joblog is
+ * safe, because any other file is refused. So is a folder for results, unless placeholders lead out of it.
+ */
+export async function recallHabits(
+  { io: { cwd }, note }: Pick<Context, 'io' | 'note'>,
+  origin: Origin | undefined,
+): Promise<Habits> {
+  const { joblog, resultsDir, ...habits } = origin?.habits ?? {};
+  const recall = async (flag: string, path: string | undefined): Promise<string | undefined> => {
+    if (path === undefined) return undefined;
+    const isSafe = isOwn(origin) && !path.includes('{') && (await findPathRisk(path, cwd)) !== 'hidden';
+    note(`the old job has ${flag} ${path}, ${isSafe ? 'and so does the retry' : 'but the retry does not write there'}`);
+    return isSafe ? path : undefined;
+  };
+  return { ...habits, joblog: await recall('--joblog', joblog), resultsDir: await recall('--results', resultsDir) };
 }
 
 /**

@@ -18,7 +18,7 @@ import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
 export function formatOutcome(job: JobView): string[] {
-  const { committed, failed } = job.items;
+  const { committed, failed, total } = job.items;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   if (job.state === 'failed')
     return [
@@ -29,7 +29,11 @@ export function formatOutcome(job: JobView): string[] {
     ];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
   const kept = job.retryOf === undefined ? '' : ', including any that the retry did not have to run';
-  const items = hasItems(job) ? `: ${formatCount(committed, 'item')}${lost}${kept}` : '';
+  const count =
+    job.state === 'cancelled'
+      ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
+      : formatCount(committed, 'item');
+  const items = hasItems(job) ? `: ${count}${lost}${kept}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatHookFailure(job), ...formatSandboxWarning(job)];
 }
 

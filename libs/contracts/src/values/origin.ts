@@ -11,6 +11,19 @@ export const originSchema = z
     output: pathSchema.optional().describe('absolute path of --output'),
     outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
+    habits: z
+      .strictObject({
+        tagString: z.string().max(4_096).optional(),
+        verbose: z.boolean().optional(),
+        traces: z.boolean().optional(),
+        lineBuffer: z.boolean().optional(),
+        keepsOrder: z.boolean().optional(),
+        joblog: pathSchema.optional(),
+        resultsDir: pathSchema.optional(),
+        groupedLists: z.int().min(1).optional(),
+      })
+      .optional()
+      .describe('the options of GNU parallel that shape the output, with absolute paths'),
     parent: z
       .strictObject({ job: jobIdSchema, node: nodeIdSchema })
       .optional()

@@ -12,6 +12,8 @@ export interface HabitOptions {
   readonly keepsOrder?: boolean;
   readonly joblog?: string;
   readonly resultsDir?: string;
+  /** Set if an item is a group of lines: the number of lists from which its values come in turn. */
+  readonly groupedLists?: number;
   readonly bar?: boolean;
   readonly lineBuffer?: boolean;
   readonly resumeFailed?: boolean;

@@ -45,16 +45,17 @@ export class JoblogFile {
     private readonly earlier: string,
   ) {}
 
-  /** Opens the file, but leaves its lines until {@link begin}, because the job may still be refused. `-` is standard output. */
+  /** Opens the file, but leaves its lines until {@link begin}, because the job may still be refused. `-` is standard output. `earlier` is the text that stays. */
   static async open(name: string, earlier: string, { cwd, out }: ProcessIo): Promise<JoblogFile> {
     const handle = name === '-' ? undefined : await writing(name, open(resolve(cwd, name), 'a'));
     return new JoblogFile(name, handle, out, earlier);
   }
 
-  /** Keeps the whole lines of earlier jobs, or none. */
-  async begin(isAppended: boolean): Promise<void> {
-    const kept = isAppended ? this.earlier.lastIndexOf('\n') + 1 : 0;
-    if (this.handle !== undefined && kept < this.earlier.length) await writing(this.name, this.handle.truncate(kept));
+  /** Removes all but the whole lines of the earlier text. */
+  async begin(): Promise<void> {
+    const kept = this.earlier.lastIndexOf('\n') + 1;
+    const isLonger = !this.name.startsWith('/dev/') && ((await this.handle?.stat())?.size ?? 0) > kept;
+    if (isLonger) await writing(this.name, this.handle!.truncate(kept));
     if (kept === 0) await this.#write(joblogHeader);
   }
 

@@ -16,7 +16,6 @@ import { JoblogMarker } from './joblog-marker.js';
 type Options = PrintOptions & {
   readonly resume?: boolean;
   readonly dryRun?: boolean;
-  readonly lists?: readonly unknown[] | undefined;
 };
 
 export class OutputHabits implements HabitPrinting {
@@ -30,29 +29,30 @@ export class OutputHabits implements HabitPrinting {
     private readonly skip: CommandSpec['skip'],
   ) {}
 
-  /** Opens the joblog, so that a wrong path stops the command before its job starts. @throws UsageError, OutputError. */
-  static async open(context: Context<Options>): Promise<OutputHabits> {
-    const { joblog: name, dryRun, output = '-', resume, resumeFailed = false } = context.options;
-    if (name !== undefined && resume === true && output !== '-')
+  /**
+   * Opens the joblog, so that a wrong path stops the command before its job starts. A retry adds only what the joblog lacks.
+   * @throws UsageError, OutputError.
+   */
+  static async open(context: Context<Options>, isRetry: boolean): Promise<OutputHabits> {
+    const { joblog: name, dryRun, output = '-', resume = false, resumeFailed = false } = context.options;
+    if (name === undefined) return new OutputHabits(context, undefined, undefined, undefined);
+    if (resume && output !== '-')
       throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
         hint: 'append the output with >> FILE in every run, or omit --joblog',
       });
-    const path = name?.replace(/^\+/, '');
-    const earlier = path === undefined ? '' : await readJoblog(path, context.io.cwd);
-    const joblog = path === undefined || dryRun === true ? undefined : await JoblogFile.open(path, earlier, context.io);
-    const marker = path === undefined ? undefined : await JoblogMarker.find(path, context.io.cwd);
-    if (resume === true && earlier !== '') await marker?.check();
-    return new OutputHabits(
-      context,
-      joblog,
-      marker,
-      resume === true && earlier !== '' ? findSkipped(earlier, resumeFailed) : undefined,
-    );
+    const path = name.replace(/^\+/, '');
+    const earlier = await readJoblog(path, context.io.cwd);
+    const kept = resume || isRetry || path !== name ? earlier : '';
+    const joblog = dryRun === true ? undefined : await JoblogFile.open(path, kept, context.io);
+    const marker = await JoblogMarker.find(path, context.io.cwd);
+    if (resume && earlier !== '') await marker?.check();
+    const skip = (resume || isRetry) && earlier !== '' ? findSkipped(earlier, resumeFailed || isRetry) : undefined;
+    return new OutputHabits(context, joblog, marker, skip);
   }
 
   /** Returns the line of `--dry-run` for a command, or undefined if its item does not run. */
   preview(command: string, json: string, item: number, inputFiles: boolean): string | undefined {
-    if (this.skip?.some(([from, to]) => from <= item && item < to) === true) return undefined;
+    if (this.#isLogged(item)) return undefined;
     return decodeExactly(
       Buffer.from(createTagger(this.decorate({ inputFiles }, json, item).tag)(encodeExactly(command))),
     );
@@ -96,7 +96,7 @@ export class OutputHabits implements HabitPrinting {
     const renderer = this.#getRenderer(job.inputFiles);
     try {
       await this.marker?.set(job.id, this.context.note);
-      await this.joblog?.begin(options.resume === true || options.joblog?.startsWith('+') === true);
+      await this.joblog?.begin();
       for await (const outcomes of batches) {
         const entries = [];
         for (const outcome of outcomes.filter(({ output }) => output.skipped !== true)) {
@@ -108,7 +108,7 @@ export class OutputHabits implements HabitPrinting {
               outcome,
               readObject,
             );
-          if (this.joblog)
+          if (this.joblog && !this.#isLogged(outcome.item))
             entries.push(
               toJoblogEntry(
                 outcome,
@@ -126,12 +126,14 @@ export class OutputHabits implements HabitPrinting {
     }
   }
 
+  #isLogged(item: number): boolean {
+    return this.skip?.some(([from, to]) => from <= item && item < to) === true;
+  }
+
   #nameResult(given: string, renderer: ItemRenderer, json: string, number: number, slot?: number): ResultPaths {
     const filled = renderer.fillText(given, json, number, slot);
     if (filled !== given) return nameResultFiles(filled);
-    const { itemOptions: { groupSize, lineCount, grouping } = {}, lists } = this.context.options;
-    // The values of a group belong to the lists in turn.
-    const period = (groupSize ?? lineCount ?? grouping) === undefined ? Infinity : (lists?.length ?? 1);
+    const { groupedLists: period = Infinity } = this.context.options;
     const names = this.#command.values?.names;
     const pairs = renderer
       .listValues(json)
