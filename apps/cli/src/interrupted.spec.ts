@@ -97,7 +97,7 @@ describe('an interrupted das run', () => {
     ]);
   });
 
-  it('exits on the second interrupt and closes its connections', async () => {
+  it('exits on the third interrupt and closes its connections', async () => {
     const streamClosed = new Promise<void>((closed) => {
       routes['GET /v1/jobs/j-1/events'] = (_, response) => {
         response.write(sse(progress));
@@ -106,6 +106,7 @@ describe('an interrupted das run', () => {
       };
     });
     routes['POST /v1/jobs/j-1/cancel'] = () => stub.interrupt?.();
+    routes['POST /v1/jobs/j-1/cancel?now=true'] = () => stub.interrupt?.();
     const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
     expect([code, err.split('\n').at(-2)]).toEqual([
       130,

@@ -8,7 +8,7 @@ const exitCodesHelp = `
 Exit codes: 0 succeeded, 1 failed, 2 invalid arguments or input, 130 cancelled.
 Ctrl-C cancels the job. After the job has ended, Ctrl-C only stops printing the result.
 If the terminal closes, das exits with 129 and the job continues. \`das results\` waits for it again.
-If the reader of the result closes the pipe (| head), a command that still runs is cancelled, and das exits with 141.`;
+If the reader of the result closes the pipe (| head), a command that still runs is cancelled. The exit code is then 141.`;
 
 const execCodesHelp = `
 Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.

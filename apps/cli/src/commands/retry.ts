@@ -58,7 +58,10 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
     items: options.all === true ? 'all' : 'failed',
     origin: createOrigin(context, options.script, kept),
   };
-  const sent = program && { ...program, spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined) };
+  const sent = program && {
+    ...program,
+    spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
+  };
   const draft = { retryOf: job.id, spec, program: sent, input: undefined };
   await runJob({ ...context, habits }, (client, interrupt) => interrupt.waitFor(mode.submit(client, draft, interrupt)));
 }
