@@ -320,11 +320,13 @@ describe('results with their items', () => {
     });
   });
 
-  it('are refused as a table that would change them', async () =>
-    expect(await das('run', '--range', '0:1', '--command', 'printf "{}\\0"', '--output', 'nul.csv')).toMatchObject({
+  it('are refused as a table that would change them', async () => {
+    await writeFiles(folder, { 'nul.py': 'def map(n):\n    return {"text": chr(n)}\n' });
+    expect(await das('run', 'nul.py', '--range', '0:1', '--output', 'nul.csv')).toMatchObject({
       code: 2,
       err: expect.stringContaining('NUL character'),
-    }));
+    });
+  });
 
   it('skip the failed items of a failed job, and name tolerated failures', async () => {
     const failed = await das(

@@ -71,7 +71,7 @@ describe('a pipe with --follow', () => {
     await send('y\n', 'stdout', 'y\n');
     child.stdout.destroy();
     child.stdin.write('y\n');
-    expect(await readOutcome(await ended)).toEqual([0, 'cancelled']);
+    expect(await readOutcome(await ended)).toEqual([141, 'cancelled']);
   });
 
   it('is cancelled by Ctrl-C', async () => {

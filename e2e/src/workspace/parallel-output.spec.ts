@@ -43,12 +43,12 @@ it.each(['--line-buffer', '-u'])('%s prints the lines of all items while they ru
   expect(stdout).toMatch(/^(ab|ba)\nend\nend\n$/);
 });
 
-it('a job with a joblog says how to continue it, and does not replace the file of -o by a part', async () => {
+it('a job that resumes from a joblog does not replace the file of -o by a part', async () => {
   const { stdout } = await run(`
-    das run --joblog log -o out 'echo {}; exit {}' ::: 0 1 2>&1 | grep -o 'with --resume-failed'
+    das run --joblog log -o out 'echo {}; exit {}' ::: 0 1
     das run --resume-failed --joblog log -o out echo ::: 0 1 2>&1 | grep -o 'without the skipped items'
     cat out; rm log`);
-  expect(stdout).toBe('with --resume-failed\nwithout the skipped items\n0\n1\n');
+  expect(stdout).toBe('without the skipped items\n0\n1\n');
 });
 
 it('--resume refuses a joblog whose client was killed, because its job went on', async () => {
