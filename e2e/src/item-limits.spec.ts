@@ -79,7 +79,7 @@ describe('a limit fails the same item with small and with large parts', () => {
       'JavaScript with several items at once': { ...javascript, itemsPerSlot: 2 },
       'several commands at once': { ...toCommand(pause('{}')), itemsPerSlot: 2 },
     };
-    await compareAll(jobs, wall, `item ${last}: ran for more than 1.5 s`);
+    await compareAll(jobs, wall, `item ${last + 1}: ran for more than 1.5 s`);
   });
 
   it('--limit cpu-time', async () => {

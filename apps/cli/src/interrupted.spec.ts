@@ -106,7 +106,7 @@ describe('an interrupted das run', () => {
       };
     });
     routes['POST /v1/jobs/j-1/cancel'] = () => stub.interrupt?.();
-    routes['POST /v1/jobs/j-1/cancel?now=true'] = () => stub.interrupt?.();
+    routes['POST /v1/jobs/j-1/cancel?now=1'] = () => stub.interrupt?.();
     const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
     expect([code, err.split('\n').at(-2)]).toEqual([
       130,

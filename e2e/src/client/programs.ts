@@ -85,7 +85,7 @@ const writer = input.writable.getWriter();
 const results = app.get(Das).map({ language: 'command', text: 'echo got {}' }, input.readable, { name: 'interrupted' });
 for (const item of ['a', 'b', 'c']) {
   void writer.write(item);
-  console.log((await results.next()).value);
+  process.stdout.write((await results.next()).value.stdout);
   if (item === 'a') await fetch(url + '/v1/jobs/last/seal?items=1', { method: 'POST', headers: { authorization: 'Bearer ' + token } });
 }
 await app.close();
