@@ -4,7 +4,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { type Ended, readJobId, runDas, startProgram } from './command-line.js';
 import { Gate } from './gate.js';
-import { clusterForTests, dasProgram, shared, until, writeFiles } from './harness.js';
+import { clusterForTests, dasProgram, shared, writeFiles } from './harness.js';
 
 const folder = createTestFolder();
 const running = clusterForTests(shared.twoNodes);
@@ -26,7 +26,7 @@ beforeAll(() =>
     'java/good.java': toJava(''),
     // The exception is more than 20 lines above the end.
     'java/bad.java': toJava('f(40);'),
-    'double.R': 'cat(2 * as.numeric(commandArgs(TRUE)))\n',
+    'double.R': 'cat(2 * as.numeric(commandArgs(TRUE)), fill = TRUE)\n',
     'double.pl': 'while (<STDIN>) { print 2 * $_, "\\n" }\n',
     'double.awk': '{ print 2 * $1 }\n',
   }),
@@ -38,13 +38,13 @@ describe('a program that fails for one file', () => {
     ['Rscript', '{}', /too few rows/, 'Execution halted'],
     ['ffmpeg', '-i {} -f null -', /Invalid data/, 'moov atom not found'],
     ['java', '{}', /ArithmeticException: \/ by zero/, 'at A.main(bad.java:1)'],
-  ])('shows the cause, the file and two next steps: %s', async (program, rest, cause, detail) => {
+  ])('shows the cause, the file and the next step: %s', async (program, rest, cause, detail) => {
     const { code, stderr } = await das('run', '--command', `${program} ${rest}`, '--files', program, '--retries', '1');
     const report = stderr.slice(stderr.indexOf('error: job'));
     expect([code, report.split('\n')[1]]).toEqual([1, expect.stringMatching(cause)]);
     expect(report).toContain(detail);
     expect(report).toMatch(/item: \S*bad\./);
-    expect(report.match(/das \w+ j-/g)).toHaveLength(2);
+    expect(report.match(/das \w+ j-/g)).toEqual(['das retry j-']);
   });
 });
 
@@ -53,8 +53,8 @@ describe('a command that warns and succeeds', () => {
   const compile = (...flags: string[]) => das('run', '--command', command, '--files', 'gcc/good.c', ...flags);
   const warning = /item 1 \(\S*good\.c\): .*warning: unused variable/;
 
-  it('shows the warning with its file, except with --quiet', async () => {
-    expect(await compile()).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) });
+  it('shows the warning as the command wrote it, except with --quiet', async () => {
+    expect(await compile()).toMatchObject({ code: 0, stderr: expect.stringMatching(/^\S*good\.c:.*unused variable/m) });
     expect(await compile('--quiet')).toMatchObject({ code: 0, stderr: expect.not.stringContaining('unused') });
   });
 
@@ -99,8 +99,7 @@ it('leaves the job running if the terminal closes, and das results completes the
   const closed = await startProgram(running, folder, words).ended;
   expect(closed.stderr).toContain('exit 129');
   const resumed = startProgram(running, folder, [process.execPath, dasProgram, 'results', readJobId(closed)]);
-  await until('das results shows the standard error', async () => resumed.stderr().includes('begun'));
   gate.open();
-  expect((await resumed.ended).code).toBe(0);
+  expect(await resumed.ended).toMatchObject({ code: 0, stderr: expect.stringContaining('begun') });
   expect(['out/7.txt', 'all.txt'].map((path) => readFileSync(join(folder, path), 'utf8'))).toEqual(['7\n', '7\n']);
 });
