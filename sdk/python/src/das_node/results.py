@@ -166,10 +166,10 @@ class Results(Iterator[T]):
                     raise
                 # The cluster soon deletes a session that has printed nothing.
                 text = ''
-            # The job can also have run the calls of an earlier or a later `map`.
+            # The job can also have run the calls of an earlier or a later `map`. The lines count items from 1.
             for line in text.splitlines(True):
                 source = LOG_LINE.match(line)
-                if source is None or (int(source[1]) < items.stop and int(source[2] or source[1]) >= items.start):
+                if source is None or (int(source[1]) <= items.stop and int(source[2] or source[1]) > items.start):
                     lines.append(line)
         return ''.join(lines)
 
