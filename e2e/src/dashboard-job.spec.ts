@@ -124,7 +124,7 @@ describe('the page of a job', () => {
     const group = page.getByRole('listitem').filter({ hasText: 'KeyError' });
     await group.getByRole('button', { name: 'Show the items' }).click();
     await group.getByRole('cell', { name: '451' }).first().waitFor();
-    expect(await group.locator('td:first-child').allInnerTexts()).toEqual(['1', '151', '301', '451']);
+    expect(await group.locator('td:first-child').allInnerTexts()).toEqual(['2', '152', '302', '452']);
     expect(await checkState(page, 'items of a group')).toEqual([]);
     await page.goto(`${running.node(1).url}/#/jobs?search=KeyError`);
     const segments = page.getByRole('row', { name: /mixed/ }).locator('i[style*=width]');

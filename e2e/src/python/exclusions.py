@@ -6,6 +6,8 @@ WALL_TIME = 'It limits its wall time to a few seconds, which a busy machine exce
 EXCLUDED = {
     'test_backend_hinting_and_constraints': 'It expects loky to be the default backend.',
     'test_parallel_thread_limit': 'It expects the workers to divide the cores of this machine among their threads.',
+    'test_threadpool_limitation_in_child_loky': 'It tests only loky.',
+    'test_threadpool_limitation_in_child_context': 'It tests only loky.',
     'test_threadpool_limitation_in_child_override': 'It expects the workers to inherit the variables of the client.',
     'test_effective_n_jobs_None[negative-int-parallel_config]': LOCAL_CORES,
     'test_effective_n_jobs_None[negative-int-parallel_backend]': LOCAL_CORES,
