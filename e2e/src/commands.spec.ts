@@ -51,7 +51,7 @@ describe('a job that is a command', () => {
     });
     expect(job).toMatchObject({ state: 'succeeded', items: { committed: 9, failed: 1 } });
     const results = parseLines(await running.node(1).results(job.id));
-    expect(results[3]).toBe('<3>');
+    expect(results[3]).toEqual({ stdout: '<3>\n', stderr: '', exitCode: 0 });
     expect(results[7]).toMatchObject({
       $error: { item: 7, message: 'the command ended with exit code 9: no sevens' },
     });
