@@ -139,7 +139,7 @@ describe('the value of a variable', () => {
       .catch((error: unknown) => error);
     await running.node(1).call(api.cancelJob, { job: id });
     expect(stdout).toMatch(/^item 1 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
-    expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n0 +7 +node-1 .*iB\n/);
+    expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n1 +7 +node-1 .*iB\n/);
     expect(stdout).not.toContain(secret);
     expect(other).toMatchObject({ problem: { code: 'ITEM_NOT_RUNNING' } });
   });

@@ -170,7 +170,7 @@ describe('the results-store as a service', () => {
     const [request, raw] = shape.commitRequest(spec.job, 'map:0-1' as never);
     await expect(bus.request(commitPart, request, { raw })).rejects.toMatchObject({ code: 'JOB_NOT_FOUND' });
     const job = await create();
-    const bad = bus.request(advanceJob, { leaderRef: act(), job, generation: 1, to: 'cancelled', parts: [] });
+    const bad = bus.request(advanceJob, { leaderRef: act(), job, generation: 1, to: 'splitting', parts: [] });
     await expect(bad).rejects.toMatchObject({ code: 'REQUEST_INVALID' });
   });
 

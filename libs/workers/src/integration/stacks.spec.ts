@@ -27,10 +27,11 @@ async function look(language: ScriptText['language'], text: string, item?: numbe
   const command = language === 'command' && { command: { ...plainCommand, perItem: true } };
   const script = { job: 'j', node: 'n', params: {}, language, filename: isNode ? 'job.mjs' : 'job.py', text };
   expect(await worker.runtime.load({ ...script, ...command })).toBeUndefined();
-  const isHere = new Promise<void>(
-    (resolve) => (worker.onPrint = (_, printed) => printed.includes('here') && resolve()),
-  );
-  const ended = runPart(worker.runtime, { ...mapRange(0, 3), ...(item !== undefined && { overlap }) });
+  let arrive = (): void => undefined;
+  const isHere = new Promise<void>((resolve) => (arrive = resolve));
+  worker.onPrint = (_, printed) => printed.includes('here') && arrive();
+  const work = { ...mapRange(0, 3), ...(item !== undefined && { overlap }) };
+  const ended = runPart(worker.runtime, work, { addOutput: () => arrive() });
   await isHere;
   const table = await readProcessTable();
   const ask = () => takeWorkerStack(worker, language, table, item);
