@@ -25,7 +25,7 @@ export {
   getOpenFacts,
 } from './core/parts.js';
 export { decideAdvance, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
-export { decideCancel } from './core/cancel.js';
+export { decideCancel } from './core/cancel/cancel.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';

@@ -1,4 +1,4 @@
-import type { Assignment } from '@das/contracts';
+import type { JobSpec, OutputPiece, Assignment } from '@das/contracts';
 import {
   type LogBounds,
   type LogBudget,
@@ -8,8 +8,11 @@ import {
   formatDroppedNotice,
   newLogBudget,
 } from '@das/workers';
-import type { AttemptContext } from './attempt-context.js';
 import type { MaskedStream, SecretMask } from '../variables/secret-mask.js';
+import { ItemOutputs, type OutputsContext } from '../commands/item-outputs.js';
+import { LiveOutput } from '../commands/live-output.js';
+import { Upload } from '../files/upload.js';
+import type { AttemptContext } from './attempt-context.js';
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
 export class AttemptLogs {
@@ -76,4 +79,29 @@ export class AttemptLogs {
     const key = { job, part, attempt, node: this.context.node, stream, ...(this.#inResults && { inResults: true }) };
     this.context.logs.add(key, lines, isUnfinished);
   }
+}
+
+type Attempt = Pick<OutputsContext, 'mask' | 'findItemText' | 'onLost' | 'logBytesMax'> & {
+  readonly logs: AttemptLogs;
+  readonly slot: number | undefined;
+};
+
+/** Connects the output of a command's items to the storage, the log and the events of its job. */
+export function openOutputs(
+  context: AttemptContext,
+  { job, command }: JobSpec,
+  { logs, slot, ...attempt }: Attempt,
+): ItemOutputs {
+  const { node, clock, objects } = context;
+  const run = command?.live === true ? context.createId() : undefined;
+  const send = (pieces: OutputPiece[]): Promise<void> =>
+    context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
+  return new ItemOutputs({
+    ...attempt,
+    startUpload: () => new Upload(objects, job),
+    origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
+    live: run === undefined ? undefined : new LiveOutput(clock, send),
+    // A command that returns JSON has only a value as its result.
+    log: (text) => logs.hearItem(text, command?.results === 'text'),
+  });
 }

@@ -10,12 +10,11 @@ import {
 import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
-import { AttemptLogs } from './attempt-logs.js';
+import { AttemptLogs, openOutputs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
-import { openOutputs } from './open-outputs.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';

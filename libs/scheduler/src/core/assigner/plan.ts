@@ -41,7 +41,7 @@ import { takeRangeReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
-import { awaitFinishedItems } from './conditions/stopping.js';
+import { awaitFinishedItems } from './stopping/stopping.js';
 import { isPaused } from './conditions/store-errors.js';
 
 /**

@@ -5,7 +5,7 @@ import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js
 import { checkRows, isRowInside } from '../../core/commit-check.js';
 import type { PartTally } from '../../core/advance-decision.js';
 import { decideAdvance, hasEndedJob, completesJob, isWholeResult } from '../../core/advance.js';
-import { decideCancel } from '../../core/cancel.js';
+import { decideCancel } from '../../core/cancel/cancel.js';
 import { addNodeWork } from '../../ports/participants.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
