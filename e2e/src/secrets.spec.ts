@@ -1,6 +1,6 @@
 // @tier always
 // @also split
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -192,7 +192,9 @@ describe('the value of a variable', () => {
     await until('the command runs', async () => (await running.node(1).view(id)).command?.startedAt);
     expect(listProcessesWithSecret()).toEqual([]);
     await running.node(1).cancel(id);
-    const files = execFileSync('find', [running.home, folder, '-ignore_readdir_race', '-type', 'f']);
+    // The node deletes the folder of the cancelled job meanwhile, which `find` reports as an error.
+    const files = spawnSync('find', [running.home, folder, '-type', 'f']).stdout;
+    expect(files.length).toBeGreaterThan(0);
     expect(listFilesWithSecret('/', files.toString().split('\n'))).toEqual([]);
   });
 });
