@@ -32,11 +32,11 @@ describe('a terminal', () => {
         return true;
       });
     const { out, err } = createProcessIo({});
-    const text = Buffer.from('failed\rsucceeded \u001b[2J é');
-    // The text is divided within its last character, which has two bytes.
-    await out(text.subarray(0, -1));
-    await out(text.subarray(-1));
-    err(text.toString());
+    const text = Buffer.from('failed\rsucceeded \u001b[2J é\n');
+    // The text is divided within `é`, which has two bytes.
+    await out(text.subarray(0, -2));
+    await out(text.subarray(-2));
+    err(text.toString().trimEnd());
     expect(Buffer.concat(written).toString()).toBe(`${shown}\n${shown}\n`);
   });
 });

@@ -41,6 +41,8 @@ type Route = (request: IncomingMessage, response: ServerResponse) => void;
 /** A folder with `job.py`, and a fake node with one job that succeeds. */
 export class StubCluster {
   readonly cwd = createTestFolder();
+  /** The proofs in the real home would cause further requests. */
+  readonly #userFolder = createTestFolder();
   url = '';
   /** The paths of all requests. */
   readonly requests: (string | undefined)[] = [];
@@ -88,7 +90,7 @@ export class StubCluster {
   async das(args: string[], env: Record<string, string> = { DAS_URL: this.url, DAS_TOKEN: 't' }) {
     const printed = { out: '', err: '' };
     const io: ProcessIo = {
-      env: { DAS_HOME: join(this.cwd, 'home'), ...env },
+      env: { HOME: this.#userFolder, DAS_HOME: join(this.cwd, 'home'), ...env },
       cwd: this.cwd,
       program: this.program,
       stdin: Readable.from([Buffer.from(this.piped ?? this.typed ?? '{"a":1}\n')]),
