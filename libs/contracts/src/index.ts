@@ -48,6 +48,7 @@ export * from './away.js';
 export * from './bus/attempt-lists.js';
 export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } from './nodes/filter.js';
 export { takePage } from './values/pages.js';
+export * from './values/copies/job-mode.js';
 export * from './values/copies/participation.js';
 export * from './nodes/running-attempts.js';
 export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';

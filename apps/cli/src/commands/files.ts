@@ -1,5 +1,5 @@
 import { NoClusterError } from '@das/client';
-import { type JobView, type OutputFile, api, isJobEnded } from '@das/contracts';
+import { type JobView, type OutputFile, api, getMode, isJobEnded } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords, formatTable } from '../core/format.js';
@@ -29,7 +29,7 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
     else found.push(file);
   }
   if (options.json === true) return;
-  if (job.workspace !== undefined)
+  if (getMode(job) === 'inPlace')
     return context.note(`job ${job.id} ran in place, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
   if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/client';
-import { type JobView, type Origin, type Submission, api, detectLanguage } from '@das/contracts';
+import { type JobView, type Origin, type Submission, api, detectLanguage, getMode } from '@das/contracts';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
@@ -34,7 +34,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   await resumeService(given, reader, job);
   const old = await readSubmission(reader, job);
   const mode = await recallMode(given, reader, job);
-  const isInPlace = job.workspace !== undefined;
+  const isInPlace = getMode(job) === 'inPlace';
   const files = isInPlace ? {} : { ...(await recallIncludes(given, old)), ...recallCommand(given, old) };
   checkCodeFlags({ ...given.options, ...files }, isInPlace ? ['entry', 'language'] : ['include', 'entry', 'language']);
   const recalled = {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/client';
-import { type JobView, api, detectLanguage } from '@das/contracts';
+import { type JobView, api, detectLanguage, getMode } from '@das/contracts';
 import { type JobNote, ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
@@ -48,7 +48,7 @@ export async function chooseMode(context: ModeContext, script?: string): Promise
 /** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
 export async function recallMode(context: ModeContext, client: ClusterClient, job: JobView): Promise<JobMode> {
   const { options, io } = context;
-  const isSandbox = job.workspace === undefined;
+  const isSandbox = getMode(job) === 'sandbox';
   if ((options.sandbox ?? isSandbox) !== isSandbox || (!isSandbox && needsSandbox(context)))
     throw new UsageError(`job ${job.id} ran ${isSandbox ? 'in a sandbox' : 'in place'}, and so must its retry`, {
       field: isSandbox ? '--no-sandbox' : '--sandbox',

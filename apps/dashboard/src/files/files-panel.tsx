@@ -1,4 +1,4 @@
-import type { JobView, OutputFile } from '@das/contracts';
+import { type JobView, type OutputFile, getMode } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -24,7 +24,7 @@ export function FilesPanel({ job }: { readonly job: JobView }) {
   const { query } = useRoute();
   const search = useSettled(query.get('search') ?? '', typingMs);
   const item = useSettled(query.get('item') ?? '', typingMs);
-  if (job.workspace !== undefined)
+  if (getMode(job) === 'inPlace')
     return (
       <Panel title="Files">
         <p className={ui.message}>

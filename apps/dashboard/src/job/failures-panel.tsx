@@ -1,4 +1,4 @@
-import type { FailureGroup, FailuresView, JobView } from '@das/contracts';
+import { type FailureGroup, type FailuresView, type JobView, getMode } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { client, useSupport } from '../api.js';
 import { formatCount, formatNumber } from '../format.js';
@@ -22,7 +22,7 @@ export function FailuresPanel({ job }: { readonly job: JobView }) {
     queryFn: () => client.call('GET /v1/jobs/{id}/failures', { job: job.id }),
     refetchInterval: ({ state }) => !hasEnded(job) && failed !== countItems(state.data) && pollMs,
   });
-  const canFix = hasEnded(job) && job.workspace === undefined && data !== undefined && data.groups.length > 0;
+  const canFix = hasEnded(job) && getMode(job) === 'sandbox' && data !== undefined && data.groups.length > 0;
   return (
     <Panel title="Failures" note="grouped by error, most frequent first" actions={canFix && <FixLink job={job} />}>
       {data === undefined && (error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />)}

@@ -1,4 +1,4 @@
-import type { JobRow, JobView } from '@das/contracts';
+import { type JobRow, type JobView, getMode } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
 import { client, queries, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
@@ -31,7 +31,7 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   const isIncomplete = row.failed > 0 || (job.state !== 'succeeded' && job.items.committed < job.items.total);
   // A job whose input is incomplete cannot be repeated.
   const canRepeat = isSupported && hasEnded(job) && job.items.final;
-  const isInPlace = job.workspace !== undefined;
+  const isInPlace = getMode(job) === 'inPlace';
   const buttons = [
     ...(isIncomplete
       ? [{ items: 'failed', name: job.state === 'cancelled' ? 'Continue' : 'Retry failed' } as const]

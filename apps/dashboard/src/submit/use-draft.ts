@@ -1,3 +1,4 @@
+import { getMode } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
 import { client, getSubmission, queries } from '../api.js';
@@ -48,7 +49,7 @@ export function useDraft(from: string | null) {
         id: job.id,
         name: job.name,
         failed: isOpen ? 0 : job.items.failed,
-        isInPlace: job.workspace !== undefined,
+        isInPlace: getMode(job) === 'inPlace',
       };
       const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);
       // The items of another job can be used only after that job has ended. If it is still running and its script does not need these

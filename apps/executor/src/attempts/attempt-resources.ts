@@ -1,4 +1,4 @@
-import { getJob, isJobEnded } from '@das/contracts';
+import { getJob, getMode, isJobEnded } from '@das/contracts';
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import {
@@ -163,7 +163,7 @@ export class AttemptResources {
       openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
     const open: Environments['open'] = (spec, ...attempt) =>
-      (spec.workspace === undefined ? sandboxes : copies).open(spec, ...attempt);
+      (getMode(spec) === 'sandbox' ? sandboxes : copies).open(spec, ...attempt);
     return { environments: { open }, workspaces, copies };
   }
 

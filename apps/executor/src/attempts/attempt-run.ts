@@ -1,5 +1,5 @@
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput } from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, getMode, graceMsDefault, getOpenInput } from '@das/contracts';
 import {
   type EffectiveLimits,
   NodeIncompatibleError,
@@ -83,7 +83,7 @@ export class AttemptRun {
     const attempt = new PartAttempt(context, spec, assignment, {
       node,
       run: createId(),
-      sandbox: spec.workspace === undefined ? context.sandbox : undefined,
+      sandbox: getMode(spec) === 'sandbox' ? context.sandbox : undefined,
       store,
       ledger,
       objects,

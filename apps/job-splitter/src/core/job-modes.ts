@@ -1,5 +1,5 @@
 // A job with a workspace runs in place, and a job without one runs in a sandbox (ADR 82). This file says what each mode accepts.
-import { Fault, type FileItem, type JobSpec, type Submission, workspaceKeyHeader } from '@das/contracts';
+import { Fault, type FileItem, type JobSpec, type Submission, getMode, workspaceKeyHeader } from '@das/contracts';
 
 /** A submission, with the workspace whose key the client has presented. */
 export type ModalSubmission = Submission & Pick<JobSpec, 'workspace'>;
@@ -71,7 +71,7 @@ const refusedInSandbox: readonly Refusal[] = [
  * @throws Fault REQUEST_INVALID if the mode of the submission does not support one of them.
  */
 export function checkMode(submission: ModalSubmission): void {
-  const refusals = submission.workspace === undefined ? refusedInSandbox : refusedInPlace;
+  const refusals = getMode(submission) === 'sandbox' ? refusedInSandbox : refusedInPlace;
   const found = refusals.find(({ applies }) => applies(submission));
   if (found !== undefined) throw new Fault('REQUEST_INVALID', found.message, { field: found.field, hint: found.hint });
 }
@@ -107,8 +107,9 @@ export function checkRetryMode({ job, workspace }: ModalJob, id: string | undefi
 }
 
 /** @throws Fault REQUEST_INVALID if the job that `envFrom` names has run in place. */
-export function checkVariableSource({ job, workspace }: ModalJob): void {
-  if (workspace === undefined) return;
+export function checkVariableSource(spec: ModalJob): void {
+  if (getMode(spec) === 'sandbox') return;
+  const { job } = spec;
   throw new Fault(
     'REQUEST_INVALID',
     `envFrom: job ${job} is a job in place, so the cluster does not have its variables`,

@@ -1,4 +1,4 @@
-import { type TokenScope, hasScope } from '@das/contracts';
+import { type TokenScope, getMode, hasScope } from '@das/contracts';
 import type { ModalSubmission } from './job-modes.js';
 
 /** A scope, and the feature that needs it. */
@@ -12,11 +12,11 @@ const isSystemFolder = (path: string): boolean => path.startsWith('/usr/');
 
 /** Returns the scopes that a submission needs besides `submit`. */
 export function listNeededScopes(submission: ModalSubmission): NeededScope[] {
-  const { network, command, read, write, venv, workspace } = submission;
+  const { network, command, read, write, venv } = submission;
   const needed: NeededScope[] = [];
   if (command?.once === true) needed.push({ scope: 'operate', what: 'a command on a node' });
   // A job in place has the rights of the Unix user who has written its proof. A token cannot add to them.
-  if (workspace !== undefined) return needed;
+  if (getMode(submission) === 'inPlace') return needed;
   if (network === true) needed.push({ scope: 'network', what: 'a job with network access' });
   if (read ?? write) needed.push({ scope: 'folders', what: 'a job with folders of the nodes' });
   if (venv !== undefined && !isSystemFolder(venv))

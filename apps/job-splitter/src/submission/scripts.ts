@@ -10,6 +10,7 @@ import {
   type RequestOf,
   type StoredObject,
   findWordFields,
+  getMode,
   inspectScript,
   limits,
 } from '@das/contracts';
@@ -147,9 +148,7 @@ export class Scripts {
       }
     });
     if ('answer' in said) return said.answer;
-    throw fitsAnyNode || request.workspace !== undefined
-      ? first
-      : mergeRefusals([[this.node, first], ...said.refusals]);
+    throw fitsAnyNode || getMode(request) === 'inPlace' ? first : mergeRefusals([[this.node, first], ...said.refusals]);
   }
 
   private async askNode(

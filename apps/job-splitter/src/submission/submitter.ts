@@ -7,6 +7,7 @@ import {
   type JobSpec,
   clusterStatus,
   getJob,
+  getMode,
   jobIdSchema,
   limits,
   noteLimits,
@@ -102,16 +103,18 @@ export class Submitter {
       const notes = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
       await this.nodes.checkOptions(submission);
-      if (submission.workspace === undefined) await this.nodes.checkFolders(submission);
+      if (getMode(submission) === 'sandbox') await this.nodes.checkFolders(submission);
       await checkObjects(this.objects.open(options.caller), listObjects(submission));
       const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
       this.metrics.count('das_jobs_submitted_total');
-      const { job, code, retry, command, workspace } = record.spec;
+      const { job, code, retry, command } = record.spec;
       const action = command?.once === true ? 'command.run' : retry ? 'job.retry' : 'job.submit';
       // A job in place always has the network.
       const access =
-        workspace === undefined ? { network: submission.network === true } : { network: true, inPlace: true };
+        getMode(record.spec) === 'sandbox'
+          ? { network: submission.network === true }
+          : { network: true, inPlace: true };
       options.caller.audit({ action, object: job, detail: { code, ...access } });
       return record;
     });

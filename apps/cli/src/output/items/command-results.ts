@@ -1,6 +1,6 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/client';
-import { type CommandOutcome, type JobEvent, type JobView, api, parseCommandOutcome } from '@das/contracts';
+import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
@@ -68,7 +68,7 @@ export class CommandResults {
   async follow(signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
     const { io, options } = this.context;
     // The output of strangers must not control a terminal.
-    const isTrusted = this.isWatched && this.job.workspace !== undefined;
+    const isTrusted = this.isWatched && getMode(this.job) === 'inPlace';
     const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
     const stdout: Write | undefined = this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined;
     const lines = stdout && this.#readJson(signal);

@@ -8,6 +8,7 @@ import {
   type JobSpec,
   type Range,
   type StoredOptions,
+  getMode,
   itemOutputSchema,
   findPlaceholders,
   optionFields,
@@ -41,12 +42,9 @@ const pickCode = ({ language, code, bundle, filename, commandText, command }: Jo
   [command?.run, command?.words, command?.values],
 ];
 
-/** Returns whether a job runs in the environment of its submitter. */
-export const isInPlace = ({ workspace }: JobSpec): boolean => workspace !== undefined;
-
 /** Returns whether two jobs run the same code with the same included files, and in the same mode. */
 export const hasSameCode = (one: JobSpec, other: JobSpec): boolean =>
-  isInPlace(one) === isInPlace(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
+  getMode(one) === getMode(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
 
 const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
 
@@ -56,7 +54,7 @@ function listCauses(spec: JobSpec): Record<string, unknown> {
   const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
   const toFlag = (name: string): string => optionFields.find(({ path }) => path === name)?.flag ?? name;
   return {
-    '--sandbox': !isInPlace(spec),
+    '--sandbox': getMode(spec) === 'sandbox',
     'the code or the included files': pickCode(spec),
     'the parameters': exactParams ?? { ...params },
     'the kind of items': hasFiles(spec),
@@ -93,7 +91,8 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
 export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   const readsOutside = specs.some(
     (spec) =>
-      !isInPlace(spec) && (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
+      getMode(spec) === 'sandbox' &&
+      (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
   );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }

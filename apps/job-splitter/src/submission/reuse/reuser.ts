@@ -1,6 +1,14 @@
 import { Injectable } from '@nestjs/common';
 import { JobFiles, PartialResults, apiLimits, readItemLines } from '@das/api';
-import { type JobRecord, type JobSpec, getOwner, keepResults, listJobs, listOutputObjects } from '@das/contracts';
+import {
+  type JobRecord,
+  type JobSpec,
+  getMode,
+  getOwner,
+  keepResults,
+  listJobs,
+  listOutputObjects,
+} from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { NewJob } from '../job-creator.js';
@@ -13,7 +21,6 @@ import {
   findItemOutput,
   findObstacle,
   hasSameCode,
-  isInPlace,
   listGaps,
   listReuseNotes,
   reuseItemsMax,
@@ -57,7 +64,7 @@ export class Reuser {
     if (reuse === undefined && !resume) return job;
     checkReusingJob(spec);
     // Only the client knows the variables and the files of a job in place, so it must name the earlier job.
-    if (reuse === undefined && isInPlace(spec)) return job;
+    if (reuse === undefined && getMode(spec) === 'inPlace') return job;
     const source = reuse === undefined || resume ? await this.#findSource(spec) : await this.#readSource(reuse, spec);
     if (typeof source === 'string')
       return { ...job, spec: amend(spec, undefined, [`all items run, because ${source}`]) };

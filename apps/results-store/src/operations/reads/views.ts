@@ -3,6 +3,7 @@ import {
   type PartKind,
   type Range,
   formatJobCursor,
+  getMode,
   limits,
   parseJobCursor,
   parsePartId,
@@ -60,7 +61,7 @@ export const getJob: StoreOperation<'getJob'> = async (db, { job, withNodes }) =
   const [row] = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
   if (row === undefined) return {};
   const view = { job: toJobRecord(row), counts: toJobCounts(row) };
-  if (withNodes !== true || view.job.spec.workspace === undefined) return view;
+  if (withNodes !== true || getMode(view.job.spec) === 'sandbox') return view;
   return { ...view, nodes: await readParticipants(db.query, row) };
 };
 

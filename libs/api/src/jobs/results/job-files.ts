@@ -5,6 +5,7 @@ import {
   type OutputFile,
   fileBuckets,
   findFileRowStart,
+  getMode,
   limits,
   outputFileSchema,
   readOutput,
@@ -85,11 +86,11 @@ export class JobFiles {
       if (file.path === path && (item === undefined || file.item === item)) return file;
     }
     const whose = item === undefined ? `job ${job}` : `${nameItem(item)} of job ${job}`;
-    const { workspace } = (await this.store.readJob(job)).record.spec;
+    const { spec } = (await this.store.readJob(job)).record;
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
       field: 'path',
       hint:
-        workspace !== undefined
+        getMode(spec) === 'inPlace'
           ? 'the job runs in place, so no file is collected; its files are where its items wrote them'
           : 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
     });

@@ -2,6 +2,7 @@ import {
   type JobCounts,
   type OpenPart,
   formatJobCursor,
+  getMode,
   getOwner,
   limits,
   isJobEnded,
@@ -104,7 +105,7 @@ export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
   if (job === undefined) return {};
   const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
-  if (request.withNodes !== true || job.spec.workspace === undefined) return view;
+  if (request.withNodes !== true || getMode(job.spec) === 'sandbox') return view;
   const events = context.data.events.map(({ event }) => event).filter((event) => event.job === request.job);
   return { ...view, nodes: listParticipants(job.nodeWork.values(), events) };
 };

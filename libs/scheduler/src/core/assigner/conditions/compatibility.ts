@@ -8,6 +8,7 @@ import {
   type Waiting,
   explainNoneFits,
   fitsAnySlot,
+  getMode,
   isLargeEnough,
   isPermitted,
   limits,
@@ -130,7 +131,7 @@ function notifyRefusal(state: AssignerState, job: TrackedJob, node: NodeId, reas
  */
 export function markCompatible(job: TrackedJob, node: NodeId, ref: AttemptRef, now: number): void {
   job.compatibleAt = now;
-  if (job.record.spec.workspace !== undefined && !lacksWorkspace(job.incompatible.get(node)?.reason))
+  if (getMode(job.record.spec) === 'inPlace' && !lacksWorkspace(job.incompatible.get(node)?.reason))
     job.ranOn.add(node);
   if (job.incompatible.get(node)?.trial === toAttemptKey(ref)) job.incompatible.delete(node);
 }
@@ -152,7 +153,7 @@ export function showsCompatibility(job: TrackedJob, node: NodeId, { items, runni
 export function recordEarlierRuns(job: TrackedJob, parts: readonly OpenPart[], now: number): void {
   job.hasRunEarlier = hasRun(job.record, job.counts);
   if (job.hasRunEarlier) job.compatibleAt = now;
-  if (job.record.spec.workspace === undefined) return;
+  if (getMode(job.record.spec) === 'sandbox') return;
   for (const { part, live, lastAttempt } of parts) {
     for (const { node } of live) job.ranOn.add(node);
     // The ended attempts have possibly run in place.

@@ -1,4 +1,12 @@
-import { type Failure, type Waiting, formatList, isPermitted, shortenList, toLabelledNode } from '@das/contracts';
+import {
+  type Failure,
+  type Waiting,
+  formatList,
+  getMode,
+  isPermitted,
+  shortenList,
+  toLabelledNode,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { AssignerState, Incompatibility, TrackedJob } from '../state.js';
 import {
@@ -27,7 +35,7 @@ const newRefusalsMax = 3;
 
 /** Lets a job in place wait or fail. Returns false if the rules for all jobs apply instead. */
 export function reviewJobInPlace(state: AssignerState, job: TrackedJob, now: number): boolean {
-  if (job.record.spec.workspace === undefined) return false;
+  if (getMode(job.record.spec) === 'sandbox') return false;
   const before = job.awaited;
   job.awaited = undefined;
   const refusals = listRefusals(state, job);

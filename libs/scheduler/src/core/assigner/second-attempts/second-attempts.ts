@@ -1,4 +1,4 @@
-import { type NodeAttempt, spareReasons, nameItem } from '@das/contracts';
+import { type NodeAttempt, getMode, spareReasons, nameItem } from '@das/contracts';
 import { getBudgetMs } from '../capacity/budget.js';
 import type { NodeChooser } from '../capacity/choose-node.js';
 import { canAssign, notify } from '../conditions/compatibility.js';
@@ -82,7 +82,7 @@ function mayRunTwice({ record, copying }: TrackedJob, { node, isConfined }: Trac
   // A copy returns its files before its commit, so the attempt that loses could overwrite the files of the winner.
   if (copying.nodes.has(node)) return false;
   const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
-  const isSandboxed = isConfined && record.spec.workspace === undefined;
+  const isSandboxed = isConfined && getMode(record.spec) === 'sandbox';
   return secondAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
 }
 

@@ -1,0 +1,10 @@
+/**
+ * Where the items of a job run (ADR 82).
+ * - `inPlace`: in the environment of the submitter. A node uses the real files, or a copy of them.
+ * - `sandbox`: with the programs of the node, and only with the files that were sent.
+ */
+export type ModeName = 'inPlace' | 'sandbox';
+
+/** Returns the mode of a submission, of a stored job, or of its view. */
+export const getMode = ({ workspace }: { readonly workspace?: unknown }): ModeName =>
+  workspace === undefined ? 'sandbox' : 'inPlace';
