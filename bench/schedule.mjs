@@ -50,7 +50,7 @@ async function measure({ nodes, slots, itemMs, seconds, scale = 1, slowness = 1,
   const from = cluster.clock.monotonic();
   const getElapsedMs = () => cluster.clock.monotonic() - from;
   const job = cluster.submit(createJobRecord('job', items).spec);
-  await cluster.clock.runUntil(() => job.finishedAt !== undefined || getElapsedMs() > stuckFactor * idealMs);
+  await cluster.clock.advanceUntil(() => job.finishedAt !== undefined || getElapsedMs() > stuckFactor * idealMs);
   if (job.state !== 'succeeded') throw new Error(`the job is in the state ${job.state} after ${getElapsedMs()} ms`);
   const count = (isCounted) => cluster.incidents.filter(isCounted).length;
   return {

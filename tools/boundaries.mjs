@@ -72,7 +72,7 @@ export const projects = {
     node: true,
   },
   'libs/slurm': { das: ['kernel', 'contracts', 'client', 'platform'], npm: ['zod'], node: true },
-  'libs/testing': { das: ['kernel', 'supervisor'], npm: ['pg'], node: true },
+  'libs/testing': { das: ['kernel', 'memberlist', 'supervisor'], npm: ['pg'], node: true },
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {

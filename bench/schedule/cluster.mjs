@@ -6,7 +6,8 @@ import { createEmptyData } from '../../libs/store/dist/testing/index.js';
 import { noBytes, operations } from '../../tools/simulator/dist/cluster/operations.js';
 import { SchedulerRunner } from '../../tools/simulator/dist/cluster/scheduler-runner.js';
 import { SimulatedExecutor } from '../scale/executor.mjs';
-import { Server, VirtualClock } from './virtual-time.mjs';
+import { FakeClock } from '../../libs/testing/dist/fake-clock.js';
+import { Server } from './server.mjs';
 
 /** CPU time of the store for a request (ms). The costs are estimates from the profiles of scale.mjs. */
 const storeMs = { read: 0.6, commit: 0.9, save: 0.6, savedAttempt: 0.1 };
@@ -25,7 +26,7 @@ function readItems(_context, { from, to }) {
 }
 
 export class VirtualCluster {
-  clock = new VirtualClock();
+  clock = new FakeClock(0);
   data = { ...createEmptyData(), term: 1, leader };
   /** @type {SimulatedExecutor[]} */
   executors = [];
@@ -68,7 +69,7 @@ export class VirtualCluster {
       this.executors.push(executor);
       await executor.start((heartbeatMs * index) / itemTimesMs.length);
     }
-    await this.clock.runUntil(() => this.scheduler.assigner.nodes.size === itemTimesMs.length);
+    await this.clock.advanceUntil(() => this.scheduler.assigner.nodes.size === itemTimesMs.length);
   }
 
   /** Creates a job whose input is a range. Returns the job in the store. */
@@ -105,7 +106,7 @@ export class VirtualCluster {
     /** @type {any[]} */
     const [cluster, process] = [
       { store: { ask }, say: () => undefined },
-      { readClock: this.clock.monotonic, runAfter: (ms, act) => this.clock.callAfter(ms, act) },
+      { readClock: () => this.clock.monotonic(), runAfter: (ms, act) => this.clock.callAfter(ms, act) },
     ];
     return new SchedulerRunner(
       cluster,

@@ -1,35 +1,26 @@
 import { type Cancel, type Clock, type DurationMs, type EpochMs, toDurationMs, toEpochMs } from '@das/kernel';
-
-interface Timer {
-  readonly due: number;
-  readonly order: number;
-  readonly fire: () => void;
-}
+import { VirtualTime } from '@das/memberlist';
 
 /**
  * A clock that a test advances. Timers fire in the order of their due times. If several timers have the same due time, they fire in the
  * order in which they were set.
  */
 export class FakeClock implements Clock {
-  readonly #timers = new Set<Timer>();
-  #elapsed = 0;
-  #order = 0;
+  readonly #time = new VirtualTime();
 
   /** `startMs` is the initial value of {@link now}. */
   constructor(private readonly startMs = 1_700_000_000_000) {}
 
   now(): EpochMs {
-    return toEpochMs(this.startMs + this.#elapsed);
+    return toEpochMs(this.startMs + this.#time.now);
   }
 
   monotonic(): DurationMs {
-    return toDurationMs(this.#elapsed);
+    return toDurationMs(this.#time.now);
   }
 
   callAfter(after: number, fire: () => void): Cancel {
-    const timer = { due: this.#elapsed + Math.max(0, after), order: this.#order++, fire };
-    this.#timers.add(timer);
-    return () => void this.#timers.delete(timer);
+    return this.#time.callAfter(after, fire);
   }
 
   callEvery(every: number, fire: () => void): Cancel {
@@ -47,7 +38,7 @@ export class FakeClock implements Clock {
 
   /** Number of pending timers. A test can check that it is 0 at the end, which means that no timer was forgotten. */
   get pending(): number {
-    return this.#timers.size;
+    return this.#time.pending;
   }
 
   /**
@@ -55,38 +46,22 @@ export class FakeClock implements Clock {
    * of a timer throws an error, `advance` throws it too, and the remaining timers stay set.
    */
   advance(ms: number): void {
-    const target = this.#elapsed + ms;
-    for (let next = this.#next(target); next !== undefined; next = this.#next(target)) this.#fire(next);
-    this.#elapsed = target;
+    this.#time.advance(ms);
   }
 
   /** Like {@link advance}, but also runs pending promises and immediates: before the first timer, after each timer and at the end. */
   async advanceAsync(ms: number): Promise<void> {
-    const target = this.#elapsed + ms;
-    await flushPromises();
-    for (let next = this.#next(target); next !== undefined; next = this.#next(target)) {
-      this.#fire(next);
-      await flushPromises();
-    }
-    this.#elapsed = Math.max(this.#elapsed, target);
+    const target = this.#time.now + ms;
+    do await flushPromises();
+    while (this.#time.fireNext(target));
+    this.#time.advanceTo(target);
   }
 
-  #next(target: number): Timer | undefined {
-    let next: Timer | undefined;
-    for (const timer of this.#timers) {
-      if (timer.due <= target && (next === undefined || isBefore(timer, next))) next = timer;
-    }
-    return next;
-  }
-
-  #fire(timer: Timer): void {
-    this.#timers.delete(timer);
-    this.#elapsed = Math.max(this.#elapsed, timer.due);
-    timer.fire();
+  /** Fires one timer after the other until `isDone` returns true. The promises that a timer resolves continue before the next timer. */
+  async advanceUntil(isDone: () => boolean): Promise<void> {
+    while (!isDone() && this.#time.fireNext()) await flushPromises();
   }
 }
-
-const isBefore = (a: Timer, b: Timer): boolean => a.due < b.due || (a.due === b.due && a.order < b.order);
 
 /** Resolves when all pending callbacks of promises have run, including the callbacks that they add. */
 export const flushPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

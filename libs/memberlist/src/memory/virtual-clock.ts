@@ -26,16 +26,36 @@ export class VirtualTime {
     return () => void (timer.cancelled = true);
   }
 
+  callAfter(ms: number, fire: () => void): Cancel {
+    return this.callAt(this.#now + ms, fire);
+  }
+
+  /** Number of timers that have neither fired nor been cancelled. */
+  get pending(): number {
+    return this.#heap.filter(({ cancelled }) => !cancelled).length;
+  }
+
   /** Advances the time by `ms` and fires all timers that become due. This includes timers that are set by these timers. */
   advance(ms: number): void {
-    const until = this.#now + ms;
+    this.advanceTo(this.#now + ms);
+  }
+
+  /** Like {@link advance}, up to a point in time. The time never goes back. */
+  advanceTo(time: number): void {
+    while (this.fireNext(time));
+    this.#now = Math.max(this.#now, time);
+  }
+
+  /** Advances to the next timer and fires it. Returns false if no timer is due by `until`. */
+  fireNext(until = Infinity): boolean {
     for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {
       this.#pop();
       if (next.cancelled) continue;
       this.#now = next.at;
       next.fire();
+      return true;
     }
-    this.#now = until;
+    return false;
   }
 
   /** Advances in small steps until the condition is true. Returns false if it is still false after `maxMs`. */

@@ -1,6 +1,6 @@
 import type { Rng } from '@das/kernel';
 import type { Links } from '../election/links.js';
-import type { VirtualTime } from '../election/virtual-time.js';
+import type { VirtualTime } from '@das/memberlist';
 import type { Machine, Process } from './machine.js';
 
 export interface CallOptions {
@@ -40,7 +40,7 @@ export class Bus {
     if (!this.#isReachable(from) || !this.#isReachable(to)) return;
     for (let copies = this.links.countCopies(from, to); copies > 0; copies -= 1) {
       const extraDelayMs = this.links.loss > 0 && this.rng() < lateShare ? this.rng() * lateMaxMs : 0;
-      this.time.runAfter(this.links.chooseDelay() + extraDelayMs, () => {
+      this.time.callAfter(this.links.chooseDelay() + extraDelayMs, () => {
         if (this.#isReachable(to)) arrive();
       });
     }

@@ -42,7 +42,7 @@ export class Cluster extends Environment {
   /** Runs until the given time. An exception also counts as a violated invariant. */
   runUntil(end: number): void {
     try {
-      this.time.runUntil(end);
+      this.time.advanceTo(end);
     } catch (error) {
       if (error instanceof InvariantViolation) throw error;
       this.checker.fail('nothing throws', (error as Error).stack ?? String(error));

@@ -10,7 +10,7 @@ import {
 } from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
 import { Links } from '../election/links.js';
-import { VirtualTime } from '../election/virtual-time.js';
+import { VirtualTime } from '@das/memberlist';
 import { Bus } from './bus.js';
 import { InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';
@@ -97,7 +97,7 @@ export abstract class Environment {
     return this.checker.fail('the cores report no defect', text);
   }
   runAfter(ms: number, run: () => void): void {
-    this.time.runAfter(ms, run);
+    this.time.callAfter(ms, run);
   }
   createRunId(): string {
     return `run-${(this.#runs += 1)}`;

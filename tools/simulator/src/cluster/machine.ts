@@ -1,6 +1,6 @@
 import type { NodeId, Rng } from '@das/kernel';
 import type { SimClock } from '../election/sim-clock.js';
-import type { VirtualTime } from '../election/virtual-time.js';
+import type { VirtualTime } from '@das/memberlist';
 
 interface Waiting {
   readonly process: Process;
@@ -102,7 +102,7 @@ export class Machine {
     if (!process.alive) return;
     if (this.paused) return void this.#inbox.push({ process, run, timer });
     if (this.slowMs === 0) return run();
-    this.time.runAfter(this.rng() * this.slowMs, () => {
+    this.time.callAfter(this.rng() * this.slowMs, () => {
       if (!process.alive) return;
       if (this.paused) this.#inbox.push({ process, run, timer });
       else run();
@@ -134,7 +134,7 @@ export class Process {
   runAfter(ms: number, run: () => void): void {
     if (!this.alive) return;
     const waitMs = this.machine.clock.toTrueDuration(Math.max(0, ms)) + timerLateMs;
-    this.time.runAfter(waitMs, () => this.machine.take(this, run, true));
+    this.time.callAfter(waitMs, () => this.machine.take(this, run, true));
   }
 
   runEvery(ms: number, run: () => void): void {

@@ -163,7 +163,7 @@ export class Members {
     const { gossip, time } = this.cluster;
     if (to === undefined) return;
     for (let copies = gossip.countCopies(from.name, to.name); copies > 0; copies -= 1) {
-      time.runAfter(gossip.chooseDelay(), () => {
+      time.callAfter(gossip.chooseDelay(), () => {
         const members = this.findPeer(to.name);
         members?.process.deliver(() => arrive(members));
       });

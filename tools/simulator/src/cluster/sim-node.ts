@@ -118,7 +118,7 @@ export class SimNode {
       this.members?.leave();
       this.members?.process.runAfter(goodbyeMs, () => {
         this.crash();
-        this.cluster.time.runAfter(downMs, () => this.start());
+        this.cluster.time.callAfter(downMs, () => this.start());
       });
     });
   }
@@ -145,7 +145,7 @@ export class SimNode {
   noticeBus(): void {
     const { machine, cluster } = this;
     if (machine.onBus && !cluster.bus.away) machine.hearsSinceMs = cluster.time.now;
-    cluster.time.runAfter(cluster.rng() * noticeMs, () =>
+    cluster.time.callAfter(cluster.rng() * noticeMs, () =>
       machine.hear(() => {
         const up = machine.onBus && !cluster.bus.away;
         this.election?.handle({ kind: up ? 'connected' : 'disconnected' });

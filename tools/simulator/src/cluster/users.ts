@@ -21,7 +21,7 @@ export class Users {
     deleteOldest(this.#plans, plansMax);
     const client: Client = new Client(this.cluster, plan, () => this.#checkReportedState(client));
     this.clients.push(client);
-    this.cluster.time.runAt(plan.submitAtMs, () => client.start());
+    this.cluster.time.callAt(plan.submitAtMs, () => client.start());
     return client;
   }
   requirePlan(job: string): JobPlan {

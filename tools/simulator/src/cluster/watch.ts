@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, countNeededSlots } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store/testing';
-import type { VirtualTime } from '../election/virtual-time.js';
+import type { VirtualTime } from '@das/memberlist';
 import { nodeCapacity } from '../workload.js';
 import type { Machine, Process } from './machine.js';
 import type { InvariantChecker } from './invariant-checker.js';

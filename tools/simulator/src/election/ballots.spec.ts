@@ -6,6 +6,6 @@ describe('the checks of ballots', () => {
     const mutation = mutants['no majority is needed']?.mutation ?? {};
     const cluster = new SimCluster({ seed: 1, nodes: ['a', 'b', 'c'], strategy: 'raft', mutation });
     cluster.startAll();
-    expect(() => cluster.time.runUntil(10_000)).toThrow(/leads in round 1 with 1 of 3 votes/);
+    expect(() => cluster.time.advanceTo(10_000)).toThrow(/leads in round 1 with 1 of 3 votes/);
   });
 });

@@ -7,7 +7,7 @@ import { SimCluster } from './sim-cluster.js';
 /** In the order of their rank. `raft` permits no more voters. */
 const nodes = [...'onmlkjihgfedcba'];
 const [first, second] = [nodes.slice(0, 5), nodes.slice(5, 10)];
-const run = (cluster: SimCluster, ms: number): void => cluster.time.runUntil(cluster.time.now + ms);
+const run = (cluster: SimCluster, ms: number): void => cluster.time.advanceTo(cluster.time.now + ms);
 
 function startCluster(change: Partial<ClusterOptions>): SimCluster {
   const cluster = new SimCluster({ seed: 1, nodes, deadMs: 60_000, ...change });

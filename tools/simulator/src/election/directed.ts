@@ -100,11 +100,11 @@ export const askBoundVoter: DirectedScenario = (mutation) => {
 export const aloneForAnHour: DirectedScenario = (mutation) => {
   const cluster = new SimCluster({ seed: 3, nodes: ['a', 'b', 'c'], strategy: 'raft', mutation, trace: false });
   cluster.startAll();
-  cluster.time.runUntil(6_000);
+  cluster.time.advanceTo(6_000);
   const [alone] = cluster.names.filter((name) => !cluster.listActingLeaders().includes(name));
   const { round } = cluster.getState<RaftState>(alone as string).vote;
   for (const other of cluster.names) cluster.links.cut(alone as string, other);
-  cluster.time.runUntil(3_606_000);
+  cluster.time.advanceTo(3_606_000);
   expectThat(cluster.getState<RaftState>(alone as string).vote.round === round, 'a disconnected node raised its round');
 };
 
@@ -122,12 +122,12 @@ const sleeper =
         trace: false,
       });
       cluster.startAll();
-      cluster.time.runUntil(8_000 + seed * 31);
+      cluster.time.advanceTo(8_000 + seed * 31);
       for (const name of cluster.listActingLeaders()) {
         cluster.pause(name);
-        cluster.time.runAfter(10_000, () => cluster.resume(name));
+        cluster.time.callAfter(10_000, () => cluster.resume(name));
       }
-      cluster.time.runUntil(30_000);
+      cluster.time.advanceTo(30_000);
     }
   };
 export const sleepingLeader = { raft: sleeper('raft'), lease: sleeper('lease') };

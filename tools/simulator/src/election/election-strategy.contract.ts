@@ -25,10 +25,10 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     const startCluster = (change: Partial<ClusterOptions> = {}): { w: SimCluster; leader: string } => {
       const w = cluster(change);
       w.startAll();
-      w.time.runUntil(times.startMs + 2_000);
+      w.time.advanceTo(times.startMs + 2_000);
       return { w, leader: leaderIn(w) };
     };
-    const run = (w: SimCluster, ms: number): void => w.time.runUntil(w.time.now + ms);
+    const run = (w: SimCluster, ms: number): void => w.time.advanceTo(w.time.now + ms);
     const leaderIn = (w: SimCluster): string => {
       const [leader, ...others] = w.listActingLeaders();
       expect(others).toEqual([]);
@@ -96,9 +96,9 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       for (let seed = 1; seed <= 10; seed += 1) {
         const w = cluster({ seed, loss: 0.1, clockRate: 0.05, trace: false });
         w.startAll();
-        w.time.runUntil(60_000);
+        w.time.advanceTo(60_000);
         const changes = w.checker.steppedUpAt.length;
-        w.time.runUntil(tenMinutes + 60_000);
+        w.time.advanceTo(tenMinutes + 60_000);
         expect(w.checker.steppedUpAt).toHaveLength(changes);
       }
     });

@@ -9,20 +9,20 @@ type Fault = (cluster: SimCluster, name: string, other: string) => void;
 const common: readonly Fault[] = [
   (cluster, name) => {
     cluster.crash(name);
-    cluster.time.runAfter(20 + cluster.rng() * 4_000, () => cluster.start(name));
+    cluster.time.callAfter(20 + cluster.rng() * 4_000, () => cluster.start(name));
   },
   // Restarts a node before other nodes notice the crash. The others may still rely on state that this node has lost.
   (cluster, name) => {
     cluster.crash(name);
-    cluster.time.runAfter(1 + cluster.rng() * 60, () => cluster.start(name));
+    cluster.time.callAfter(1 + cluster.rng() * 60, () => cluster.start(name));
   },
   (cluster, name) => {
     cluster.stop(name);
-    cluster.time.runAfter(500, () => cluster.start(name));
+    cluster.time.callAfter(500, () => cluster.start(name));
   },
   (cluster, name) => {
     cluster.pause(name);
-    cluster.time.runAfter(cluster.rng() * 5_000, () => cluster.resume(name));
+    cluster.time.callAfter(cluster.rng() * 5_000, () => cluster.resume(name));
   },
   (cluster, name, other) => cluster.links.cut(name, other),
   (cluster, name, other) => cluster.links.cutOneWay(name, other),
@@ -32,7 +32,7 @@ const common: readonly Fault[] = [
   (cluster, name) => cluster.links.cutOneWay(name, 'store'),
   (cluster) => {
     cluster.store.away = true;
-    cluster.time.runAfter(cluster.rng() * 4_000, () => (cluster.store.away = false));
+    cluster.time.callAfter(cluster.rng() * 4_000, () => (cluster.store.away = false));
   },
   (cluster) => cluster.healAll(),
   (cluster, name, other) => cluster.deliverHint(name, { kind: 'memberDead', node: other as NodeId }),
@@ -41,11 +41,11 @@ const common: readonly Fault[] = [
   (cluster, name) => cluster.restartSplitter(name),
   (cluster, name) => {
     cluster.deliverHint(name, { kind: 'disconnected' });
-    cluster.time.runAfter(cluster.rng() * 2_000, () => cluster.deliverHint(name, { kind: 'connected' }));
+    cluster.time.callAfter(cluster.rng() * 2_000, () => cluster.deliverHint(name, { kind: 'connected' }));
   },
   (cluster, name) => {
     cluster.deliverHint(name, { kind: 'health', score: 6 });
-    cluster.time.runAfter(cluster.rng() * 5_000, () => cluster.deliverHint(name, { kind: 'health', score: 0 }));
+    cluster.time.callAfter(cluster.rng() * 5_000, () => cluster.deliverHint(name, { kind: 'health', score: 0 }));
   },
   (cluster, name) => cluster.deliverHint(name, { kind: 'loopLag', lagMs: 400 }),
 ];
@@ -59,7 +59,7 @@ const ofRaft: readonly Fault[] = [
     if (cluster.names.length === 1 || cluster.store.term === 0 || !cluster.names.every(hasVotes)) return;
     cluster.crash(name);
     cluster.loseDisk(name);
-    cluster.time.runAfter(20 + cluster.rng() * 2_000, () => cluster.start(name));
+    cluster.time.callAfter(20 + cluster.rng() * 2_000, () => cluster.start(name));
   },
 ];
 

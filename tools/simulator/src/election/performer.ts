@@ -6,7 +6,7 @@ import type { Mutation } from './cluster-options.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
 import type { Asker, SimStore } from './sim-store.js';
-import type { VirtualTime } from './virtual-time.js';
+import type { VirtualTime } from '@das/memberlist';
 
 type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
 
@@ -96,10 +96,10 @@ export class Performer {
     const send = (): void => {
       const current = cluster.getNode(node.name);
       if (current.life !== life || !current.up) return;
-      if (current.paused) return cluster.time.runAfter(cluster.links.chooseDelay() + 10, send);
-      cluster.time.runAfter(cluster.links.chooseDelay(), () => cluster.store.act(node.name, term));
+      if (current.paused) return void cluster.time.callAfter(cluster.links.chooseDelay() + 10, send);
+      cluster.time.callAfter(cluster.links.chooseDelay(), () => cluster.store.act(node.name, term));
     };
-    cluster.time.runAfter(cluster.links.chooseDelay(), send);
+    cluster.time.callAfter(cluster.links.chooseDelay(), send);
   }
 
   #send(from: NodeId, to: NodeId, message: ElectionMessage): void {
@@ -107,13 +107,15 @@ export class Performer {
     if (!cluster.names.includes(to)) return;
     const { life } = cluster.getNode(to);
     for (let copies = cluster.links.countCopies(from, to); copies > 0; copies -= 1) {
-      cluster.time.runAfter(cluster.links.chooseDelay(), () => cluster.deliver(to, life, { kind: 'message', message }));
+      cluster.time.callAfter(cluster.links.chooseDelay(), () =>
+        cluster.deliver(to, life, { kind: 'message', message }),
+      );
     }
   }
 
   #load({ name, life, disk }: SimNode): void {
     const { cluster } = this;
-    cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
+    cluster.time.callAfter(cluster.rng() * syncMaxMs, () => {
       const found = disk.load();
       const vote: Vote | 'empty' | 'corrupt' =
         this.mutation.noPersistence === true ? { round: 0, votedFor: undefined } : found;
@@ -126,7 +128,7 @@ export class Performer {
   #save({ name, life, disk }: SimNode, vote: Vote): void {
     const { cluster } = this;
     if (this.mutation.noPersistence !== true) disk.write(vote);
-    cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
+    cluster.time.callAfter(cluster.rng() * syncMaxMs, () => {
       const node = cluster.getNode(name);
       if (node.life !== life || !node.up) return;
       if (this.mutation.noPersistence !== true) {
@@ -143,6 +145,6 @@ export class Performer {
     // Timers are never cancelled, so the simulation also tests that stale timers are harmless. If the clock of the node is not exact, the
     // timer fires slightly late, so that its deadline has passed by that clock.
     const wait = clock.toTrueDuration(effect.afterMs) + (clock.rate === 1 ? 0 : 0.01);
-    cluster.time.runAfter(wait, () => cluster.deliver(name, life, { kind: 'timer', timer: effect.timer }));
+    cluster.time.callAfter(wait, () => cluster.deliver(name, life, { kind: 'timer', timer: effect.timer }));
   }
 }

@@ -19,15 +19,15 @@ export function runFaults(seed: number, nodeCount: number, change: Partial<Clust
   const injectFault = (): void => {
     if (cluster.time.now > faultPeriodMs) return;
     pick(cluster, faults)(cluster, pick(cluster, cluster.names), pick(cluster, cluster.names));
-    cluster.time.runAfter(50 + Math.floor(cluster.rng() * 1_500), injectFault);
+    cluster.time.callAfter(50 + Math.floor(cluster.rng() * 1_500), injectFault);
   };
-  cluster.time.runAfter(500, injectFault);
-  cluster.time.runUntil(faultPeriodMs + 1_500);
+  cluster.time.callAfter(500, injectFault);
+  cluster.time.advanceTo(faultPeriodMs + 1_500);
   cluster.say('-- calm');
   cluster.healAll();
   cluster.links.loss = 0;
   for (const name of cluster.names) cluster.start(name);
-  cluster.time.runUntil(faultPeriodMs + 1_500 + quietPeriodMs);
+  cluster.time.advanceTo(faultPeriodMs + 1_500 + quietPeriodMs);
   return cluster;
 }
 
@@ -40,7 +40,7 @@ function pick<T>(cluster: SimCluster, list: readonly T[]): T {
  * another node. So the nodes get another 1.5 s to agree.
  */
 export function hasAgreed(cluster: SimCluster): SimCluster {
-  if (!hasOneLeader(cluster)) cluster.time.runUntil(cluster.time.now + 1_500);
+  if (!hasOneLeader(cluster)) cluster.time.advanceTo(cluster.time.now + 1_500);
   if (!hasOneLeader(cluster))
     cluster.checker.fail(`after the quiet phase the nodes report ${cluster.listReportedLeaders().join(', ')}`);
   return cluster;

@@ -6,7 +6,7 @@ import { Machines } from './machines.js';
 import { Performer } from './performer.js';
 import { type SimNode, takeInbox } from './sim-node.js';
 import { SimStore } from './sim-store.js';
-import { VirtualTime } from './virtual-time.js';
+import { VirtualTime } from '@das/memberlist';
 import type { ClusterOptions } from './cluster-options.js';
 
 /** Several nodes on virtual time, with a lossy bus and one store. The seed makes every run reproducible. */
@@ -73,7 +73,7 @@ export class SimCluster {
     node.up = false;
     node.disk.crash();
     const { life } = node;
-    this.time.runAfter(this.options.deadMs ?? 5_000, () => {
+    this.time.callAfter(this.options.deadMs ?? 5_000, () => {
       if (this.getNode(name).life === life) this.#notifyOthers(name, { kind: 'memberDead', node: node.name });
     });
   }
@@ -191,6 +191,6 @@ export class SimCluster {
     if (node.splitter.up)
       this.deliver(node.name, life, { kind: 'splitterHeartbeat', epoch: `epoch-${node.splitter.epoch}` });
     const { splitterHeartbeatMs } = this.#machines.timings;
-    this.time.runAfter(splitterHeartbeatMs, () => this.#sendSplitterHeartbeat(node, life));
+    this.time.callAfter(splitterHeartbeatMs, () => this.#sendSplitterHeartbeat(node, life));
   }
 }

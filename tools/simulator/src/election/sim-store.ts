@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { ElectionEvent } from '@das/election';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
-import type { VirtualTime } from './virtual-time.js';
+import type { VirtualTime } from '@das/memberlist';
 
 /** Timeout of one try of a request to the store (ms). */
 const tryMs = 400;
@@ -83,13 +83,13 @@ export class SimStore {
     const retry = (): void => {
       if (triesLeft > 1) this.#ask(asker, failed, act, triesLeft - 1);
       else if (failed !== undefined) this.answer(asker, failed);
-      else this.time.runAfter(readAgainMs, () => this.#ask(asker, failed, act));
+      else this.time.callAfter(readAgainMs, () => this.#ask(asker, failed, act));
     };
-    this.time.runAfter(this.links.chooseDelay(), () => {
+    this.time.callAfter(this.links.chooseDelay(), () => {
       const unreachable = this.away || this.links.isCut(asker.name, 'store');
       const answer = unreachable ? undefined : act();
-      if (answer === undefined || this.links.isMessageLost()) this.time.runAfter(tryMs, retry);
-      else this.time.runAfter(this.links.chooseDelay(), () => this.answer(asker, answer));
+      if (answer === undefined || this.links.isMessageLost()) this.time.callAfter(tryMs, retry);
+      else this.time.callAfter(this.links.chooseDelay(), () => this.answer(asker, answer));
     });
   }
 }

@@ -47,13 +47,13 @@ describe('election under faults', () => {
       cluster.startAll();
       for (let minute = 10; minute <= hours * 60; minute += 10) {
         const name = cluster.names[(minute / 10) % cluster.names.length] as string;
-        cluster.time.runUntil(minute * 60_000);
+        cluster.time.advanceTo(minute * 60_000);
         cluster.crash(name);
-        cluster.time.runUntil(minute * 60_000 + 2_000);
+        cluster.time.advanceTo(minute * 60_000 + 2_000);
         cluster.start(name);
         for (const node of cluster.names) expect(largest(cluster.getState(node))).toBeLessThanOrEqual(64);
       }
-      cluster.time.runUntil(cluster.time.now + 15_000);
+      cluster.time.advanceTo(cluster.time.now + 15_000);
       hasAgreed(cluster);
     },
     timeoutMs,
@@ -75,12 +75,12 @@ describe('bully with faults', () => {
   it('elects a leader on the side of a partition that reaches the store', () => {
     const cluster = new SimCluster({ seed: 5, nodes: ['a', 'b', 'c'] });
     cluster.startAll();
-    cluster.time.runUntil(4_000);
+    cluster.time.advanceTo(4_000);
     for (const other of ['a', 'b', 'store']) cluster.links.cut('c', other);
-    cluster.time.runUntil(9_000);
+    cluster.time.advanceTo(9_000);
     expect(cluster.listActingLeaders()).toEqual(['b']);
     cluster.healAll();
-    cluster.time.runUntil(14_000);
+    cluster.time.advanceTo(14_000);
     expect(cluster.listActingLeaders()).toEqual(['b']);
     expect(cluster.listReportedLeaders()).toEqual(['b', 'b', 'b']);
   });
@@ -89,7 +89,7 @@ describe('bully with faults', () => {
     const cluster = new SimCluster({ seed: 6, nodes: ['a', 'b', 'c'] });
     cluster.links.cutOneWay('c', 'store');
     cluster.startAll();
-    cluster.time.runUntil(4_500);
+    cluster.time.advanceTo(4_500);
     expect(cluster.listActingLeaders()).toEqual(['b']);
   });
 
@@ -97,7 +97,7 @@ describe('bully with faults', () => {
     const cluster = new SimCluster({ seed: 6, nodes: ['a', 'b', 'c', 'd', 'e'] });
     for (const name of ['a', 'b', 'store']) cluster.links.cut('e', name);
     cluster.startAll();
-    cluster.time.runUntil(6_000);
+    cluster.time.advanceTo(6_000);
     expect(cluster.listActingLeaders()).toHaveLength(1);
     expect(cluster.listActingLeaders()).not.toEqual(['e']);
   });
@@ -105,11 +105,11 @@ describe('bully with faults', () => {
   it('hands over directly to the highest-ranked node after several higher-ranked nodes joined', () => {
     const cluster = new SimCluster({ seed: 4, nodes: ['a', 'b', 'c', 'd'] });
     cluster.start('a');
-    cluster.time.runUntil(4_000);
+    cluster.time.advanceTo(4_000);
     for (const name of ['b', 'd', 'c']) cluster.start(name);
-    cluster.time.runUntil(25_000);
+    cluster.time.advanceTo(25_000);
     expect(cluster.listActingLeaders()).toEqual(['a']);
-    cluster.time.runUntil(45_000);
+    cluster.time.advanceTo(45_000);
     expect(cluster.listActingLeaders()).toEqual(['d']);
     expect(cluster.checker.steppedUpAt.map(({ node }) => node)).toEqual(['a', 'd']);
   });
@@ -124,9 +124,9 @@ describe('bully with faults', () => {
       const cluster = new SimCluster({ seed: 8, nodes: ['a', 'b', 'c'], trace: false });
       cluster.startAll();
       while (cluster.time.now < hour) {
-        cluster.time.runUntil(cluster.time.now + upMs);
+        cluster.time.advanceTo(cluster.time.now + upMs);
         cluster.crash('c');
-        cluster.time.runUntil(cluster.time.now + downMs);
+        cluster.time.advanceTo(cluster.time.now + downMs);
         cluster.start('c');
       }
       expect(cluster.checker.steppedUpAt.length).toBeLessThan(hour / 30_000);
@@ -138,16 +138,16 @@ describe('bully with faults', () => {
   it('replaces an unhealthy leader, and elects it again only if no other node is left', () => {
     const cluster = new SimCluster({ seed: 8, nodes: ['a', 'b', 'c'] });
     cluster.startAll();
-    cluster.time.runUntil(40_000);
+    cluster.time.advanceTo(40_000);
     expect(cluster.listActingLeaders()).toEqual(['c']);
     cluster.deliverHint('c', { kind: 'health', score: 4 });
-    cluster.time.runUntil(41_000);
+    cluster.time.advanceTo(41_000);
     expect(cluster.listActingLeaders()).toEqual(['b']);
     cluster.crash('b');
-    cluster.time.runUntil(44_000);
+    cluster.time.advanceTo(44_000);
     expect(cluster.listActingLeaders()).toEqual(['a']);
     cluster.crash('a');
-    cluster.time.runUntil(50_000);
+    cluster.time.advanceTo(50_000);
     expect(cluster.listActingLeaders()).toEqual(['c']);
   });
 });

@@ -35,17 +35,17 @@ export function runEndurance(options: SimulationOptions, hours: number): Enduran
     if (cluster.time.now > endMs) return;
     const contact = cluster.names[Math.floor(draw() * cluster.names.length)] as NodeId;
     cluster.users.submit(drawJob(draw, `j${(jobs += 1)}`, contact, cluster.time.now));
-    cluster.time.runAfter(jobEveryMs * 2 * draw(), submit);
+    cluster.time.callAfter(jobEveryMs * 2 * draw(), submit);
   };
   const restart = (): void => {
     if (cluster.time.now > endMs) return;
     const node = cluster.nodes[(restarts += 1) % cluster.nodes.length];
     node?.crash();
-    cluster.time.runAfter(downMs, () => node?.start());
-    cluster.time.runAfter(restartEveryMs, restart);
+    cluster.time.callAfter(downMs, () => node?.start());
+    cluster.time.callAfter(restartEveryMs, restart);
   };
-  cluster.time.runAfter(5_000, submit);
-  cluster.time.runAfter(restartEveryMs, restart);
+  cluster.time.callAfter(5_000, submit);
+  cluster.time.callAfter(restartEveryMs, restart);
   for (let at = checkEveryMs; at <= endMs; at += checkEveryMs) {
     cluster.runUntil(at);
     checkBounds(cluster);

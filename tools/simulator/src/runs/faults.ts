@@ -6,7 +6,7 @@ import { canCrashWorkers } from '../workload.js';
 type Fault = (cluster: Cluster, node: SimNode, other: SimNode) => void;
 
 const runLater = (cluster: Cluster, maxMs: number, run: () => void, minMs = 20): void =>
-  cluster.time.runAfter(minMs + cluster.rng() * maxMs, run);
+  void cluster.time.callAfter(minMs + cluster.rng() * maxMs, run);
 
 /** Returns the node that leads, or `otherwise` if no node leads. A fault of the leader tests more than a fault of another node. */
 function preferLeader(cluster: Cluster, otherwise: SimNode): SimNode {

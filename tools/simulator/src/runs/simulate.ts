@@ -27,7 +27,7 @@ const boundsEveryMs = 5_000;
 export function simulate(seed: number, given: Partial<SimulationOptions> = {}): Run {
   const options = parseSimulationOptions(seed, given);
   const cluster = new Cluster(options);
-  for (const node of cluster.nodes) cluster.time.runAfter(cluster.rng() * 500, () => node.start());
+  for (const node of cluster.nodes) cluster.time.callAfter(cluster.rng() * 500, () => node.start());
   const draw = createRng(seed + 3e9);
   for (let job = 1; job <= options.jobs; job += 1) {
     const contact = cluster.names[Math.floor(draw() * cluster.names.length)] as NodeId;
