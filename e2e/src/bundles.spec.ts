@@ -12,7 +12,7 @@ import { clusterForTests, shared, until, writeFiles } from './harness.js';
 import { getRejection } from './rest.js';
 
 const folder = createTestFolder();
-const running = clusterForTests(shared.twoNodes);
+const running = clusterForTests(shared.sandbox);
 
 const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
 

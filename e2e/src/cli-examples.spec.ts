@@ -9,7 +9,7 @@ import { clusterForTests, parseLines, repository } from './harness.js';
 
 const folder = createTestFolder();
 const env = { HOME: folder };
-const running = clusterForTests({ nodes: 2, inPlace: true, env });
+const running = clusterForTests({ nodes: 2, env });
 const das = (args: readonly string[]) => runDasWith(running, folder, args, { env });
 
 describe('das run', () => {

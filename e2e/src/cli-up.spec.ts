@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from './command-line.js';
-import { dasProgram, needsCluster, sandboxPolicy } from './harness.js';
+import { dasProgram, needsCluster, userHome } from './harness.js';
 
 needsCluster();
 const folder = createTestFolder();
 const das = (args: readonly string[], env: Record<string, string>) =>
-  startProcess([process.execPath, dasProgram, ...args], folder, { ...process.env, ...sandboxPolicy, ...env }).ended;
+  startProcess([process.execPath, dasProgram, ...args], folder, { ...process.env, ...userHome, ...env }).ended;
 
 describe('das up --detach', () => {
   it('prints the complete reason of a failed start, and logs it with a timestamp', async () => {

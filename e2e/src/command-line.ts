@@ -40,7 +40,8 @@ export function readJobId({ stderr }: Pick<Ended, 'stderr'>): string {
 function createEnvironment(running: TestCluster, env: StartOptions['env']): NodeJS.ProcessEnv {
   const urls = running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(',');
   const trust = running.ca === undefined ? {} : { DAS_CA_FILE: join(running.home, 'ca.crt') };
-  return { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...trust, ...env };
+  const own = { HOME: running.userFolder, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile };
+  return { ...process.env, ...own, ...trust, ...env };
 }
 
 /** Starts a program in `folder`. If the program is or starts `das`, the command connects to the cluster. */

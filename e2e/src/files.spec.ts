@@ -24,7 +24,7 @@ const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).dig
 const names = Object.keys(contents).sort();
 
 describe('das run --files', () => {
-  const running = clusterForTests(shared.twoNodes);
+  const running = clusterForTests(shared.sandbox);
   const folder = createTestFolder();
   beforeAll(() => writeFiles(join(folder, 'in'), contents));
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needsAbility } from '@das/testing/run';
 import { type Cluster, checkDiskSpace, freeDiskBytes, startCluster } from '@das/supervisor';
-import { lines, needsCluster, script, until, waitForEnd, sandboxPolicy } from './harness.js';
+import { lines, needsCluster, script, until, waitForEnd, userHome } from './harness.js';
 import { Rest } from './rest.js';
 
 /**
@@ -40,7 +40,7 @@ describe('a cluster on a full disk (needs root, to mount a tmpfs)', () => {
   });
 
   it('keeps running, reports the full disk, and completes the job when the disk has free space again', async () => {
-    const env = { ...process.env, ...sandboxPolicy, DAS_SLOTS: '2' };
+    const env = { ...process.env, ...userHome, DAS_SLOTS: '2' };
     const note = (line: string): void => void messages.push(line);
     cluster = await startCluster({ home: join(disk, 'home'), nodes: ['node-1', 'node-2'], env, note });
     const rest = new Rest(cluster.urls[0]!, cluster.token);

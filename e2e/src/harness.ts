@@ -8,10 +8,10 @@ export { restoreCluster, shared } from './shared-clusters.js';
 export {
   TestCluster,
   type TestClusterOptions,
+  addSandboxPolicy,
   patientDetectors,
-  patientDetectorsInPlace,
-  sandboxPolicy,
   testCluster,
+  userHome,
 } from './test-cluster.js';
 export { until, waitForEnd } from './until.js';
 

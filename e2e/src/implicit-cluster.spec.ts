@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, readJobId, startProcess } from './command-line.js';
-import { dasProgram, needsCluster, writeFiles, sandboxPolicy } from './harness.js';
+import { dasProgram, needsCluster, writeFiles } from './harness.js';
 
 needsCluster();
 
@@ -13,7 +13,7 @@ describe('commands without a running cluster', () => {
   const folder = createTestFolder();
   const home = join(folder, '.local/state/das', hostname());
   const { PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } = process.env;
-  const env = { ...sandboxPolicy, HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM };
+  const env = { HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM };
   const das = (line: string): Promise<Ended> =>
     startProcess([process.execPath, dasProgram, ...line.split(' ')], folder, env, '').ended;
   const started = 'note: started a cluster on this machine; it stops after 10 minutes without work';

@@ -1,7 +1,7 @@
 import { chown } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Ended, startProcess } from './command-line.js';
-import { repository, sandboxPolicy } from './harness.js';
+import { repository } from './harness.js';
 
 const nobody = 65_534;
 
@@ -41,7 +41,6 @@ export class InstalledPackage {
       PATH,
       DAS_PG_BIN,
       DAS_PYTHON,
-      ...sandboxPolicy,
       ...env,
     });
   }

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { chown } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { needsAbility } from '@das/testing/run';
-import { dasProgram, needsCluster, sandboxPolicy } from './harness.js';
+import { dasProgram, needsCluster } from './harness.js';
 
 const rounds = 5;
 /** ID of an ordinary user. The user must have a name, because initdb requires one. */
@@ -46,7 +46,7 @@ async function killAll(up: ChildProcess): Promise<void> {
 it('a cluster of an ordinary user starts again after all its processes were killed (needs root, for a PID namespace)', async () => {
   const home = createTestFolder();
   await chown(home, uid, uid);
-  const env = { ...sandboxPolicy, PATH: process.env['PATH'], HOME: home, DAS_PG_BIN: process.env['DAS_PG_BIN'] };
+  const env = { PATH: process.env['PATH'], HOME: home, DAS_PG_BIN: process.env['DAS_PG_BIN'] };
   const command = [process.execPath, dasProgram, 'up', '--nodes', '1', '--home', home];
   for (let round = 0; round < rounds; round += 1) {
     const up = spawn('unshare', [...inNamespace, ...command], {

@@ -19,7 +19,7 @@ import {
   script,
   testCluster,
   until,
-  sandboxPolicy,
+  userHome,
 } from './harness.js';
 
 describe('a cluster on mosquitto', () => {
@@ -29,7 +29,7 @@ describe('a cluster on mosquitto', () => {
   const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>
     startProcess([process.execPath, dasProgram, ...words.split(' ')], folder, {
       ...process.env,
-      ...sandboxPolicy,
+      ...userHome,
       ...env,
     });
 

@@ -42,6 +42,7 @@ beforeAll(async () => {
   });
 });
 const running = clusterForTests({
+  sandbox: true,
   nodes: 2,
   slots: 1,
   env: { HOME: home },

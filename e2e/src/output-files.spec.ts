@@ -45,7 +45,7 @@ def map(n):
 
 describe('the files that a script writes', () => {
   const folder = createTestFolder();
-  const running = clusterForTests(shared.threeNodes);
+  const running = clusterForTests(shared.sandbox);
   beforeAll(() => writeFiles(folder, scripts));
 
   const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
@@ -80,9 +80,9 @@ describe('the files that a script writes', () => {
       expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
     }
     const range = { headers: { range: 'bytes=1399998-' } };
-    const rest = await running.node(3).raw(`/v1/jobs/${job}/files/data.bin?item=2`, range);
+    const rest = await running.node(2).raw(`/v1/jobs/${job}/files/data.bin?item=2`, range);
     expect([rest.status, await rest.text()]).toEqual([206, '22']);
-    const archive = await running.node(3).raw(`/v1/jobs/${job}/files.tar`);
+    const archive = await running.node(2).raw(`/v1/jobs/${job}/files.tar`);
     expect((await archive.arrayBuffer()).byteLength).toBeGreaterThan(6 * 700_000);
   });
 

@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { needs, needsAbility } from '@das/testing/run';
-import { dasProgram, needsCluster, patientDetectors, until } from './harness.js';
+import { dasProgram, needsCluster, patientDetectors, until, userHome } from './harness.js';
 
 const ownGroup = /^\d+:cpu(?:,\w+)?:(.*)$/m.exec(
   process.platform === 'linux' ? readFileSync('/proc/self/cgroup', 'utf8') : '',
@@ -33,7 +33,7 @@ describe('a machine with `ulimit -v`, a quota of one core and a home on a noexec
   const run = (text: string): string =>
     spawnSync('sh', ['-c', `exec 2>&1; echo $$ > "$0/cgroup.procs"; ulimit -v 8000000; ${text}`, group], {
       cwd: folder,
-      env: { ...process.env, ...patientDetectors, DAS_HOME: join(folder, 'a disk/home') },
+      env: { ...process.env, ...userHome, ...patientDetectors, DAS_HOME: join(folder, 'a disk/home') },
       encoding: 'utf8',
     }).stdout;
 

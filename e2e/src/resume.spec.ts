@@ -20,7 +20,7 @@ const listTree = "find . -type f ! -name '*.log' | sort | xargs cksum";
 
 describe('--resume in place', () => {
   const home = createTestFolder();
-  const running = clusterForTests({ nodes: 1, inPlace: true, env: { HOME: home } });
+  const running = clusterForTests({ nodes: 1, env: { HOME: home } });
 
   const shell = (folder: string, line: string, env = {}) =>
     startLine(running, join(home, folder), line, [], { env: { HOME: home, PREFIX: 'p', ...env } }).ended;

@@ -45,7 +45,12 @@ describe('the folders that a script controls', () => {
   const shared = createTestFolder();
   chmodSync(shared, 0o755);
   const landlock = { DAS_SANDBOX: 'landlock', DAS_SCRATCH: join(shared, 'w'), DAS_CODE_CACHE: join(shared, 'code') };
-  const running = clusterForTests({ nodes: 2, slots: 1, nodeEnv: (node) => (node === 'node-2' ? landlock : {}) });
+  const running = clusterForTests({
+    nodes: 2,
+    slots: 1,
+    sandbox: true,
+    nodeEnv: (node) => (node === 'node-2' ? landlock : {}),
+  });
   beforeAll(() => writeFiles(folder, scripts));
 
   const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);

@@ -13,6 +13,7 @@ import { until } from './until.js';
 export const shared = {
   twoNodes: { nodes: 2 },
   threeNodes: { nodes: 3 },
+  sandbox: { nodes: 2, sandbox: true },
   tls: { nodes: 2, env: { DAS_TLS: 'on' } },
   scriptFolders: { nodes: 3, hasScriptFolder: true },
 } as const satisfies Record<string, TestClusterOptions>;

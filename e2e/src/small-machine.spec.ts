@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { getTokenFile, readState } from '@das/supervisor';
 import { needs, needsAbility } from '@das/testing/run';
-import { dasProgram, needsCluster, patientDetectors, script, until, waitForEnd } from './harness.js';
+import { dasProgram, needsCluster, patientDetectors, script, until, waitForEnd, userHome } from './harness.js';
 import { Rest } from './rest.js';
 
 const ownGroup = /^\d+:memory:(.*)$/m.exec(
@@ -39,7 +39,7 @@ describe('a cluster with 1 GB of memory and a small disk (needs root and cgroups
       'sh',
       ['-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', group, process.execPath, dasProgram, ...words],
       {
-        env: { ...process.env, ...patientDetectors, DAS_HOME: home, DAS_SLOTS: '2' },
+        env: { ...process.env, ...userHome, ...patientDetectors, DAS_HOME: home, DAS_SLOTS: '2' },
         stdio: 'pipe',
       },
     );

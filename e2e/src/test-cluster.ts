@@ -1,3 +1,4 @@
+import { mkdtempSync } from 'node:fs';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,8 +15,8 @@ export interface TestClusterOptions {
   readonly split?: boolean;
   /** Tests of faults need the real timeouts, with which the cluster notices a lost node in seconds. @default 'patient' */
   readonly detectors?: 'patient' | 'real';
-  /** Keeps the default of the policy `sandbox`, so that the clients submit jobs in place. Give them their own `HOME` for the proofs. */
-  readonly inPlace?: boolean;
+  /** Makes the clients submit sandbox jobs, for tests whose subject is the sandbox. */
+  readonly sandbox?: boolean;
   /** Creates {@link TestCluster.scriptFolder}. */
   readonly hasScriptFolder?: boolean;
   readonly env?: Readonly<Record<string, string>>;
@@ -31,11 +32,11 @@ export interface TestClusterOptions {
 /** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
-/** The variables of a new cluster whose clients submit sandbox jobs. */
-export const sandboxPolicy = { DAS_INITIAL_CONFIG: 'sandbox=on' };
+/** The home of the user, in which clients leave their proofs for the nodes. The runner deletes it with its cache. */
+export const userHome = { HOME: mkdtempSync(join(process.env['DAS_TEST_CACHE'] ?? tmpdir(), 'home-')) };
 
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
-export const patientDetectorsInPlace = {
+export const patientDetectors = {
   DAS_ELECTION_TIMEOUT_MS: '60000',
   DAS_INITIAL_CONFIG: 'election-preempt=off',
   DAS_HEARTBEAT_TIMEOUT_MS: '60000',
@@ -43,11 +44,9 @@ export const patientDetectorsInPlace = {
   DAS_GOSSIP_TIMINGS: '{"probeIntervalMs":3000,"probePeriodMs":3000,"probeTimeoutMs":1000,"suspicionMult":20}',
 };
 
-/** {@link patientDetectorsInPlace} with {@link sandboxPolicy}. */
-export const patientDetectors = addSandboxPolicy(patientDetectorsInPlace);
-
-function addSandboxPolicy<Env extends NodeJS.ProcessEnv>(env: Env): Env {
-  return { ...env, DAS_INITIAL_CONFIG: `${sandboxPolicy.DAS_INITIAL_CONFIG} ${env['DAS_INITIAL_CONFIG'] ?? ''}` };
+/** Returns the variables of a new cluster whose clients submit sandbox jobs. */
+export function addSandboxPolicy<Env extends NodeJS.ProcessEnv>(env: Env): Env {
+  return { ...env, DAS_INITIAL_CONFIG: `sandbox=on ${env['DAS_INITIAL_CONFIG'] ?? ''}` };
 }
 
 /**
@@ -70,9 +69,9 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       natsUrl: options.natsUrl,
       ...(options.token && { token: options.token }),
       ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
-      env: options.inPlace ? env : addSandboxPolicy(env),
+      env: options.sandbox ? addSandboxPolicy(env) : env,
     });
-    Object.assign(running, { cluster, keepLogs: explainByLogs(cluster) });
+    Object.assign(running, { cluster, userFolder: env['HOME'], keepLogs: explainByLogs(cluster) });
     const ca = await readHomeCa(home);
     return Object.assign(running, ca && { ca, fetch: createFetch(ca) });
   } catch (error) {
@@ -83,7 +82,9 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
 
 const createEnvironment = (options: TestClusterOptions, { scriptFolder }: TestCluster): NodeJS.ProcessEnv => ({
   ...process.env,
-  ...(options.detectors !== 'real' && patientDetectorsInPlace),
+  // The real home has the settings of pip, and a sandbox job leaves nothing in it.
+  ...(!options.sandbox && userHome),
+  ...(options.detectors !== 'real' && patientDetectors),
   ...(scriptFolder && { DAS_SCRIPT_WRITE_PATHS: scriptFolder }),
   // A cluster with an external broker permits no folders by default, but jobs must read their gates.
   ...(process.env['DAS_TEST_BUS'] === 'mqtt' && { DAS_ALLOW_READ: tmpdir() }),
@@ -102,6 +103,8 @@ async function createScriptFolder(): Promise<string> {
 export class TestCluster implements AsyncDisposable {
   readonly cluster!: Cluster;
   readonly home: string = '';
+  /** The `HOME` of the nodes. A client needs the same one, so that they run its jobs in place. */
+  readonly userFolder: string | undefined;
   /** A folder in which the test and all scripts may read and write. It exists only with the option `hasScriptFolder`. */
   readonly scriptFolder: string = '';
   /** The certificate of the CA (PEM), if the cluster is secured: `env: { DAS_TLS: 'on' }`. */

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getJoinHome } from '@das/supervisor';
-import { dasProgram, until, sandboxPolicy } from './harness.js';
+import { dasProgram, until, userHome } from './harness.js';
 
 export const ip = (...args: string[]): void => void execFileSync('ip', args, { stdio: 'pipe' });
 
@@ -64,7 +64,7 @@ export class TwoMachines {
   on(space: string, args: readonly string[], home = space): Command {
     const child = spawn('ip', ['netns', 'exec', space, ...this.program, ...args], {
       cwd: this.folder,
-      env: { ...process.env, ...sandboxPolicy, ...this.env, DAS_HOME: join(this.folder, home), DAS_SLOTS: '1' },
+      env: { ...process.env, ...userHome, ...this.env, DAS_HOME: join(this.folder, home), DAS_SLOTS: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#started.push(child);

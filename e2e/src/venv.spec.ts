@@ -27,6 +27,7 @@ describe('jobs with a virtual environment', () => {
     await createVenv(green);
   });
   const running = clusterForTests({
+    sandbox: true,
     nodes: 2,
     slots: 1,
     env: {

@@ -1,11 +1,10 @@
 // Reads the command line of `npm test`.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { chooseSeed } from './scratch.mjs';
 
 const usage = `usage: npm test [-- OPTIONS]
   (nothing)         the static checks and the tier fast
-  --ci              also the tier always, and the slice whose turn it is
+  --ci              also the tier always, and the slice that the commit selects
   --slice N         the same with slice N
   --all             the same with all slices
   --nightly         --all, with random runs that take hours
@@ -43,7 +42,7 @@ const counts = {
 function toRun({ ci, all, nightly, slice }) {
   if (all || nightly) return { tier: 'slice', isStrict: true, counts: nightly ? counts.nightly : counts.ci };
   if (!ci && slice === undefined) return { tier: 'fast', budget: 'fast', isStrict: false, counts: counts.fast };
-  const turn = slice ?? readFileSync(join(import.meta.dirname, 'slice-counter'), 'utf8').trim();
+  const turn = slice ?? chooseSeed();
   if (!/^[1-9]\d*$/.test(turn)) throw new Error(`a slice is a number from 1, not "${turn}"`);
   return { tier: 'always', slice: Number(turn), budget: 'ci', isStrict: true, counts: counts.ci };
 }

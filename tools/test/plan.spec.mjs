@@ -31,7 +31,7 @@ test('more tests first add slices, then minutes, and then slices again', () => {
   assert.deepEqual(counts, [1, 1, 2, 4, 4, 5]);
 });
 
-test('one turn of the counter runs each suite of a slice once, and all others every time', () => {
+test('consecutive numbers run each suite of a slice once, and all others every time', () => {
   const [rotating, costs] = recordSlices(25, 100);
   const suites = [{ name: 'f', tier: 'fast' }, { name: 'a', tier: 'always' }, ...rotating];
   const runs = [11, 12, 13].flatMap((slice) => toNames(planRun(suites, costs, { tier: 'always', slice }).selected));

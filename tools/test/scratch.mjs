@@ -9,8 +9,8 @@ import { findLeftovers } from '../leftovers.mjs';
 import { formatFailure } from './failures.mjs';
 import { programEnv, root } from './needs.mjs';
 
-/** Returns the seed of all random tests. It comes from the commit, so a run can be repeated, and each commit tries other cases. */
-function chooseSeed() {
+/** Returns the seed of the slice and of all random tests. It comes from the commit, so a run can be repeated, and each commit tries other cases. */
+export function chooseSeed() {
   const { stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
   return process.env.DAS_TEST_SEED ?? String(Number.parseInt(stdout?.slice(0, 7), 16) || 1);
 }

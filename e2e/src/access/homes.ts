@@ -1,5 +1,5 @@
 import { type Ended, callDas, startProcess } from '../command-line.js';
-import { dasProgram, sandboxPolicy } from '../harness.js';
+import { dasProgram, userHome } from '../harness.js';
 
 /** The commands that start or stop other processes. */
 const spawned = new Set(['up', 'join', 'down', 'restart', 'backup', 'restore', 'doctor', 'rotate-keys']);
@@ -12,7 +12,7 @@ export function runAtHome(
   env: NodeJS.ProcessEnv,
   input?: string,
 ): Promise<Ended> {
-  const [all, variables] = [['--home', home, ...words], { ...process.env, ...sandboxPolicy, ...env }];
+  const [all, variables] = [['--home', home, ...words], { ...process.env, ...userHome, ...env }];
   return words.some((word) => spawned.has(word))
     ? startProcess([process.execPath, dasProgram, ...all], folder, variables, input).ended
     : callDas(all, folder, variables, input);

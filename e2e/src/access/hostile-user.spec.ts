@@ -20,6 +20,7 @@ needs('pip');
 
 const [folder, outside, wheels] = [createTestFolder(), createTestFolder(), createTestFolder()];
 const running = clusterForTests({
+  sandbox: true,
   nodes: 2,
   env: { DAS_TLS: 'on', DAS_PIP_SOURCE: wheels },
   nodeEnv: (node) => ({ DAS_SANDBOX: node === 'node-1' ? 'bwrap' : 'landlock' }),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram, patientDetectorsInPlace, until } from '../harness.js';
+import { dasProgram, patientDetectors, until } from '../harness.js';
 import { Submitter } from './submitter.js';
 
 needs('root');
@@ -57,7 +57,7 @@ it('a node of root does not run in place for another user, even with the home of
   chmodSync(folder, 0o711);
   const env = {
     ...process.env,
-    ...patientDetectorsInPlace,
+    ...patientDetectors,
     HOME: user.home,
     DAS_HOME: join(folder, 'home'),
     DAS_SLOTS: '1',

@@ -12,7 +12,7 @@ import { getJoinHome, readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
 import request from 'supertest';
-import { needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
+import { addSandboxPolicy, needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
 import { runAtHome } from './homes.js';
 
 needsCluster();
@@ -20,7 +20,12 @@ needsCluster();
 const folder = createTestFolder();
 const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
 const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
-const env = { ...patientDetectors, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
+const env = {
+  ...addSandboxPolicy(patientDetectors),
+  XDG_CONFIG_HOME: join(folder, 'config'),
+  DAS_SLOTS: '1',
+  DAS_TLS: 'on',
+};
 
 async function das(home: string, ...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await runAtHome(join(folder, home), words, folder, {

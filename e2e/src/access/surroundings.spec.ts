@@ -4,7 +4,7 @@ import { findServerPrograms } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors, userHome } from '../harness.js';
 
 needsCluster();
 needs('root');
@@ -13,7 +13,14 @@ needs('root');
 async function runAlone(script: string, variables: NodeJS.ProcessEnv) {
   const folder = createTestFolder();
   await chmod(folder, 0o755);
-  const env = { ...process.env, ...patientDetectors, DAS_HOME: '', DAS_SLOTS: '1', XDG_STATE_HOME: folder };
+  const env = {
+    ...process.env,
+    ...userHome,
+    ...patientDetectors,
+    DAS_HOME: '',
+    DAS_SLOTS: '1',
+    XDG_STATE_HOME: folder,
+  };
   const start = `das() { timeout --foreground 100 "${process.execPath}" "${dasProgram}" "$@"; }; ip link set lo up; hostname before`;
   const end = `trap 'hostname before; das down >/dev/null 2>&1 || true' EXIT`;
   const words = ['unshare', '--uts', '--net', 'sh', '-ec', `${start}; ${end}; ${script}`];

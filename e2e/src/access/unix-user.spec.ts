@@ -56,7 +56,7 @@ async function expectNoAccess(running: TestCluster, ...secrets: string[]): Promi
 
 describe('another user next to a private cluster', () => {
   const getBrowser = browserForTests();
-  const running = clusterForTests({ nodes: 2, slots: 1 });
+  const running = clusterForTests({ nodes: 2, slots: 1, sandbox: true });
 
   it('is refused by the API and by NATS', async () => {
     expect(await tryHeaders(running.node(1).url, {})).toBe(401);
@@ -113,7 +113,7 @@ describe('another user next to a private cluster', () => {
 });
 
 describe('another user next to a secured cluster', () => {
-  const running = clusterForTests({ nodes: 1, env: { DAS_TLS: 'on' } });
+  const running = clusterForTests({ nodes: 1, sandbox: true, env: { DAS_TLS: 'on' } });
   afterAll(() => typeLine('das down --home joined'));
 
   it('gets nothing from the printed lines that log in and join', async () => {

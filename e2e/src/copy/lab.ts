@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, patientDetectorsInPlace, repository } from '../harness.js';
+import { dasProgram, patientDetectors, repository } from '../harness.js';
 
 export interface LabOptions {
   /** The words that enter the network namespace of the machine. */
@@ -65,7 +65,7 @@ export class Lab {
   shell(line: string): Promise<Ended> {
     const das = `das() { /opt/node -- /opt/das/${relative(repository, dasProgram)} "$@"; }`;
     const env = {
-      ...patientDetectorsInPlace,
+      ...patientDetectors,
       PATH: '/opt:/usr/bin:/bin',
       HOME: '/home/lab',
       DAS_HOME: '/home/lab/das',

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, sandboxPolicy } from '../harness.js';
+import { dasProgram } from '../harness.js';
 
 /**
  * Runs `das` in a folder that is also the home folder of the user. The home of the cluster is `<folder>/home`. `das` returns the words that
@@ -9,7 +9,7 @@ import { dasProgram, sandboxPolicy } from '../harness.js';
 export function createHomeRunner(folder: string, das: () => readonly string[] = () => [process.execPath, dasProgram]) {
   const home = join(folder, 'home');
   const start = (words: readonly string[], env: NodeJS.ProcessEnv = {}) => {
-    const variables = { ...process.env, ...sandboxPolicy, HOME: folder, DAS_SLOTS: '1', ...env };
+    const variables = { ...process.env, HOME: folder, DAS_SLOTS: '1', ...env };
     return startProcess([...das(), '--home', home, ...words], folder, variables);
   };
   const attempt = (words: readonly string[], env?: NodeJS.ProcessEnv): Promise<Ended> => start(words, env).ended;

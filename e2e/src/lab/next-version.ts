@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { softwareVersion } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
-import { repository, sandboxPolicy } from '../harness.js';
+import { repository, userHome } from '../harness.js';
 
 /*
  * Builds the next release from the bundles of this one, in less than a second. It has one more option of jobs, `--colour`, and one more
@@ -109,7 +109,7 @@ export class Installation {
 
   /** Runs `das` for the cluster in `home`, in the folder `cwd`. `env` adds to the variables of the test. */
   run(home: string, words: readonly string[], cwd: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> {
-    const variables = { ...process.env, ...sandboxPolicy, ...this.env, ...env };
+    const variables = { ...process.env, ...userHome, ...this.env, ...env };
     return startProcess([process.execPath, this.program, '--home', home, ...words], cwd, variables).ended;
   }
 }

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectorsInPlace, repository, writeFiles } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors, repository, writeFiles } from '../harness.js';
 
 /** ID of an ordinary user who has a name, because initdb requires one. */
 const uid = 65_534;
@@ -43,7 +43,7 @@ function openTerminal(root: string, name: string, options: MachineOptions): Term
   const folder = join(root, 'home', name);
   createUserFolder(folder);
   const env = {
-    ...patientDetectorsInPlace,
+    ...patientDetectors,
     PATH: `${root}/bin:/usr/bin:${process.env['PATH']}`,
     HOME: options.home ?? join(root, 'home'),
     CLONE: join(root, 'clone'),

@@ -19,7 +19,7 @@ export const pythons = {
 /** The options of pytest that make `das` the default backend of joblib. */
 export const dasPlugin = ['-p', 'das_plugin', '-p', 'no:warnings'];
 
-/** The option of pytest that omits the tests that need a cluster with `inPlace`. */
+/** The option of pytest that omits the tests that `in-place.spec.ts` runs. */
 export const withoutInPlace = ['--ignore=tests/test_in_place.py'];
 
 /** Time after which a program is interrupted (s). It is shorter than the timeout of a test, so that the test can show the output. */
@@ -64,8 +64,7 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
   });
   const getEnv = (): NodeJS.ProcessEnv => ({
     ...process.env,
-    // The nodes look for the proofs of the client in their own home.
-    ...(options.inPlace && { HOME: options.env?.['HOME'] }),
+    HOME: running.userFolder,
     DAS_URL: running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(','),
     DAS_TOKEN: running.cluster.token,
     PYTHONPATH: `${join(sdk, 'src')}:${__dirname}`,

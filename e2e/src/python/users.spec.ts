@@ -25,7 +25,7 @@ print(das_node.__file__)
 print(importlib.metadata.version('das-node'), importlib.util.find_spec('das'))`;
 
 describe('das_node', () => {
-  const { getEnv, runPytest } = pythonClusterForTests(python, { inPlace: true, env: { HOME: createTestFolder() } });
+  const { getEnv, runPytest } = pythonClusterForTests(python);
 
   it('runs the example notebook in a kernel', async () => {
     const folder = createTestFolder();

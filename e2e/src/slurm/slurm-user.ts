@@ -35,7 +35,7 @@ export class SlurmUser {
     afterAll(() => stopSlurm(this.terminal));
     const openTerminal = machineForTests(
       `cat > ~/restricted.py <<'END'\n${restricted}END
-      DAS_INITIAL_CONFIG="sandbox=on $DAS_INITIAL_CONFIG" DAS_SLOTS=0 DAS_TLS=on python3 ~/restricted.py das up --detach &> ~/started`,
+      DAS_SLOTS=0 DAS_TLS=on python3 ~/restricted.py das up --detach &> ~/started`,
     );
     beforeAll(async () => {
       this.terminal = openTerminal();

@@ -11,7 +11,7 @@ describe('the failures of a job in place', () => {
   // node-2 does not see the proofs, and a node under Landlock runs no copy.
   const running = clusterForTests({
     nodes: 2,
-    inPlace: true,
+
     nodeEnv: (node) => (node === 'node-2' ? { ...toEnv(otherHome), DAS_SANDBOX: 'landlock' } : toEnv(home)),
   });
   const das = (...words: string[]) => runDasWith(running, home, words, { env: toEnv(home) });

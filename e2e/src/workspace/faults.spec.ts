@@ -13,7 +13,6 @@ const [itemCount, freeItemCount] = [40, 8];
 
 const env = { HOME: createTestFolder() };
 const running = clusterForTests({
-  inPlace: true,
   detectors: 'real',
   env: { ...env, DAS_INITIAL_CONFIG: 'election-preempt=off' },
 });

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
 import { getJoinHome, getTokenFile } from '@das/supervisor';
-import { dasProgram, until, sandboxPolicy } from '../../harness.js';
+import { dasProgram, until, userHome } from '../../harness.js';
 import { listDescendants } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import { type Command, watchCommand } from '../../two-machines.js';
@@ -89,7 +89,7 @@ export class Site {
       PATH: `${process.env['PATH']}:/usr/sbin`,
       DAS_HOME: this.#getOwnHome(host),
       DAS_SLOTS: '1',
-      ...sandboxPolicy,
+      ...userHome,
       ...this.env,
       ...this.installations.get(host)?.env,
     };

@@ -14,7 +14,7 @@ export function compareCorpus(title: string, sandbox: boolean): void {
   const { getEnv } = pythonClusterForTests(pythons.debian, {
     nodes: 1,
     slots,
-    ...(!sandbox && { inPlace: true, env: { HOME: createTestFolder() } }),
+    sandbox,
   });
   it(`${title}, das_node gives the answers of a local pool`, async () => {
     const folder = createTestFolder();
