@@ -53,3 +53,18 @@ export { countFittingRows, rowsPerMessageMax } from './core/row-messages.js';
 export { type FoundFile, type SpoolFile, toSpoolName } from './spool/spool-files.js';
 export { FolderSpool } from './spool/folder-spool.js';
 export { decideRetirement } from './core/retirement.js';
+export {
+  type Accepted,
+  type Journal,
+  type JournalRecord,
+  formatJournal,
+  listRemainingRecords,
+  parseJournal,
+} from './core/journal/records.js';
+export {
+  type Findings,
+  type FoundJournal,
+  type Recovery,
+  concernsPart,
+  planRecovery,
+} from './core/journal/recovery.js';
