@@ -34,12 +34,23 @@ export const readStatus = (pid: number, name: string): string =>
     ?.slice(name.length + 1)
     .trim() ?? '';
 
-/** Returns the IDs of a process and all its descendants. */
-export function listDescendants(root: number): number[] {
+/** Returns the IDs of processes and all their descendants. */
+export function listDescendants(...roots: number[]): number[] {
   const parents = numbers('/proc').map((pid) => ({ pid, parent: Number(readStatus(pid, 'PPid')) }));
-  const found = [root];
-  for (const each of found) found.push(...parents.filter(({ parent }) => parent === each).map(({ pid }) => pid));
-  return found;
+  const found = new Set(roots);
+  for (const each of found) for (const { pid, parent } of parents) if (parent === each) found.add(pid);
+  return [...found];
+}
+
+/** Sends a signal to those of the processes that still exist. */
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) orEmpty(() => [process.kill(pid, signal)]);
+}
+
+/** Suspends processes until the result is disposed. */
+export function suspend(pids: readonly number[]): Disposable {
+  signalAll(pids, 'SIGSTOP');
+  return { [Symbol.dispose]: () => signalAll(pids, 'SIGCONT') };
 }
 
 /**

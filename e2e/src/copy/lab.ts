@@ -15,6 +15,8 @@ export interface LabOptions {
   readonly hasFuse?: boolean;
   /** @default 1 */
   readonly slots?: number;
+  /** The timeouts after which the cluster considers a node lost. @default patient ones */
+  readonly detectors?: NodeJS.ProcessEnv | undefined;
 }
 
 const programs = ['Rscript', 'ffmpeg', 'java', 'tesseract', 'gcc', 'sort', 'find', 'tar', 'gzip'];
@@ -39,13 +41,13 @@ export class Lab {
   /** The path at which the test finds the home of the machine's user. */
   readonly home = join(this.#root, 'home');
   readonly #enter: string[];
-  readonly #slots: number;
+  readonly #env: NodeJS.ProcessEnv;
 
   constructor(
     readonly name: string,
-    { network, uid = 1, hasFuse = true, slots = 1 }: LabOptions,
+    { network, uid = 1, hasFuse = true, slots = 1, detectors = patientDetectors }: LabOptions,
   ) {
-    this.#slots = slots;
+    this.#env = { ...detectors, DAS_SLOTS: String(slots) };
     const devices = join(this.#root, 'devices');
     for (const folder of [devices, this.home]) mkdirSync(folder);
     chmodSync(this.home, 0o711);
@@ -65,12 +67,11 @@ export class Lab {
   shell(line: string): Promise<Ended> {
     const das = `das() { /opt/node -- /opt/das/${relative(repository, dasProgram)} "$@"; }`;
     const env = {
-      ...patientDetectors,
+      ...this.#env,
       PATH: '/opt:/usr/bin:/bin',
       HOME: '/home/lab',
       DAS_HOME: '/home/lab/das',
       DAS_LABELS: 'site=lab',
-      DAS_SLOTS: String(this.#slots),
       DAS_TEST_RUN: process.env['DAS_TEST_RUN'],
     };
     return startProcess([...this.#enter, 'bash', '-c', `${das}\n${line}`], '/', env).ended;

@@ -1,4 +1,4 @@
-// Observes the traffic and the processes of the second machine, and slows its link down.
+// Observes the traffic and the processes of the second machine, and slows its link down or cuts it.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { listDescendants, readLines } from '../processes.js';
@@ -25,10 +25,17 @@ export function throttle({ first, second }: TwoMachines): Disposable {
   return { [Symbol.dispose]: () => change('del') };
 }
 
+/** Lets no packet pass until the result is disposed. Neither machine closes its connections. */
+export function cutLink({ second }: TwoMachines): Disposable {
+  const set = (state: string): void => void run('ip', '-n', second, 'link', 'set', 'eth0', state);
+  set('down');
+  return { [Symbol.dispose]: () => set('up') };
+}
+
 /** Returns the processes of a machine, including descendants that have left its network namespace. */
 export function listProcesses(space: string): number[] {
   const inside = run('ip', 'netns', 'pids', space).match(/\d+/g) ?? [];
-  return [...new Set(inside.map(Number).flatMap(listDescendants))];
+  return listDescendants(...inside.map(Number));
 }
 
 /** Returns whether a process has /dev/fuse open, as the daemon of a view has. */

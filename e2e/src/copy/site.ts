@@ -18,6 +18,13 @@ import { listViewProcesses } from './link.js';
 /** Unlike `ip netns exec`, this keeps the mounts of /sys. */
 const enter = (space: string): string[] => ['nsenter', `--net=/run/netns/${space}`];
 
+interface SiteOptions extends Pick<LabOptions, 'detectors'> {
+  /** Number of nodes on the submitter's machine. @default 1 */
+  readonly nodes?: number;
+  /** Number of slots of each of these nodes. @default 1 */
+  readonly slots?: number;
+}
+
 /** The constructor adds the hooks that start the cluster before the tests of a file, and stop it after them. */
 export class CopySite {
   readonly machines: TwoMachines;
@@ -30,19 +37,19 @@ export class CopySite {
   #user: User | undefined;
 
   /** `letter` must differ between the files. */
-  constructor(letter: string, labSlots = 1) {
+  constructor(letter: string, labSlots = 1, { nodes = 1, slots = 1, detectors }: SiteOptions = {}) {
     needs('mount', 'iproute', 'fuse');
     const machines = (this.machines = new TwoMachines(`c${letter}`, 44));
     beforeAll(() => machines.make());
     afterAll(() => Promise.all([this.#user?.close(), ...this.#labs.map((lab) => lab.shell('das down'))]));
     // A home in /tmp would fall under the rules for temporary files.
-    const options = { network: enter(machines.first), home: '/home/ada' };
-    const open = machineForTests(`DAS_SLOTS=1 das up --nodes 1 --bind ${machines.firstAddress} --detach`, options);
+    const options = { network: enter(machines.first), home: '/home/ada', detectors };
+    const open = machineForTests(`DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --detach`, options);
     afterAll(() => machines.remove());
     beforeAll(async () => {
       this.terminal = open();
       await this.#connect();
-      this.lab = (await this.addLab('lab-2', { slots: labSlots })).lab;
+      this.lab = (await this.addLab('lab-2', { slots: labSlots, detectors })).lab;
     });
     beforeEach(() => void (this.terminal = open()));
     // The job of a failed test must not keep the only slot of a node.

@@ -22,6 +22,8 @@ export interface MachineOptions {
   readonly network?: readonly string[];
   /** A path below /home at which the user sees the home. The test still finds it above each {@link Terminal.folder}. */
   readonly home?: string;
+  /** The timeouts after which the cluster considers a node lost. @default patient ones */
+  readonly detectors?: NodeJS.ProcessEnv | undefined;
 }
 
 /** Returns the words that run a program as an ordinary user with two GPUs. The user can read the clone and Node.js, even in /root. */
@@ -43,7 +45,7 @@ function openTerminal(root: string, name: string, options: MachineOptions): Term
   const folder = join(root, 'home', name);
   createUserFolder(folder);
   const env = {
-    ...patientDetectors,
+    ...(options.detectors ?? patientDetectors),
     PATH: `${root}/bin:/usr/bin:${process.env['PATH']}`,
     HOME: options.home ?? join(root, 'home'),
     CLONE: join(root, 'clone'),

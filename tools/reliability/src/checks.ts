@@ -53,7 +53,7 @@ function countLines(text: string): Map<string, number> {
   return lines;
 }
 
-const formatSample = (lines: readonly string[]): string =>
+export const formatSample = (lines: readonly string[]): string =>
   lines
     .slice(0, differencesMax)
     .map((line) => line.slice(0, 80))

@@ -92,7 +92,7 @@ function drawDuration([least, most]: readonly [number, number], rng: Rng): numbe
   return Math.round(least + rng() * (most - least));
 }
 
-function shuffle<T>(values: readonly T[], rng: Rng): T[] {
+export function shuffle<T>(values: readonly T[], rng: Rng): T[] {
   const result = [...values];
   for (let last = result.length - 1; last > 0; last -= 1) {
     const other = Math.floor(rng() * (last + 1));

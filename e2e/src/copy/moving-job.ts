@@ -1,0 +1,116 @@
+// A job of items that must not repeat, and the person who runs it. Each item appends to its log, and moves its input.
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { checkEffects, checkResult } from '@das/reliability';
+import type { Ended } from '../command-line.js';
+import { until } from '../harness.js';
+import { findProcesses, readLines, signalAll } from '../processes.js';
+import type { CopySite } from './site.js';
+
+/** Duration of an item (s). The last digits distinguish the items of this test from all other processes. */
+const itemSeconds = `0.50${process.pid}`;
+/** Only the logs judge a repeat, so an item succeeds even if its input has moved. */
+const command = `echo $DAS_NODE >> {}; [ -e hurry ] || sleep ${itemSeconds}; mv in/{/} out/ 2> /dev/null; echo {/}`;
+
+export class MovingJob {
+  /** The process ID of the `das` that follows the job. */
+  client = 0;
+  #id = '';
+  #ended!: Promise<Ended>;
+  #isOwner = false;
+  readonly #folder: string;
+  readonly #numbers: readonly number[];
+
+  constructor(
+    private readonly site: CopySite,
+    items: number,
+  ) {
+    this.#folder = join(site.home, 'project');
+    this.#numbers = Array.from({ length: items }, (_, index) => index + 1);
+  }
+
+  async submit(): Promise<void> {
+    const list = `seq ${this.#numbers.length}`;
+    await this.site.run(`rm -rf ~/project; mkdir -p ~/project/{in,out,log}; cd ~/project
+      ${list} | sed 's,.*,in/& log/&,' | xargs touch`);
+    await this.#startJob(`run '${command}' ::: $(${list} | sed s,^,log/,)`);
+  }
+
+  /** Presses Ctrl-C, and follows the advice to retry. */
+  async interrupt(): Promise<void> {
+    // Ctrl-C does not cancel a job that `das results` follows.
+    if (!this.#isOwner) return this.cancel();
+    signalAll([this.client], 'SIGINT');
+    await this.#retry();
+  }
+
+  async cancel(): Promise<void> {
+    await until('the job is cancelled', async () => (await this.site.terminal.shell(`das cancel ${this.#id}`)).code === 0);
+    await this.#retry();
+  }
+
+  /** Kills the client, and follows the job with a new one. */
+  async replaceClient(): Promise<void> {
+    signalAll([this.client], 'SIGKILL');
+    await this.#ended;
+    await this.#startClient(`results ${this.#id}`);
+    this.#isOwner = false;
+  }
+
+  countWaiting(): number {
+    return readdirSync(join(this.#folder, 'in')).length;
+  }
+
+  /** Returns the processes of the items that run on a node. The cluster is not asked, because it can believe in attempts that have ended. */
+  listRunning(node: string): number[] {
+    return findProcesses('cmdline', `sleep\0${itemSeconds}\0`).filter((pid) =>
+      readLines(`/proc/${pid}/environ`).join('\n').includes(`\0DAS_NODE=${node}\0`),
+    );
+  }
+
+  /** Returns what all clients have written to standard error. */
+  readNotes(): string {
+    return readLines(join(this.site.terminal.folder, 'notes')).join('\n');
+  }
+
+  /** Lets the remaining items run without their pause, and checks the output and the files. */
+  async finish(): Promise<ReturnType<typeof checkEffects>> {
+    writeFileSync(join(this.#folder, 'hurry'), '');
+    const { code, stdout } = await this.#waitForClient();
+    const effects = this.#numbers.map((item) => ({
+      item,
+      nodes: readLines(join(this.#folder, `log/${item}`)).filter((line) => line !== ''),
+      isMoved: existsSync(join(this.#folder, `out/${item}`)) && !existsSync(join(this.#folder, `in/${item}`)),
+    }));
+    const { violations, excused } = checkEffects(effects, listInterrupted(this.readNotes()), ['lab-2']);
+    if (code !== 0) violations.push(`das exited with ${code}`);
+    return { violations: [...violations, ...checkResult('the output', `${this.#numbers.join('\n')}\n`, stdout)], excused };
+  }
+
+  async #retry(): Promise<void> {
+    await this.#waitForClient();
+    await this.#startJob(`retry ${this.#id}`);
+  }
+
+  async #startJob(words: string): Promise<void> {
+    const before = this.readNotes().length;
+    await this.#startClient(words);
+    this.#id = await until('das names its job', async () => /^job (j-\w+)/m.exec(this.readNotes().slice(before))?.[1]);
+    this.#isOwner = true;
+  }
+
+  async #startClient(words: string): Promise<void> {
+    const file = join(this.site.terminal.folder, 'pid');
+    const before = readLines(file).length;
+    this.#ended = this.site.terminal.shell(`echo $$ >> pid; exec 2>> notes; cd ~/project; exec das ${words}`);
+    this.client = await until('das starts', async () => Number(readLines(file)[before]) || undefined);
+  }
+
+  async #waitForClient(): Promise<Ended> {
+    let ended: Ended | undefined;
+    void this.#ended.then((value) => (ended = value));
+    return until('das has ended', async () => ended, 180_000);
+  }
+}
+
+const listInterrupted = (_notes: string): Set<number> => new Set();

@@ -1,0 +1,26 @@
+import { checkEffects } from './effects.js';
+
+const check = (nodes: string[], { isMoved = true, interrupted = [] as number[] } = {}) =>
+  checkEffects([{ item: 7, nodes, isMoved }], new Set(interrupted), ['lab']);
+const clean = { violations: [], excused: [] };
+
+describe('checkEffects', () => {
+  it('accepts an item that has run once', () => expect(check(['own'])).toEqual(clean));
+
+  it('accepts a repeat only if the item was named', () => {
+    expect(check(['own', 'own'], { interrupted: [7] })).toEqual(clean);
+    expect(check(['own', 'lab'], { interrupted: [8] }).violations).toEqual([
+      '1 items were repeated silently: 7 (own lab)',
+    ]);
+  });
+
+  it('excuses a repeat only if all earlier runs were on a copy', () => {
+    expect(check(['lab', 'own'])).toEqual({ violations: [], excused: [7] });
+    expect(check(['lab', 'own', 'own']).violations).toHaveLength(1);
+  });
+
+  it('reports an item without a log, or whose input has not moved, even if it was named', () => {
+    expect(check([]).violations).toEqual(['1 items have not completed: 7 ()']);
+    expect(check(['own'], { isMoved: false, interrupted: [7] }).violations).toHaveLength(1);
+  });
+});
