@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Assignment, FileReply, FileRequest, JobSpec } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { Command, LaunchContext } from '@das/sandbox';
+import { flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
 import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
@@ -197,4 +198,14 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
   });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);
+});
+
+it('counts as waiting while another part fetches the file that it needs', async () => {
+  const [machines, job] = [await createMachines(), new CopyJob()];
+  const [first, second] = [await startPart(machines, job), await startPart(machines, job)];
+  for (const { read } of [first, second]) await read('project/a.txt');
+  const waiting: boolean[] = [];
+  machines.before = () => flushPromises().then(() => void waiting.push(second.part.isWaiting));
+  await Promise.all([first.read('bin/a.py'), second.read('bin/a.py')]);
+  expect([new Set(waiting), second.part.isWaiting]).toEqual([new Set([true]), false]);
 });

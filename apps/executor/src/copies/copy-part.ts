@@ -50,6 +50,7 @@ export class CopyPart {
   readonly #line: ServiceLine;
   readonly source: PartSource;
   #process: LaunchedProcess | undefined;
+  #worker: WorkerSource | undefined;
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
 
@@ -71,7 +72,7 @@ export class CopyPart {
 
   /** Whether the worker waits for a file. Timeouts do not count this time. */
   get isWaiting(): boolean {
-    return this.#line.isWaiting;
+    return this.#worker?.isWaiting === true;
   }
 
   get fetchedBytes(): number {
@@ -90,7 +91,7 @@ export class CopyPart {
     return {
       launch: async (...start) => {
         this.#line.check();
-        const source = new WorkerSource();
+        const source = (this.#worker = new WorkerSource());
         source.connect(this.source);
         const launched = await launch(source, ...start).catch((error: unknown) => {
           throw this.failure ?? error;
@@ -105,6 +106,7 @@ export class CopyPart {
   /** Must be called before the worker gets the part. */
   async begin(worker: PooledWorker): Promise<void> {
     const { view, source } = views.get((this.#process = worker.process))!;
+    this.#worker = source;
     source.connect(this.source);
     this.#line.check();
     if (worker.loaded) await view.beginPart();

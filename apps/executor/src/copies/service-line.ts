@@ -9,7 +9,6 @@ type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 export class ServiceLine {
   /** The reason why the attempt is returned to the leader. */
   failure: Error | undefined;
-  #open = 0;
 
   constructor(
     private readonly job: CopyJob,
@@ -17,21 +16,13 @@ export class ServiceLine {
     private readonly onFailure: () => void,
   ) {}
 
-  /** Whether a request waits for its reply. */
-  get isWaiting(): boolean {
-    return this.#open > 0;
-  }
-
   /** Returns any reply, also a refusal. @throws {@link failure}. */
   async tryAsk(request: FileRequest): Promise<FileReply> {
     this.check();
-    this.#open += 1;
     try {
       return await this.send(request);
     } catch (error) {
       throw this.fail(error as Error);
-    } finally {
-      this.#open -= 1;
     }
   }
 

@@ -6,7 +6,13 @@ export class WorkerSource implements ViewSource {
   #part: ViewSource | undefined;
   /** The first refusal stops the worker. */
   #isRefused = false;
+  #open = 0;
   readonly #waiting: Array<(part: ViewSource) => void> = [];
+
+  /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
+  get isWaiting(): boolean {
+    return this.#open > 0;
+  }
 
   /** Without `part`, the worker is idle. */
   connect(part?: ViewSource): void {
@@ -33,7 +39,8 @@ export class WorkerSource implements ViewSource {
   }
 
   #ask<T>(ask: (part: ViewSource) => Promise<T>): Promise<T> {
-    return new Promise((resolve) => this.#use((part) => resolve(ask(part))));
+    this.#open += 1;
+    return new Promise<T>((resolve) => this.#use((part) => resolve(ask(part)))).finally(() => (this.#open -= 1));
   }
 
   #use(use: (part: ViewSource) => void): void {

@@ -79,6 +79,7 @@ export class Copies implements Environments {
       launcher: copy.createLauncher((source, ...start) =>
         new ViewLauncher({ python, settings, source }).launch(...start),
       ),
+      isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
     return { ...own, script: withViewVariables(own.script, gpus > 0), binding, copy };

@@ -16,7 +16,10 @@ export interface PoolOptions extends StartOptions {
 }
 
 /** How the workers of one job start. */
-export type OwnStart = Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>>;
+export interface OwnStart extends Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>> {
+  /** Returns whether the starting worker waits for a file of a copy. */
+  readonly isWaiting?: (() => boolean) | undefined;
+}
 
 /** The running workers of a pool. */
 export interface RunningWorkers {
@@ -33,8 +36,9 @@ export interface StartFailures {
   readonly error: Error;
 }
 
-/** A worker that is not ready after this time is killed, and its start counts as failed (ms). */
+/** A worker that is not ready after this time is killed, and its start counts as failed (ms). A wait for files does not count. */
 const readyMs = 60_000;
+const readyCheckMs = 1_000;
 
 /** Starts the workers of one of the two groups of a pool: those with network access, or those without it. */
 export class FreshWorkers {
@@ -96,7 +100,10 @@ export class FreshWorkers {
     if (this.running.closed) worker.kill();
     void worker.process.exited.then(() => onExit(worker));
     void worker.gone.then(() => all.delete(worker));
-    const cancel = this.options.clock.callAfter(readyMs, () => worker.kill());
+    let startingMs = 0;
+    const cancel = this.options.clock.callEvery(readyCheckMs, () => {
+      if (own.isWaiting?.() !== true && (startingMs += readyCheckMs) === readyMs) worker.kill();
+    });
     await withStartupError(worker, () => worker.runtime.ready).finally(cancel);
     return worker;
   }

@@ -3,13 +3,13 @@ import { DirectLauncher, type Launcher } from '@das/sandbox';
 import type { InPlaceRuntimes, OwnInterpreter } from '../in-place/runtimes.js';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, Runtime, ScriptText } from '../ports/runtime.js';
-import type { PoolOptions } from './fresh-workers.js';
+import type { OwnStart, PoolOptions } from './fresh-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 import { type Binding, WorkerPool } from './worker-pool.js';
 
 /** A job in the environment of its submitter. A command in place has no interpreter. */
-export interface InPlaceBinding extends Omit<Binding, 'own'> {
+export interface InPlaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, 'isWaiting'> {
   readonly language: Language;
   readonly interpreter?: OwnInterpreter | undefined;
   /** For a copy: starts the worker in a view. The workers of root then have their own accounts. */
@@ -32,10 +32,16 @@ export class InPlacePool extends WorkerPool {
   }
 
   /** @throws also NodeIncompatibleError if the interpreter of the submitter cannot run a worker. */
-  override async acquire({ language, interpreter, launcher, ...binding }: InPlaceBinding): Promise<PooledWorker> {
+  override async acquire({
+    language,
+    interpreter,
+    launcher,
+    isWaiting,
+    ...binding
+  }: InPlaceBinding): Promise<PooledWorker> {
     await (this.#opening ??= this.openEmpty());
     const runtime = interpreter && this.#createRuntime(language, interpreter);
-    const own = runtime && { runtime, ...(launcher && { launcher, hasOwnAccount: true }) };
+    const own = runtime && { runtime, ...(launcher && { launcher, isWaiting, hasOwnAccount: true }) };
     return super.acquire({ ...binding, own }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
       const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;

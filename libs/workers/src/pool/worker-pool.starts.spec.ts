@@ -100,6 +100,24 @@ describe('a machine that cannot start workers', () => {
     await other.close();
   });
 
+  it('does not count the time in which a starting worker waits for files', async () => {
+    const [cold, wait] = [new FakeProcess(), { isOn: true }];
+    const other = await fakeStart(clock, () => cold, { attach: attachUnready });
+    const copies = new WorkerPool({ ...other, slots: 1, atRest: 0 });
+    const acquired = copies.acquire({ job: 'a', generation: 1, own: { isWaiting: () => wait.isOn } });
+    const failed = expect(acquired).rejects.toThrow(NotStartedError);
+    await until(() => clock.pending > 0);
+    await clock.advanceAsync(600_000);
+    wait.isOn = false;
+    await clock.advanceAsync(59_000);
+    expect(cold.signals).toEqual([]);
+    await clock.advanceAsync(1_000);
+    expect(cold.signals).toContain('SIGKILL');
+    await inTime(failed);
+    await copies.close();
+    await other.close();
+  });
+
   it('gives a job a worker that is already being started, and starts no other one', async () => {
     let finishSecond = (): void => undefined;
     const second = new Promise<void>((resolve) => (finishSecond = resolve));
