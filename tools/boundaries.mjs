@@ -279,7 +279,7 @@ export const folders = {
       'environments',
       'copies',
     ],
-    copies: [],
+    copies: ['output'],
     environments: ['copies', 'folders', 'variables'],
     folders: [],
     rate: [],

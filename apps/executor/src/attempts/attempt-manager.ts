@@ -1,4 +1,3 @@
-import { StoppedError } from '@das/store-client';
 import {
   type Assignment,
   type BodyOf,
@@ -8,6 +7,7 @@ import {
   type RequestOf,
   type assignParts,
   type stopAttempts,
+  getMode,
   jobEnded,
   attemptFinished,
 } from '@das/contracts';
@@ -83,7 +83,8 @@ export class ExecutorShell {
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     this.#watchJob(spec.job);
     if (assignments.some(({ copy }) => copy !== undefined)) this.#copied.add(spec.job);
-    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
+    const isExclusive = getMode(spec) === 'inPlace' && spec.options.secondAttempts !== true;
+    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments, isExclusive }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
     for (const assignment of assignments)
@@ -289,7 +290,8 @@ export class ExecutorShell {
   #onError(run: AttemptRun, error: unknown): void {
     const { assignment } = run;
     const key = toAttemptKey(assignment);
-    if (error instanceof StoppedError || this.#runs.get(key) !== run) return void run.stop();
+    // Whoever removes a run also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
+    if (this.#runs.get(key) !== run) return void run.stop();
     if (error instanceof RefusedError) {
       return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
     }
@@ -315,7 +317,8 @@ export class ExecutorShell {
     this.#runs.delete(key);
     if (kind === 'returned') void run?.stop();
     this.#reporter.tell(key, assignment, { ...report, ...(report.outcome === 'abandoned' && run?.preventStart()) });
-    this.#handle({ kind, key });
+    const isAccepted = report.outcome === 'committed' || report.outcome === 'alreadyCommitted';
+    this.#handle(kind === 'committed' ? { kind, key, isAccepted } : { kind, key });
   }
 
   /**

@@ -8,6 +8,8 @@ import { FakeClock, flushPromises } from '@das/testing';
 import type { Commit } from '@das/execution';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
+import { ExecutorShell } from './attempt-manager.js';
+import { RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../variables/secret-mask.js';
 import type { AttemptContext } from './attempt-context.js';
@@ -372,5 +374,28 @@ describe('an attempt', () => {
     store();
     await tools.logs.flush();
     expect(clock.pending).toBe(0);
+  });
+});
+
+describe('an attempt that ends with an error', () => {
+  it.each([
+    ['a stop that nobody has requested', new StoppedError(), 'abandoned'],
+    ['a refusal', new RefusedError('staleAttempt'), 'staleAttempt'],
+    ['any other error', new Error('broken'), 'abandoned'],
+  ])('frees its slot and reports after %s', async (_, error, outcome) => {
+    const [publish, environments] = [jest.fn(), { open: () => Promise.reject(error) }];
+    const shell = new ExecutorShell(
+      { node, log: quietLog, bus: { publish, subscribe: async () => quiet } } as never,
+      toolsWith(new FakeClock(), printing(), { environments }),
+      { read: () => 1 } as never,
+      { start: quiet } as never,
+      1,
+      [],
+    );
+    const assignments = [toAssignment('gather'), toAssignment('main')];
+    shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);
+    await shell.waitUntilIdle();
+    expect(publish.mock.calls).toMatchObject(assignments.map(() => [expect.anything(), { outcome }]));
+    expect(shell.listAttempts()).toEqual([]);
   });
 });

@@ -1,4 +1,5 @@
 import {
+  type Assignment,
   type AttemptRef,
   type FileReply,
   type FileRequest,
@@ -14,15 +15,18 @@ import { type ServiceBus, listen } from '@das/messaging';
 import { sleep } from '@das/platform/basics';
 import { StoppedError, isTransient } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
+import { RefusedError } from '../output/output.js';
 
 /** Time without a file service after which the node returns its part (ms). */
 const serviceWaitMs = 60_000;
+/** The same time for a part that no node in place can take (ms). Its return would discard its work, and would help only other jobs. */
+const finalWaitMs = 5 * 60_000;
 /** Pause before a request is repeated, and interval at which a waiting request checks its relay and its signal (ms). */
 const pauseMs = 100;
 /** Maximum number of jobs whose relay this node follows. An ended job causes no messages, so only the oldest entries are removed. */
 const routesMax = 256;
 
-/** The relay of a job, and the monotonic time at which it last announced the file service. */
+/** The relay of a job, and the monotonic time at which the file service was last heard. -Infinity: the service is known to be away. */
 interface Route {
   node: NodeId;
   heardAt: number;
@@ -36,30 +40,52 @@ export class FileRelayClient {
   readonly #routes = new Map<JobId, Route>();
 
   constructor(
-    private readonly bus: Pick<ServiceBus, 'node' | 'request' | 'subscribe'>,
+    private readonly bus: Pick<ServiceBus, 'node' | 'connected' | 'request' | 'subscribe'>,
     private readonly clock: Clock,
     private readonly createId: () => string,
   ) {}
 
   /**
    * Returns the reply of the file service. Repeats the request until one arrives.
-   * @throws NodeIncompatibleError FILES_UNAVAILABLE after 60 s without a service; StoppedError if `signal` is aborted or the attempt is not
-   * live; Fault PAYLOAD_TOO_LARGE.
+   * @throws NodeIncompatibleError FILES_UNAVAILABLE if the service stays away; RefusedError if the attempt has ended or its part has moved;
+   * StoppedError if `signal` is aborted; Fault PAYLOAD_TOO_LARGE.
    */
-  async ask(spec: JobSpec, ref: AttemptRef, request: FileRequest, signal: AbortSignal): Promise<FileReply> {
+  async ask(
+    spec: JobSpec,
+    ref: AttemptRef & Pick<Assignment, 'copy'>,
+    request: FileRequest,
+    signal: AbortSignal,
+  ): Promise<FileReply> {
     // The caller can pass a whole assignment, whose items must not travel with each request.
     const attempt = { job: ref.job, generation: ref.generation, part: ref.part, attempt: ref.attempt };
     const body = { id: this.createId(), node: this.bus.node, attempt, request };
-    const askedAt = this.clock.monotonic();
+    let askedAt = this.clock.monotonic();
     while (!signal.aborted) {
       const route = this.#findRoute(spec);
-      if (this.clock.monotonic() - Math.max(askedAt, route.heardAt) >= serviceWaitMs) throw createAwayError(spec);
+      // A node that is cut off knows nothing about the service, and could get no other work.
+      if (!this.bus.connected) askedAt = this.clock.monotonic();
+      this.#checkService(spec, route, askedAt, ref.copy === 'final');
       const result = await this.#send(route, body, signal);
-      if (result?.outcome === 'answered') return result.reply;
-      if (result?.outcome === 'staleAttempt') break;
+      if (result?.outcome === 'answered') {
+        route.heardAt = this.clock.monotonic();
+        return result.reply;
+      }
+      if (result?.outcome === 'staleAttempt') throw new RefusedError(result.outcome);
       if (result !== undefined) await sleep(this.clock, pauseMs);
     }
     throw new StoppedError();
+  }
+
+  /** @throws NodeIncompatibleError FILES_UNAVAILABLE if a request has waited long enough. */
+  #checkService({ job }: JobSpec, route: Route, askedAt: number, isFinal: boolean): void {
+    const waitMs = isFinal && route.heardAt > -Infinity ? finalWaitMs : serviceWaitMs;
+    if (this.clock.monotonic() - Math.max(askedAt, route.heardAt) < waitMs) return;
+    route.heardAt = -Infinity;
+    throw new NodeIncompatibleError(
+      'FILES_UNAVAILABLE',
+      `the machine of the submitter has not answered for ${waitMs / 1_000} s`,
+      `on that machine, run: das results ${job}`,
+    );
   }
 
   /** Returns undefined if the caller must not wait any longer. A relay that has lost its power never replies, but another one takes over. */
@@ -105,10 +131,3 @@ export class FileRelayClient {
     return route;
   }
 }
-
-const createAwayError = ({ job }: JobSpec): NodeIncompatibleError =>
-  new NodeIncompatibleError(
-    'FILES_UNAVAILABLE',
-    `the machine of the submitter has not answered for ${serviceWaitMs / 1_000} s`,
-    `on that machine, run: das results ${job}`,
-  );

@@ -1,6 +1,7 @@
 import type { StoreClient } from '@das/store-client';
 import { type AttemptRef, type OutputRow, stageOutput } from '@das/contracts';
 import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/execution';
+import { DasError } from '@das/kernel';
 import type { OutputBudget } from './output-budget.js';
 
 /** The rows of one message, and their bytes. */
@@ -10,7 +11,10 @@ interface RowBatch {
 }
 
 /** The store rejects the request, because the attempt or its job has ended. */
-export class RefusedError extends Error {
+export class RefusedError extends DasError {
+  readonly code = 'ATTEMPT_REFUSED';
+  readonly retryable = false;
+
   constructor(readonly outcome: 'staleAttempt' | 'jobEnded') {
     super(outcome);
   }

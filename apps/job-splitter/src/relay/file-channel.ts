@@ -25,7 +25,7 @@ export class FileChannel {
   readonly #polls: ((requests: RelayedRequest[]) => void)[] = [];
   #isClosed = false;
 
-  /** `findLiveNode` returns the node of an attempt if the attempt is live. */
+  /** `findLiveNode` returns the node of an attempt if the attempt may use the files of its job. */
   constructor(
     private readonly clock: Clock,
     private readonly findLiveNode: (attempt: AttemptRef) => Promise<NodeId | undefined>,
