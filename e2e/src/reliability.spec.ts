@@ -42,7 +42,9 @@ describe('items that must not repeat, under random faults', () => {
 
   it.each(jobs)('each runs once unless das names it, and no slot stays idle (job $run)', async ({ names, run }) => {
     const [job, rng] = [new MovingJob(site, spareItems + names.length * itemsPerFault), createRng(testSeed + run)];
-    explainFailures(() => `faults: ${names.join('; ')}\n${job.countWaiting()} items wait\n${job.readNotes().slice(-4_000)}`);
+    explainFailures(
+      () => `faults: ${names.join('; ')}\n${job.countWaiting()} items wait\n${job.readNotes().slice(-4_000)}`,
+    );
     await job.submit();
     await waitUntilSlotsWork(job);
     for (const name of names) {

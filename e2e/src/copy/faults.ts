@@ -42,7 +42,10 @@ const withChildren =
 const worker =
   (...nodes: string[]): Victims =>
   ({ job, rng }) =>
-    choose(nodes.flatMap((node) => job.listRunning(node)), rng).flatMap(findWorkerAbove);
+    choose(
+      nodes.flatMap((node) => job.listRunning(node)),
+      rng,
+    ).flatMap(findWorkerAbove);
 const server =
   (program: RegExp): Victims =>
   ({ site }) =>

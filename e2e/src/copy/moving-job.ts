@@ -1,7 +1,7 @@
 // A job of items that must not repeat, and the person who runs it. Each item appends to its log, and moves its input.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkEffects, checkResult } from '@das/reliability';
+import { checkEffects, checkResult, listInterrupted } from '@das/reliability';
 import type { Ended } from '../command-line.js';
 import { until } from '../harness.js';
 import { findProcesses, readLines, signalAll } from '../processes.js';
@@ -45,7 +45,10 @@ export class MovingJob {
   }
 
   async cancel(): Promise<void> {
-    await until('the job is cancelled', async () => (await this.site.terminal.shell(`das cancel ${this.#id}`)).code === 0);
+    await until(
+      'the job is cancelled',
+      async () => (await this.site.terminal.shell(`das cancel ${this.#id}`)).code === 0,
+    );
     await this.#retry();
   }
 
@@ -84,7 +87,10 @@ export class MovingJob {
     }));
     const { violations, excused } = checkEffects(effects, listInterrupted(this.readNotes()), ['lab-2']);
     if (code !== 0) violations.push(`das exited with ${code}`);
-    return { violations: [...violations, ...checkResult('the output', `${this.#numbers.join('\n')}\n`, stdout)], excused };
+    return {
+      violations: [...violations, ...checkResult('the output', `${this.#numbers.join('\n')}\n`, stdout)],
+      excused,
+    };
   }
 
   async #retry(): Promise<void> {
@@ -112,5 +118,3 @@ export class MovingJob {
     return until('das has ended', async () => ended, 180_000);
   }
 }
-
-const listInterrupted = (_notes: string): Set<number> => new Set();

@@ -44,7 +44,10 @@ export class CopySite {
     afterAll(() => Promise.all([this.#user?.close(), ...this.#labs.map((lab) => lab.shell('das down'))]));
     // A home in /tmp would fall under the rules for temporary files.
     const options = { network: enter(machines.first), home: '/home/ada', detectors };
-    const open = machineForTests(`DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --detach`, options);
+    const open = machineForTests(
+      `DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --detach`,
+      options,
+    );
     afterAll(() => machines.remove());
     beforeAll(async () => {
       this.terminal = open();

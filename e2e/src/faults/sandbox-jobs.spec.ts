@@ -10,7 +10,7 @@ import { needsCluster, repository } from '../harness.js';
 needsCluster();
 
 /** `tools/reliability.mjs --sandbox` performs longer runs with more nodes. */
-const size = { nodes: 3, seconds: 20, pace: shortPace, faultsMax: 8 };
+const size = { nodes: 3, seconds: 12, pace: shortPace, faultsMax: 5 };
 const { FAULT_RUNS: runs = 1, DAS_E2E_PROCESSES: layout } = process.env;
 const strategies: readonly Strategy[] = ['bully', 'raft', 'lease'];
 const cases = Array.from({ length: Number(runs) }, (_, run) => ({ run, seed: testSeed + run }));

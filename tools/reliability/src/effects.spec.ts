@@ -1,8 +1,13 @@
-import { checkEffects } from './effects.js';
+import { checkEffects, listInterrupted } from './effects.js';
 
 const check = (nodes: string[], { isMoved = true, interrupted = [] as number[] } = {}) =>
   checkEffects([{ item: 7, nodes, isMoved }], new Set(interrupted), ['lab']);
 const clean = { violations: [], excused: [] };
+
+it('reads the interrupted items from the notes', () => {
+  const notes = 'note: item 11 was interrupted and runs again: item 3\nnote: items 5-40 may have run before';
+  expect([...listInterrupted(notes)]).toEqual([11]);
+});
 
 describe('checkEffects', () => {
   it('accepts an item that has run once', () => expect(check(['own'])).toEqual(clean));

@@ -15,6 +15,13 @@ export interface EffectsReport {
   readonly excused: number[];
 }
 
+/**
+ * Returns the items that the notes of `das` name as interrupted. The note about an incomplete journal does not count, because no fault of
+ * the run damages a journal, and because it could excuse a whole job.
+ */
+export const listInterrupted = (notes: string): Set<number> =>
+  new Set([...notes.matchAll(/^note: item (\d+) was interrupted/gm)].map(([, item]) => Number(item)));
+
 /** Checks that each item has run once, unless `das` has named it as interrupted. `copies` are the nodes that run the job on a copy. */
 export function checkEffects(
   effects: readonly ItemEffects[],
