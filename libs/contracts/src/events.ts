@@ -55,10 +55,6 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     job: jobIdSchema,
     at: z.number(),
     message: z.string().max(4000),
-    left: z
-      .object({ node: nodeIdSchema, reason: z.string().max(4000) })
-      .optional()
-      .describe('set if the note says that a node has left the job'),
   }),
   z.object({
     event: z.literal('log'),

@@ -15,6 +15,7 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
+import { copyUseSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
@@ -61,8 +62,7 @@ export const assignmentSchema = attemptRefSchema.extend({
     .boolean()
     .optional()
     .describe('an earlier attempt of the part still runs; the node returns this one if it requests a lock'),
-  copy: z
-    .enum(['trial', 'final'])
+  copy: copyUseSchema
     .optional()
     .describe('the node may run the part on a copy; after `trial`, it returns the part if an item fails'),
   timeSlice: z

@@ -2,6 +2,7 @@ import { type TransitionTable, isTerminal } from '@das/kernel';
 import { z } from 'zod';
 import { commandSchema } from './command.js';
 import { storedOptionsSchema } from './job-options.js';
+import { copyUseSchema, pinSchema } from './values/copies/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
@@ -260,6 +261,11 @@ export const openPartSchema = z.object({
   needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
   returns: count('number of times that a node returned the part unfinished').optional(),
   hadSecond: z.boolean().optional().describe('the part has had a second attempt, so it gets no further one'),
+  pin: pinSchema.optional(),
+  copy: copyUseSchema.optional().describe('set if the last attempt was assigned to a copy'),
+  lostOn: nodeIdSchema
+    .optional()
+    .describe('the last attempt has ended with the loss of this node, and may still commit'),
   state: partStateSchema,
   lastAttempt: count('highest attempt number so far'),
   live: z.array(z.object({ attempt: z.int().min(1), node: nodeIdSchema })),

@@ -195,6 +195,7 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
   await expect(trial.complete(failed)).rejects.toMatchObject({
     failure: 'COPY_FAILED',
     message: 'item 8 failed there: SIGILL',
+    failed: { item: 7, message: 'SIGILL' },
   });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);

@@ -156,9 +156,9 @@ export class CopyPart {
     const [failed] = failures;
     const failure = fatal ?? failed;
     if (failure === undefined || this.context.assignment.copy !== 'trial') return;
-    const subject = fatal === undefined && failed !== undefined ? nameItem(failed.item) : 'the script';
-    const message = `${subject} failed there: ${failure.message}`;
-    throw this.#line.fail(new NodeIncompatibleError('COPY_FAILED', message, ''));
+    const item = fatal === undefined ? failed?.item : undefined;
+    const message = `${item === undefined ? 'the script' : nameItem(item)} failed there: ${failure.message}`;
+    throw this.#line.fail(new NodeIncompatibleError('COPY_FAILED', message, '', { item, message: failure.message }));
   }
 
   /** A file that an item changes without naming it, such as a log or a database, probably belongs to all items. */

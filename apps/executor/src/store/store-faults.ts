@@ -27,8 +27,9 @@ export const isJobEndedFault = (error: unknown): boolean => error instanceof Fau
  */
 export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incompatible'> {
   if (!(error instanceof NodeIncompatibleError)) return {};
-  const { failure: code, message, hint } = error;
-  return { incompatible: { code, message: message.slice(0, limits.messageChars), hint } };
+  const { failure: code, hint, failed } = error;
+  const message = (failed ?? error).message.slice(0, limits.messageChars);
+  return { incompatible: { code, message, hint, ...(failed?.item !== undefined && { item: failed.item }) } };
 }
 
 /** Converts a permanent refusal by the store to the failure of the part. The job then fails too. */

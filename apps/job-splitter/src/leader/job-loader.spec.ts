@@ -61,7 +61,7 @@ describe('reading jobs for a new leader', () => {
     [3 * pageMax + 1, 4],
   ])('sends one request for each page of open parts: %i parts, %i requests', async (open, requests) => {
     const { loader, asked } = storeWith(open);
-    expect(await loader.readParts(createJob(open))).toEqual(parts(open));
+    expect(await loader.readParts(createJob(open))).toEqual({ parts: parts(open), fits: [] });
     expect(asked).toEqual(Array(requests).fill(loadParts.name));
   });
 });

@@ -1,9 +1,11 @@
 import {
+  getMode,
   getOpenInput,
   listBlocks,
   loadJobs,
   loadParts,
   type JobRecord,
+  type NodeFit,
   type OpenPart,
   type Waiting,
   knownNewOptions,
@@ -69,10 +71,11 @@ export class JobLoader {
     return this.#selectReadable(body.jobs)[0];
   }
 
-  /** Returns the open parts of a job with their live attempts. */
-  async readParts({ record, counts }: LoadedJob): Promise<OpenPart[]> {
+  /** Returns the open parts of a job with their live attempts, and the states of its nodes. */
+  async readParts({ record, counts }: LoadedJob): Promise<{ parts: OpenPart[]; fits: NodeFit[] }> {
     const parts: OpenPart[] = [];
-    if (counts.open === 0) return parts;
+    const fits: NodeFit[] = [];
+    if (counts.open === 0 && getMode(record.spec) === 'sandbox') return { parts, fits };
     for (let page = 0; page < pagesMax; page += 1) {
       const after = parts.at(-1)?.part;
       const request = {
@@ -82,9 +85,10 @@ export class JobLoader {
       };
       const { body } = await this.bus.request(loadParts, request);
       parts.push(...body.parts);
+      fits.push(...(body.fits ?? []));
       if (!body.more || body.parts.length === 0) break;
     }
-    return parts;
+    return { parts, fits };
   }
 
   /**

@@ -222,11 +222,11 @@ export class Scheduler {
 
   async #readParts({ read }: Of<'readParts'>): Promise<void> {
     try {
-      const [parts, bytesPerItem] = await Promise.all([
+      const [stored, bytesPerItem] = await Promise.all([
         read.wanted ? this.#loader.readParts(read.loaded) : undefined,
         this.#loader.readBytesPerItem(read.loaded.record),
       ]);
-      this.handle({ kind: 'partsRead', read, parts, bytesPerItem });
+      this.handle({ kind: 'partsRead', read, parts: stored?.parts, fits: stored?.fits, bytesPerItem });
     } catch (error) {
       this.#onReadFailed(read, error);
     }
@@ -251,8 +251,8 @@ export class Scheduler {
     this.handle({ kind: 'readFailed', read: ask, refusal: toRefusal(error) });
   }
 
-  #note({ job, message, left }: Of<'note'>): void {
-    this.#publish({ event: 'note', job, at: this.context.clock.now(), message, ...(left && { left }) });
+  #note({ job, message }: Of<'note'>): void {
+    this.#publish({ event: 'note', job, at: this.context.clock.now(), message });
   }
 
   #publish(event: Parameters<ServiceContext['events']['append']>[0]): void {

@@ -157,7 +157,7 @@ const toMigrationClass = ({ name, statements }: (typeof migrations)[number]) =>
     }
     async down(runner: QueryRunner): Promise<void> {
       const tables = statements.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
-      await runner.query(`drop table ${tables.join()}`);
+      if (tables.length > 0) await runner.query(`drop table ${tables.join()}`);
     }
   };
 

@@ -104,6 +104,10 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('int') returns!: number;
   @Column('boolean') needs_memory!: boolean;
   @Column('boolean') had_second!: boolean;
+  /** JSON; empty without a pin. */
+  @Column('text') pin!: string;
+  /** The field `copy` of the last assignment, or empty. */
+  @Column('text') last_copy!: '' | 'trial' | 'final';
 }
 
 /** A part that has ended. */
@@ -146,13 +150,14 @@ class CommitCounterEntity {
   @Column('int') last_no!: number;
 }
 
-/** The sum of a node's commits for a job with a workspace. */
+/** The sum of a node's commits for a job in place, and its state as JSON. */
 @Entity('job_nodes')
 class JobNodeEntity {
   @PrimaryColumn('int') job_no!: number;
   @PrimaryColumn('text') node!: string;
   @Column('bigint') items!: number;
   @Column('bigint', { nullable: true }) fetched_bytes!: number | null;
+  @Column('text', { nullable: true }) fit!: string | null;
 }
 
 /** Output that an attempt stored before its commit. `run` separates the output of several runs of the same attempt. */

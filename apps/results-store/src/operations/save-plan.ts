@@ -4,6 +4,7 @@ import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import { nowMs, sql, toTable } from '../database/sql.js';
+import { createFitUpsert } from '../tables/job-node-rows.js';
 import { type FactsRow, findRecord, requireRow, lockJobs } from '../tables/job-rows.js';
 import { moveJob, countParts, hasDoneItem } from './move-job.js';
 import type { StoreOperation, StoreRequest } from './operation.js';
@@ -39,6 +40,11 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
     });
     const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
     writeActs(writeAtCommit, writing);
+    const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
+      const no = jobs.get(job)?.no;
+      return no === undefined ? [] : [{ no, ...fit }];
+    });
+    if (fits.length > 0) writeAtCommit(createFitUpsert(fits));
     return { outcome: 'saved', term, ...listOmitted(decided) };
   });
 
@@ -57,7 +63,7 @@ async function getHookLockTime(query: Query, { ended }: StoreRequest<'savePlan'>
 function groupParts(request: StoreRequest<'savePlan'>): Map<JobId, Map<PartId, number>> {
   const named = new Map<JobId, Map<PartId, number>>();
   const addJob = (job: JobId) => named.get(job) ?? named.set(job, new Map()).get(job);
-  for (const { job } of request.cuts) addJob(job);
+  for (const { job } of [...request.cuts, ...(request.fits ?? [])]) addJob(job);
   for (const { job, part, generation } of [...request.parts, ...request.attempts, ...request.ended])
     addJob(job)?.set(part, generation);
   return named;

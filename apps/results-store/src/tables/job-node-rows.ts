@@ -1,9 +1,8 @@
-import { type JobEvent, type Participant, participantsMax } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
-import { type NodeWork, listParticipants } from '@das/store';
+import { type NodeFit, type StoredFit, limits } from '@das/contracts';
+import type { JobId, NodeId } from '@das/kernel';
+import type { JobNode, NodeWork } from '@das/store';
 import type { Query } from '../database/database.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
-import type { FactsRow } from './job-rows.js';
 
 /** The work of a node for the job with the number `no`. */
 export type JobNodeWork = NodeWork & { readonly no: number };
@@ -15,18 +14,23 @@ export const createWorkUpsert = (rows: readonly JobNodeWork[]): Sql => sql`
   on conflict (job_no, node) do update set items = n.items + excluded.items,
     fetched_bytes = coalesce(n.fetched_bytes + excluded.fetched_bytes, n.fetched_bytes, excluded.fetched_bytes)`;
 
-/** Returns how the nodes take part in a job. */
-export async function readParticipants(query: Query, { no, id }: FactsRow): Promise<Participant[]> {
-  const [rows, notes] = await Promise.all([
-    query<{ node: NodeId; items: number; fetched_bytes: number | null }>(
-      sql`select node, items, fetched_bytes from job_nodes where job_no = ${no} order by node limit ${participantsMax}`,
-    ),
-    query<{ event: string }>(
-      sql`select event from events where job = ${id} and kind = 'note' and event like '%"left":%' order by seq limit ${participantsMax}`,
-    ),
-  ]);
-  return listParticipants(
-    rows.map(({ node, items, fetched_bytes }) => ({ node, items, fetchedBytes: fetched_bytes ?? undefined })),
-    notes.map(({ event }) => JSON.parse(event) as JobEvent),
+/** Sets the states of nodes. The last entry of a job and node counts. The rows are locked in the same order as by a commit. */
+export function createFitUpsert(fits: readonly (NodeFit & { readonly no: number })[]): Sql {
+  const rows = new Map(fits.map(({ no, node, fit }) => [`${no} ${node}`, { no, node, fit: JSON.stringify(fit) }]));
+  return sql`insert into job_nodes (job_no, node, fit, items)
+    select *, 0 from ${toTable([...rows.values()], 'no int, node text, fit text')} order by no, node
+    on conflict (job_no, node) do update set fit = excluded.fit`;
+}
+
+export async function readJobNodes(query: Query, job: JobId): Promise<JobNode[]> {
+  const rows = await query<{ node: NodeId; items: number; fetched_bytes: number | null; fit: string | null }>(
+    sql`select node, items, fetched_bytes, fit from job_nodes where job_no = (select no from jobs where id = ${job})
+      order by node limit ${limits.nodesMax}`,
   );
+  return rows.map(({ node, items, fetched_bytes, fit }) => ({
+    node,
+    items,
+    fetchedBytes: fetched_bytes ?? undefined,
+    fit: fit === null ? undefined : (JSON.parse(fit) as StoredFit),
+  }));
 }

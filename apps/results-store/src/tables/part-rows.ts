@@ -1,4 +1,4 @@
-import { type AttemptRef, type Failure, parsePartId } from '@das/contracts';
+import { type AttemptRef, type Failure, type Pin, parsePartId } from '@das/contracts';
 import { type StoredAttempt, type StoredPart, createPart } from '@das/store';
 import type { NodeId, PartId } from '@das/kernel';
 import {
@@ -58,7 +58,8 @@ export function openPart(row: OpenPartEntity): StoredPart {
   const attempts = parseAttempts(row.attempts);
   const state = attempts.some((a) => a.state === 'live') ? 'assigned' : 'pending';
   const { not_before: notBefore, returns, needs_memory: needsMemory, had_second: hadSecond } = row;
-  const kept = { notBefore, returns, needsMemory, hadSecond };
+  const pin = row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin);
+  const kept = { notBefore, returns, needsMemory, hadSecond, pin, copy: row.last_copy || undefined };
   return { ...toBarePart(row), state, attempts, ...kept, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
 }
 
@@ -147,6 +148,8 @@ export const openJson = (key: PartKey, part: StoredPart) => ({
   u: part.returns ?? 0,
   m: part.needsMemory ?? false,
   s: part.hadSecond ?? false,
+  p: JSON.stringify(part.pin) ?? '',
+  c: part.copy ?? '',
 });
 export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
   ...key,
@@ -177,17 +180,18 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 }
 
 type OpenRows = readonly ReturnType<typeof openJson>[];
-const openRecord = `${keyRecord}, a text, v text, n bigint, u int, m boolean, s boolean`;
+const openRecord = `${keyRecord}, a text, v text, n bigint, u int, m boolean, s boolean, p text, c text`;
 const endedRecord = `${keyRecord}, a text, s smallint, b real, z boolean, w text, l smallint, q smallint, i smallint, h smallint, n bigint, d int`;
 
 /* The following statements write parts. They also work as common table expressions. */
 
 export const createOpenInsert = (rows: OpenRows): Sql => sql`
-  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_second)
-  select j, g, k, f, t, r, a, v, n, u, m, s from ${toTable(rows, openRecord)} on conflict do nothing`;
+  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_second, pin, last_copy)
+  select j, g, k, f, t, r, a, v, n, u, m, s, p, c from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
-  sql`update open_parts p set attempts = x.a, returns = x.u, had_second = x.s from ${toTable(rows, openRecord)} where ${keyMatch}`;
+  sql`update open_parts p set attempts = x.a, returns = x.u, had_second = x.s, pin = x.p, last_copy = x.c
+    from ${toTable(rows, openRecord)} where ${keyMatch}`;
 
 export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
   sql`delete from open_parts p using ${toTable(keys, keyRecord)} where ${keyMatch}`;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { copyUseSchema, nodeFitSchema, pinSchema } from '../values/copies/stored-fit.js';
 import { count, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
 import { nodeIdentity } from '../values/node-identity.js';
 import {
@@ -38,6 +39,7 @@ const endedAttemptSchema = attemptRefSchema.extend({
   isReturn: z.boolean().optional().describe('the end counts as a return of the part'),
   slot: count('slot of the attempt').optional(),
   end: z.literal('nodeLost').optional().describe('its node became unavailable. Omitted if the node returned it'),
+  pin: pinSchema.optional().describe('replaces the pin of the part'),
 });
 export type EndedAttempt = z.infer<typeof endedAttemptSchema>;
 
@@ -52,8 +54,21 @@ export const savePlan = defineOperation(
     leaderRef: leaderRefSchema,
     parts: z.array(newPartSchema).max(10_000),
     cuts: z.array(z.object({ job: jobIdSchema, generation, cut: z.int() })),
-    attempts: z.array(attemptRefSchema.extend({ node: nodeIdSchema, isSecond: z.boolean().optional() })).max(10_000),
+    attempts: z
+      .array(
+        attemptRefSchema.extend({
+          node: nodeIdSchema,
+          isSecond: z.boolean().optional(),
+          copy: copyUseSchema.optional(),
+        }),
+      )
+      .max(10_000),
     ended: z.array(endedAttemptSchema).max(10_000),
+    fits: z
+      .array(nodeFitSchema.extend({ job: jobIdSchema }))
+      .max(10_000)
+      .optional()
+      .describe('new states of nodes, the latest last'),
   }),
   z.object({
     outcome: z.enum(['saved', 'staleTerm']),
@@ -132,5 +147,13 @@ export const loadParts = defineOperation(
     after: partIdSchema.optional(),
     range: rangeSchema.extend({ kind: partKindSchema }).optional(),
   }),
-  z.object({ parts: z.array(openPartSchema), more: z.boolean(), counts: jobCountsSchema.optional() }),
+  z.object({
+    parts: z.array(openPartSchema),
+    more: z.boolean(),
+    counts: jobCountsSchema.optional(),
+    fits: z
+      .array(nodeFitSchema)
+      .optional()
+      .describe('without `after` and `range`: the states of the nodes, as many as fit into a page'),
+  }),
 );

@@ -2,8 +2,8 @@ import type { JobId } from '@das/kernel';
 import type { Plan } from './assigner/plan.js';
 
 /** Returns the jobs for which the plan contains changes that the store must save. */
-export function listJobsToSave({ parts, cuts, attempts, ended }: Plan): JobId[] {
-  return [...new Set([...parts, ...cuts, ...attempts, ...ended].map(({ job }) => job))];
+export function listJobsToSave({ parts, cuts, attempts, ended, fits }: Plan): JobId[] {
+  return [...new Set([...parts, ...cuts, ...attempts, ...ended, ...fits].map(({ job }) => job))];
 }
 
 /**
@@ -28,6 +28,7 @@ function selectJobs(plan: Plan, isWanted: (job: JobId) => boolean) {
     cuts: filterJobs(plan.cuts),
     attempts: filterJobs(plan.attempts),
     ended: filterJobs(plan.ended),
+    fits: filterJobs(plan.fits),
     advances: filterJobs(plan.advances),
     sends: plan.sends.filter(({ spec }) => isWanted(spec.job)),
   };

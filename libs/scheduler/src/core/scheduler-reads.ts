@@ -114,11 +114,11 @@ export function onJobRead(scheduler: SchedulerState, read: JobRead, found: Loade
 
 export function onPartsRead(
   scheduler: SchedulerState,
-  { read, parts, bytesPerItem }: Extract<SchedulerEvent, { kind: 'partsRead' }>,
+  { read, parts, fits, bytesPerItem }: Extract<SchedulerEvent, { kind: 'partsRead' }>,
 ): SchedulerEffect[] {
   if (read.epoch !== scheduler.epoch) return [];
   const { record, counts } = read.loaded;
-  scheduler.queue.push({ kind: 'jobLoaded', record, counts, parts, bytesPerItem });
+  scheduler.queue.push({ kind: 'jobLoaded', record, counts, parts, fits, bytesPerItem });
   endLoad(scheduler, read);
   return continueIfPolled(scheduler, read.polled);
 }

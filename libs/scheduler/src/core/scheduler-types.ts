@@ -3,6 +3,7 @@ import type {
   Failure,
   JobCounts,
   JobRecord,
+  NodeFit,
   OpenPart,
   ReplyOf,
   RequestOf,
@@ -115,6 +116,7 @@ export type SchedulerEvent =
       readonly read: PartsRead;
       /** Undefined if the parts were not requested. */
       readonly parts: readonly OpenPart[] | undefined;
+      readonly fits?: readonly NodeFit[] | undefined;
       readonly bytesPerItem: number;
     }
   /** The store could not be read. */

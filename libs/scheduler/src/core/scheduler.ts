@@ -160,8 +160,15 @@ function moveTicksToEnd(queue: readonly AssignerEvent[]): AssignerEvent[] {
 function saveNext(scheduler: SchedulerState, [planned, ...rest]: readonly Plan[], now: number): SchedulerEffect[] {
   if (planned === undefined) return [];
   if (!mustSave(planned)) return [...perform(scheduler, planned, new Set()), ...saveNext(scheduler, rest, now)];
-  const { parts, cuts, attempts, ended } = planned;
-  const request = { leaderRef: createLeaderRef(scheduler), parts, cuts, attempts, ended };
+  const { parts, cuts, attempts, ended, fits } = planned;
+  const request = {
+    leaderRef: createLeaderRef(scheduler),
+    parts,
+    cuts,
+    attempts,
+    ended,
+    ...(fits.length > 0 && { fits }),
+  };
   scheduler.saving = { writeSeq: request.leaderRef.writeSeq, since: now, planned, rest };
   return [{ kind: 'save', request }];
 }

@@ -5,6 +5,7 @@ import {
   type JobRecord,
   type JobSpec,
   type NodeAttempt,
+  type NodeFit,
   type OpenPart,
   formatPartId,
 } from '@das/contracts';
@@ -89,12 +90,14 @@ export class Scenario {
     record: JobRecord,
     counts: Partial<JobCounts> = {},
     parts: Extract<Parameters<typeof apply>[1], { kind: 'jobLoaded' }>['parts'] = [],
+    fits: readonly NodeFit[] = [],
   ): Plan {
     return this.do({
       kind: 'jobLoaded',
       record,
       counts: { committed: 0, failed: 0, open: parts.length, ...counts },
       parts,
+      fits,
       bytesPerItem: 0,
     });
   }

@@ -13,6 +13,15 @@ it.each<[string, Damage]>([
   ['open of node-1 is 1 instead of 2', ({ node }) => (node.open = 1)],
   ['attempts on nodes is 0 instead of 2', ({ node }) => node.live.clear()],
   ['slots is 2 instead of 3', ({ node }) => (node.slots = 3)],
+  ['suspicions of node-1 is 1 instead of 0', ({ job, node }) => job.suspicions.set(node.node, 1)],
+  [
+    'forbidden copies of a is 1 instead of 0',
+    ({ job, node }) => job.fits.set(node.node, { kind: 'warmCopy', epoch: '' }),
+  ],
+  [
+    'lost parts with an attempt of a is 1 instead of 0',
+    ({ job, node }) => ([...job.parts.values()][0]!.lostOn = node.node),
+  ],
 ])('finds that %s', (text, damage) => {
   const scenario = Scenario.withNode(2);
   scenario.load(createJobRecord('a', 100));

@@ -50,6 +50,35 @@ function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJ
     ],
     [`repairs of ${id}`, job.repairs.size, parts.filter(({ part }) => job.repairs.has(part)).length],
     [`places of ${id}`, countUsableSlots(state, job), countUsableSlots(uncached, job)],
+    ...compareFits(job, live),
+  ];
+}
+
+function compareFits(
+  { record, parts, fits, suspicions, pending }: TrackedJob,
+  live: readonly LiveAttempt[],
+): Comparison[] {
+  const id = record.spec.job;
+  const open = [...parts.values()];
+  const suspected = open.flatMap(({ pin }) => pin?.suspicion?.node ?? []);
+  const nodes = [...fits.inPlace, ...fits.limited.keys()];
+  const isMisplaced = ({ ref, copy }: LiveAttempt): boolean =>
+    copy === 'trial' && parts.get(ref.part)?.pin !== undefined;
+  const mayCopy = record.spec.workspace?.mayCopy === true;
+  return [
+    ...[...new Set([...suspected, ...suspicions.keys()])].map((node): Comparison => [
+      `suspicions of ${node}`,
+      suspicions.get(node) ?? 0,
+      suspected.filter((one) => one === node).length,
+    ]),
+    [`states of ${id}`, nodes.length, new Set(nodes).size],
+    [`forbidden copies of ${id}`, nodes.filter((node) => !mayCopy && fits.isCopy(node)).length, 0],
+    [`pinned trials of ${id}`, live.filter(isMisplaced).length + (pending.peekPortable()?.pin ? 1 : 0), 0],
+    [
+      `lost parts with an attempt of ${id}`,
+      open.filter((part) => part.lostOn && part.live.has(part.lastAttempt)).length,
+      0,
+    ],
   ];
 }
 

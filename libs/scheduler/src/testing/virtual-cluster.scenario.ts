@@ -1,5 +1,6 @@
 import {
   type Assignment,
+  type AttemptFinished,
   type JobRecord,
   type NodeAttempt,
   type OpenPart,
@@ -21,8 +22,16 @@ interface VirtualNode {
   readonly slots: number;
   readonly lister: AttemptLister;
   readonly running: Map<Assignment, { readonly at: number; readonly itemMs: number }>;
+  /** The node lacks the files of the submitter. */
+  readonly needsCopy: boolean;
   isAlive: boolean;
 }
+
+const copyNeeded = {
+  outcome: 'abandoned',
+  unstarted: true,
+  incompatible: { code: 'COPY_NEEDED', message: 'no proof' },
+} as const;
 
 /** Runs a scheduler with many nodes in virtual time. The nodes follow time slices, and the store accepts every plan. @internal */
 export class VirtualCluster {
@@ -58,10 +67,10 @@ export class VirtualCluster {
   }
 
   /** The nodes start within the next second. */
-  addNodes(count: number, slots: number): void {
+  addNodes(count: number, slots: number, { needsCopy = false } = {}): void {
     for (let i = 0; i < count; i += 1) {
       const name = parseNodeId(`node-${this.nodes.length}`);
-      const node = { name, slots, lister: new AttemptLister(), running: new Map(), isAlive: true };
+      const node = { name, slots, needsCopy, lister: new AttemptLister(), running: new Map(), isAlive: true };
       this.nodes.push(node);
       this.#byName.set(name, node);
       this.#wait((1_000 * i) / count, () => this.#repeat(1_000, () => this.#sendHeartbeat(node)));
@@ -116,6 +125,10 @@ export class VirtualCluster {
 
   #start(node: VirtualNode, assignments: readonly Assignment[]): void {
     for (const assignment of assignments) {
+      if (node.needsCopy && assignment.copy === undefined) {
+        this.#wait(0, () => this.#report(node, assignment, copyNeeded));
+        continue;
+      }
       const { from, to, timeSlice } = assignment;
       const itemMs = this.itemMs * (0.8 + 0.4 * ((this.#timersSet * 0.618_034) % 1));
       const items = Math.min(to - from, Math.ceil((timeSlice?.runMs ?? Number.POSITIVE_INFINITY) / itemMs));
@@ -126,15 +139,23 @@ export class VirtualCluster {
 
   #finish(node: VirtualNode, assignment: Assignment, items: number, busyMs: number): void {
     if (!node.isAlive || !node.running.delete(assignment)) return;
-    const { job, generation, part, attempt, from, to, timeSlice: { partMs = 0, partsMax = 64 } = {} } = assignment;
+    const { from, to, timeSlice: { partMs = 0, partsMax = 64 } = {} } = assignment;
     const size = Math.ceil(Math.max((partMs * items) / busyMs, (to - from - items) / Math.min(64, partsMax), 1));
     const children: OpenPart[] = [];
     for (let at = from + items; at < to; at += size) children.push(openPart('map', at, Math.min(to, at + size)));
     this.totals.items += items;
     this.totals.busyMs += busyMs;
     this.totals.parts += 1;
-    const report = { kind: 'map' as const, outcome: 'committed' as const, items, busyMs, children, failed: [] };
-    const finished = { attempt: { job, generation, part, attempt }, node: node.name, ...report };
+    this.#report(node, assignment, { items, busyMs, children, isOnCopy: node.needsCopy });
+  }
+
+  #report(
+    { name }: VirtualNode,
+    { job, generation, part, attempt, kind }: Assignment,
+    more: Partial<AttemptFinished>,
+  ): void {
+    const empty = { kind, outcome: 'committed' as const, items: 0, busyMs: 0, children: [], failed: [] };
+    const finished = { attempt: { job, generation, part, attempt }, node: name, ...empty, ...more };
     this.handle({ kind: 'attemptFinished', finished });
   }
 

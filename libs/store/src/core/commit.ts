@@ -102,7 +102,7 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const committed = settle(job, part, endAttempts(part, number, endedAt, now), request, now);
   if (request.kept === undefined) return committed;
   const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: endedAt } as const;
-  const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
+  const kept = withAttempts({ ...createRest(part, request.kept), ...(part.copy && { copy: part.copy }) }, [successor]);
   return { ...committed, children: [kept, ...committed.children] };
 }
 
@@ -284,8 +284,14 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
         ...(retry === 'memory' && { needsMemory: true }),
       };
     }),
-    ...request.unfinished.map(({ from, to }) => createPart(part.kind, from, to, part.tries)),
+    ...request.unfinished.map((range) => createRest(part, range)),
   ];
+}
+
+/** Creates a part for unfinished items. They keep their pin. Only the part with the suspected item keeps the suspicion. */
+function createRest({ kind, tries, pin }: StoredPart, { from, to }: Range): StoredPart {
+  const item = pin?.suspicion?.item ?? -1;
+  return { ...createPart(kind, from, to, tries), ...(pin && { pin: item >= from && item < to ? pin : {} }) };
 }
 
 function toErrorLine({ item, code, message, output }: ItemFailure): ErrorLine {

@@ -58,11 +58,13 @@ export interface StoredPart {
   readonly to: number;
   readonly tries: number;
   readonly avoid?: NodeId | undefined;
-  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next three. */
+  /** End of the pause before a retry (clock of the store, ms). Only open parts keep this field and the next five. */
   readonly notBefore?: number | undefined;
   readonly needsMemory?: boolean | undefined;
   readonly returns?: number | undefined;
   readonly hadSecond?: boolean | undefined;
+  readonly pin?: OpenPart['pin'];
+  readonly copy?: OpenPart['copy'];
   readonly state: PartState | 'replaced';
   readonly attempts: readonly StoredAttempt[];
   readonly busyMs?: number | undefined;
@@ -160,7 +162,8 @@ export function calculateHookCooldown({ kind, attempts }: StoredPart, now: numbe
 /** Converts an open part to the form that the leader loads. `now` is the time of the store. A part that cannot have a pause needs none. */
 export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): OpenPart {
   const live = part.attempts.filter(({ state }) => state === 'live').map(({ attempt, node }) => ({ attempt, node }));
-  const { kind, from, to, tries, avoid, notBefore = 0, needsMemory, returns = 0, hadSecond } = part;
+  const { kind, from, to, tries, avoid, notBefore = 0, needsMemory, returns = 0, hadSecond, pin, copy } = part;
+  const last = part.attempts.at(-1);
   const state = live.length > 0 ? ('assigned' as const) : ('pending' as const);
   const cooldownMs = Math.max(calculateHookCooldown(part, now), Math.ceil(notBefore - now));
   const rest = {
@@ -168,6 +171,9 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     ...(needsMemory === true && { needsMemory }),
     ...(returns > 0 && { returns }),
     ...(hadSecond === true && { hadSecond }),
+    ...(pin && { pin }),
+    ...(copy && { copy }),
+    ...(last?.end === 'nodeLost' && mayOverlap(kind) && { lostOn: last.node }),
   };
   return { part: part.part, kind, from, to, tries, avoid, state, lastAttempt: getLastAttempt(part), live, ...rest };
 }

@@ -114,7 +114,10 @@ function startAttempt(
   if (known) return known.state === 'live' && known.node === act.node ? 'same' : 'stale';
   if (act.attempt <= getLastAttempt(part) || !mayStart(part, now)) return 'stale';
   const attempt = { attempt: act.attempt, node: act.node, term, state: 'live' as const, startedAt: now };
-  return withAttempts(act.isSecond === true ? { ...part, hadSecond: true } : part, [...part.attempts, attempt]);
+  return withAttempts({ ...part, copy: act.copy, ...(act.isSecond === true && { hadSecond: true }) }, [
+    ...part.attempts,
+    attempt,
+  ]);
 }
 
 function endAttempt(
@@ -123,15 +126,16 @@ function endAttempt(
   now: number,
 ): StoredPart | 'stale' | 'same' {
   const known = part?.attempts.find(({ attempt }) => attempt === act.attempt);
-  if (known?.state === 'ended') return 'same';
+  // A leader adopts the attempt of a lost node that returns. So an attempt can end twice, and bring its pin only then.
+  if (known?.state === 'ended') return part && isPartOpen(part) && act.pin ? { ...part, pin: act.pin } : 'same';
   if (!part || !isPartOpen(part) || !known) return 'stale';
-  const { reason, slot, end } = act;
+  const { reason, slot, end, pin = part.pin } = act;
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
   const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
   // A second attempt that gave its slot to other work can be repeated.
   const hadSecond = part.hadSecond === true && reason !== spareReasons.displaced;
   return withAttempts(
-    { ...part, returns, hadSecond },
+    { ...part, returns, hadSecond, pin },
     part.attempts.map((a) => (a === known ? ended : a)),
   );
 }

@@ -170,6 +170,14 @@ export interface Migration {
 export const migrations: readonly Migration[] = [
   // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
   { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
+  {
+    name: 'NodeFits_1798588800000',
+    statements: [
+      `drop index events_notes`,
+      `alter table job_nodes add column fit text`,
+      `alter table open_parts add column pin text not null default '', add column last_copy text not null default ''`,
+    ],
+  },
 ];
 
 /** The table in which TypeORM records the migrations that have run. */

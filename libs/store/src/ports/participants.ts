@@ -1,11 +1,25 @@
-import { type CommitRequest, type JobEvent, type Participant, participantsMax } from '@das/contracts';
+import {
+  type CommitRequest,
+  type NodeFit,
+  type Participant,
+  type StoredFit,
+  appendHint,
+  limits,
+  participantsMax,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { takeFittingJson } from './reply-pages.js';
 
 /** The sum of one node's commits for a job with a workspace. `fetchedBytes` is undefined if it has only run in place. */
 export interface NodeWork {
   readonly node: NodeId;
   readonly items: number;
   readonly fetchedBytes: number | undefined;
+}
+
+/** The row of a job and a node. `fit` is undefined if no leader has saved a state. */
+export interface JobNode extends NodeWork {
+  readonly fit?: StoredFit | undefined;
 }
 
 /** Adds a commit to the work of its node. Returns undefined for a commit from a sandbox, because nothing shows the work of such jobs. */
@@ -19,17 +33,20 @@ export function addNodeWork(before: NodeWork | undefined, request: CommitRequest
 }
 
 /** Returns how the nodes take part in a job, by name. A node that has left appears even if it has committed nothing. */
-export function listParticipants(work: Iterable<NodeWork>, events: readonly JobEvent[]): Participant[] {
-  const nodes = new Map<NodeId, Participant>();
-  for (const { node, items, fetchedBytes } of work)
-    nodes.set(
-      node,
-      fetchedBytes === undefined ? { node, mode: 'inPlace', items } : { node, mode: 'copy', items, fetchedBytes },
-    );
-  for (const event of events) {
-    if (event.event !== 'note' || event.left === undefined) continue;
-    const { node, reason } = event.left;
-    nodes.set(node, { node, mode: 'copy', items: 0, ...nodes.get(node), leftBecause: reason });
-  }
-  return [...nodes.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).slice(0, participantsMax);
+export function listParticipants(rows: Iterable<JobNode>): Participant[] {
+  const nodes = [...rows].flatMap(({ node, items, fetchedBytes, fit }): Participant[] => {
+    const work = { node, items, ...(fetchedBytes !== undefined && { fetchedBytes }) };
+    if (fit?.kind === 'left') return [{ ...work, mode: 'copy', leftBecause: appendHint(fit.reason) }];
+    if (fetchedBytes !== undefined) return [{ ...work, mode: 'copy' }];
+    return items > 0 || fit === undefined || fit.kind === 'inPlace' ? [{ ...work, mode: 'inPlace' }] : [];
+  });
+  return nodes.sort((a, b) => (a.node < b.node ? -1 : 1)).slice(0, participantsMax);
+}
+
+/** Returns the states for a new leader. A commit shows that a node is in place, even if its leader ended before it could save that. */
+export function listFits(rows: Iterable<JobNode>): { fits?: NodeFit[] } {
+  const fits = [...rows].flatMap(({ node, fetchedBytes, fit }): NodeFit[] =>
+    fit !== undefined || fetchedBytes === undefined ? [{ node, fit: fit ?? { kind: 'inPlace' } }] : [],
+  );
+  return fits.length === 0 ? {} : { fits: takeFittingJson(fits, limits.pageBytesMax / 2) };
 }

@@ -29,6 +29,8 @@ export class NodeIncompatibleError extends DasError {
       | 'NODE_NONE_FITS',
     message: string,
     hint: string,
+    /** For `COPY_FAILED`: the failure itself. The leader receives it instead of `message`. */
+    readonly failed?: { readonly item?: number | undefined; readonly message: string },
   ) {
     super(message, { hint });
   }

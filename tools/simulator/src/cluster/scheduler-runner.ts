@@ -1,4 +1,4 @@
-import { type JobRecord, type OpenPart, Fault } from '@das/contracts';
+import { type JobRecord, type NodeFit, type OpenPart, Fault, getMode } from '@das/contracts';
 import {
   type LoadedJob,
   type SchedulerEffect,
@@ -132,10 +132,15 @@ export class SchedulerRunner {
     });
   }
 
-  #readParts(scheduler: SchedulerState, effect: Of<'readParts'>, before: readonly OpenPart[]): void {
+  #readParts(
+    scheduler: SchedulerState,
+    effect: Of<'readParts'>,
+    before: readonly OpenPart[],
+    earlierFits?: readonly NodeFit[],
+  ): void {
     const { read } = effect;
     const { record, counts } = read.loaded;
-    if (!read.wanted || counts.open === 0) {
+    if (!read.wanted || (counts.open === 0 && getMode(record.spec) === 'sandbox')) {
       const parts = read.wanted ? before : undefined;
       return this.#onPartsRead(scheduler, read, parts);
     }
@@ -144,8 +149,9 @@ export class SchedulerRunner {
     this.cluster.store.ask(this.process, 'loadParts', { job: spec.job, generation, after }, callOptions, (outcome) => {
       if (outcome === undefined || outcome instanceof Fault) return this.#readFailed(scheduler, read, outcome);
       const parts = [...before, ...outcome.reply.parts];
-      if (outcome.reply.more && outcome.reply.parts.length > 0) return this.#readParts(scheduler, effect, parts);
-      this.#onPartsRead(scheduler, read, parts);
+      const fits = earlierFits ?? outcome.reply.fits;
+      if (outcome.reply.more && outcome.reply.parts.length > 0) return this.#readParts(scheduler, effect, parts, fits);
+      this.#onPartsRead(scheduler, read, parts, fits);
     });
   }
 
@@ -157,8 +163,13 @@ export class SchedulerRunner {
     this.step(scheduler, { kind: 'readFailed', read, refusal: fault && toRefusal(fault) });
   }
 
-  #onPartsRead(scheduler: SchedulerState, read: Of<'readParts'>['read'], parts: readonly OpenPart[] | undefined): void {
-    this.step(scheduler, { kind: 'partsRead', read, parts, bytesPerItem: getBytesPerItem(read.loaded.record) });
+  #onPartsRead(
+    scheduler: SchedulerState,
+    read: Of<'readParts'>['read'],
+    parts: readonly OpenPart[] | undefined,
+    fits?: readonly NodeFit[],
+  ): void {
+    this.step(scheduler, { kind: 'partsRead', read, parts, fits, bytesPerItem: getBytesPerItem(read.loaded.record) });
   }
 }
 

@@ -8,7 +8,16 @@ import {
   parseJobCursor,
   parsePartId,
 } from '@das/contracts';
-import { type StoredPart, takeFittingJson, takeFittingParts, toOpenPart, pages, toPartView } from '@das/store';
+import {
+  type StoredPart,
+  takeFittingJson,
+  takeFittingParts,
+  toOpenPart,
+  pages,
+  toPartView,
+  listFits,
+  listParticipants,
+} from '@das/store';
 import type { PartId } from '@das/kernel';
 import { type EntityManager, type EntityTarget, Not } from 'typeorm';
 import { encodePartKind, encodeEndedState } from '../../tables/codes.js';
@@ -33,7 +42,7 @@ import {
   toJobSums,
 } from '../../tables/job-rows.js';
 import { hideIfTooNew } from '../../tables/unreadable-job.js';
-import { readParticipants } from '../../tables/job-node-rows.js';
+import { readJobNodes } from '../../tables/job-node-rows.js';
 import type { StoreOperation, StoreRequest } from '../operation.js';
 import { openPart, toEndedPart } from '../../tables/part-rows.js';
 
@@ -62,7 +71,7 @@ export const getJob: StoreOperation<'getJob'> = async (db, { job, withNodes }) =
   if (row === undefined) return {};
   const view = { job: toJobRecord(row), counts: toJobCounts(row) };
   if (withNodes !== true || getMode(view.job.spec) === 'sandbox') return view;
-  return { ...view, nodes: await readParticipants(db.query, row) };
+  return { ...view, nodes: listParticipants(await readJobNodes(db.query, row.id)) };
 };
 
 /** Lists jobs, newest first. */
@@ -104,12 +113,15 @@ function toSortKey(after: PartId | undefined): number[] {
 export const loadParts: StoreOperation<'loadParts'> = async (db, request) => {
   const { job: id, generation, range } = request;
   if (range !== undefined) return loadRange(db, request, range);
-  const rows = await db.query<OpenPartEntity & { readonly now: number }>(
-    sql`select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = ${id}) and generation = ${generation}
+  const [rows, nodes] = await Promise.all([
+    db.query<OpenPartEntity & { readonly now: number }>(
+      sql`select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = ${id}) and generation = ${generation}
      and ${selectOpenPage(request)}`,
-  );
+    ),
+    request.after === undefined ? readJobNodes(db.query, id) : [],
+  ]);
   if (rows.length === 0) await findJob(db.query, id);
-  return toOpenPage(rows, rows[0]?.now ?? 0);
+  return { ...toOpenPage(rows, rows[0]?.now ?? 0), ...listFits(nodes) };
 };
 
 function selectOpenPage({ after }: StoreRequest<'loadParts'>): Sql {

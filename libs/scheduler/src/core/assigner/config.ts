@@ -36,3 +36,6 @@ export const defaultAssignerConfig: AssignerConfig = {
   batchMax: 2_000,
   partsPerSecond: 200,
 };
+
+/** Maximum time for which a job waits for a suitable node (ms). It is long enough to restart all nodes, one after the other. */
+export const awayMs = 5 * 60_000;

@@ -17,10 +17,8 @@ import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { awaitSuccess } from './failed-items.js';
-import { markCompatible, markIncompatible } from './conditions/compatibility.js';
-import { recordCopyCommit, recordCopyReturn } from './conditions/copies.js';
+import { applyFit, hasOtherNode, ignoresCopyUse, judgeSuspicion, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './second-attempts/second-attempts.js';
-import { recordReturn } from './conditions/returns.js';
 import {
   type JobLoaded,
   type RangeReply,
@@ -184,7 +182,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (finished.outcome === 'jobEnded' || (owner === undefined && finished.ended === true))
     return startReload(state, finished.attempt.job, 'unprovenReport');
   if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
-  markCompatible(job, finished.node, finished.attempt, now);
+  recordRun(state, job, finished, now);
   job.storeErrors = undefined;
   state.changed.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
@@ -192,8 +190,8 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   stopLosers(state, part, finished.attempt.attempt);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
+  judgeSuspicion(state, job, finished, now);
   removePart(state, job, part);
-  recordCopyCommit(state, job, part, finished, now);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
   updateCounts(job, finished, live?.isFetching !== true);
 }
@@ -214,10 +212,9 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
     startRepair(state, job, part.part, 'staleAttempt');
   } else if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   else if (incompatible !== undefined) {
-    const kind = recordCopyReturn(state, job, live, incompatible, now);
-    if (kind === 'faulty') return returnPart(state, job, live, reason, now, unstarted);
-    if (kind === 'other') markIncompatible(state, job, live, incompatible, now);
-    endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+    if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
+    const pin = recordRefusal(state, job, live.node, incompatible, now);
+    endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
   } else if (live.isSecond) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);
 }
@@ -247,10 +244,13 @@ function returnPart(
   if (part !== undefined) {
     part.avoid = live.node;
     part.returned += 1;
-    recordReturn(state, job, live, reason, now);
+    const cause = { code: 'PART_RETURNED', message: reason, node: live.node };
+    // The only node for a job gets no pause, so that the limit of returns soon ends the job.
+    if (hasOtherNode(state, job, live.node))
+      applyFit(state, job, live.node, { kind: 'returned', attempt: toAttemptKey(live.ref), reason: cause }, now);
     if (part.returned >= state.config.returnsMax) {
       const message = `${part.part} was returned ${part.returned} times. Last reason: ${reason}`;
-      const failure = { code: 'PART_RETURNED', message, part: part.part, node: live.node };
+      const failure = { ...cause, message, part: part.part };
       if (part.kind === 'hook') job.hookFailure ??= failure;
       else job.fatal ??= failure;
     }

@@ -10,11 +10,11 @@ import {
   toAttemptKey,
   trackNode,
 } from './state.js';
-import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
+import { adoptAttempt, endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
-import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
+import { recordArrival, recordRun, reviewRestrictedJobs, showsRun } from './fit/reports.js';
 
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
 const unknownHeartbeatsMax = 3;
@@ -29,6 +29,8 @@ const heardMs = 1_500;
  *   commit may still count is not stopped.
  */
 export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
+  // A lost node can return with running attempts. Until it lists all of them, it must not get their parts a second time.
+  if (heartbeat.ended !== undefined && state.lost.has(heartbeat.node) && !state.nodes.has(heartbeat.node)) return;
   state.lost.delete(heartbeat.node);
   if (heartbeat.requestsNodes === true) state.nodesRequestedAt = now;
   if (heartbeat.requestDelay !== undefined) state.requestDelay = { node: heartbeat.node, text: heartbeat.requestDelay };
@@ -36,7 +38,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   // Such a node only parses scripts.
   if (heartbeat.slots === 0) return deleteOldest(state.slotless.set(heartbeat.node, now), limits.nodesMax);
   const node = trackNode(state, heartbeat.node, now);
-  if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
+  if (node.epoch !== heartbeat.epoch) recordArrival(state, heartbeat.node, heartbeat.epoch, now);
   const isListKnown = updateReported(node, heartbeat);
   const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
   setCapacity(state, node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
@@ -70,6 +72,7 @@ function updateReported(node: TrackedNode, { epoch, sequence, attempts, ended }:
 function compareAttempts(state: AssignerState, node: TrackedNode, isComplete: boolean, now: number): void {
   const hasRestarted = node.comparedEpoch !== '' && node.comparedEpoch !== node.epoch;
   node.comparedEpoch = node.epoch;
+  if (isComplete) adoptAttempts(state, node, now);
   for (const [key, live] of node.live) {
     if (live.isCompared && !isComplete) continue;
     const found = node.reported.get(key);
@@ -83,6 +86,14 @@ function compareAttempts(state: AssignerState, node: TrackedNode, isComplete: bo
   }
   findUnknownAttempts(state, node, now);
   confirmStops(state, node);
+}
+
+function adoptAttempts(state: AssignerState, { reported }: TrackedNode, now: number): void {
+  for (const attempt of reported.values()) {
+    const job = state.jobs.get(attempt.job);
+    const part = job?.parts.get(attempt.part);
+    if (job !== undefined && part !== undefined) adoptAttempt(state, job, part, now);
+  }
 }
 
 function compareAttempt(
@@ -119,7 +130,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (job === undefined) return;
   if (live.jobSlot === undefined && needsJobSlots(job)) state.changed.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
-  if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
+  if (showsRun(job, live, reported)) recordRun(state, job, { node: live.node, attempt: live.ref }, now);
   if (live.isFetching) return;
   recordItemTime(job, live, reported.itemMs ?? 0);
   // The rate keeps more slots busy if the items are slow.

@@ -4,7 +4,9 @@ import {
   type JobSpec,
   type NewPart,
   type OpenPart,
+  type Pin,
   limits,
+  mayOverlap,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import {
@@ -21,10 +23,10 @@ import type { EndCause } from './checks/incidents.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
-import { lacksWorkspace } from './conditions/compatibility.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { noteFailures } from './failed-items.js';
+import { mayHaveRunInPlace } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
@@ -51,15 +53,40 @@ export function addPart(
     lastAttempt: open.lastAttempt ?? 0,
     cooldownUntil: now + (open.cooldownMs ?? 0),
     live: new Map(),
+    lostOn: open.lostOn,
+    copy: open.copy,
+    pin: open.pin,
   };
   job.parts.set(part.part, part);
+  countSuspicion(job, part, 1);
   if (isRetry(part)) job.retrying += 1;
   state.changed.add(job.record.spec.job);
   if (part.kind !== 'map') job.ensured.add(part.kind);
   for (const { attempt, node } of open.live ?? []) addAttempt(state, job, part, attempt, node, now);
   if (part.live.size === 0) job.pending.push(part, now);
   endAttemptsOnLostNodes(state, part, now);
+  adoptAttempt(state, job, part, now);
   return part;
+}
+
+function countSuspicion({ suspicions }: TrackedJob, { pin }: TrackedPart, change: 1 | -1): void {
+  const node = pin?.suspicion?.node;
+  if (node !== undefined) suspicions.set(node, (suspicions.get(node) ?? 0) + change);
+}
+
+/**
+ * Continues the last attempt of a part if its lost node has returned with it, so that its items do not start again. The store needs no
+ * write, because it accepts the commit of such an attempt. An attempt that uses locks has lost them.
+ */
+export function adoptAttempt(state: AssignerState, job: TrackedJob, part: TrackedPart, now: number): void {
+  const { lostOn, lastAttempt: attempt } = part;
+  if (lostOn === undefined) return;
+  const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
+  const reported = state.nodes.get(lostOn)?.reported.get(toAttemptKey(ref));
+  if (reported === undefined || reported.usesLocks === true || state.lost.has(lostOn) || part.live.size > 0) return;
+  job.pending.delete(part);
+  addAttempt(state, job, part, attempt, lostOn, now);
+  state.changed.add(ref.job);
 }
 
 /**
@@ -101,11 +128,12 @@ export function addAttempt(
   const tracked = trackNode(state, node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
   const isSecond = part.live.size > 0;
-  const isFetching = job.copying.isFetching(node);
+  const isFetching = job.fits.isFetching(node);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
-  const live: LiveAttempt = { ref, node, isSecond, isFetching, sentAt: now, ...size, ...unreported };
+  const live: LiveAttempt = { ref, node, isSecond, copy: part.copy, isFetching, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSecond ||= isSecond;
+  part.lostOn = undefined;
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);
   state.rooms.markChanged(tracked);
@@ -169,7 +197,10 @@ export function removePart(state: AssignerState, job: TrackedJob, part: TrackedP
   for (const live of part.live.values()) releaseAttempt(state, job, live);
   state.changed.add(job.record.spec.job);
   part.live.clear();
-  if (job.parts.delete(part.part) && isRetry(part)) job.retrying -= 1;
+  if (job.parts.delete(part.part)) {
+    countSuspicion(job, part, -1);
+    if (isRetry(part)) job.retrying -= 1;
+  }
   job.repairs.delete(part.part);
   job.pending.delete(part);
 }
@@ -190,7 +221,8 @@ export function endAttempt(
     unstarted = false,
     cause = 'other',
     isReturn = false,
-  }: { unstarted?: boolean | undefined; cause?: EndCause; isReturn?: boolean } = {},
+    pin,
+  }: { unstarted?: boolean | undefined; cause?: EndCause; isReturn?: boolean; pin?: Pin | undefined } = {},
 ): void {
   state.incidents.push({ kind: 'attemptEnded', cause });
   const job = state.jobs.get(live.ref.job);
@@ -201,19 +233,23 @@ export function endAttempt(
     ...(slot !== undefined && { slot }),
     ...(cause === 'nodeLost' && { end: 'nodeLost' as const }),
   };
-  state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more });
-  const part = state.jobs.get(live.ref.job)?.parts.get(live.ref.part);
+  const part = job?.parts.get(ref.part);
+  const pinned =
+    job && part && pinPart(job, part, pin ?? (!unstarted && mayHaveRunInPlace(job, live) ? {} : undefined));
+  state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
   if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;
-  if (job !== undefined && !unstarted && mayHaveRunInPlace(job, live)) job.copying.pin(ref.part);
+  if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);
 }
 
-/** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
-const mayHaveRunInPlace = ({ record, copying, incompatible }: TrackedJob, { node, copy }: LiveAttempt): boolean =>
-  record.spec.workspace?.mayCopy === true &&
-  copy === undefined &&
-  !copying.nodes.has(node) &&
-  !lacksWorkspace(incompatible.get(node)?.reason);
+/** Returns the change that the store must save. A plain pin does not replace a suspicion. */
+function pinPart(job: TrackedJob, part: TrackedPart, pin: Pin | undefined): { pin: Pin } | undefined {
+  if (pin === undefined || (part.pin !== undefined && pin.suspicion === undefined)) return undefined;
+  countSuspicion(job, part, -1);
+  part.pin = pin;
+  countSuspicion(job, part, 1);
+  return { pin };
+}
 
 /**
  * Fails the job of a command whose result is unknown, because the command must not run twice. The attempt stays live in the store until the

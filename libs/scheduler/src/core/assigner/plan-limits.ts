@@ -19,11 +19,21 @@ const charBytesMax = 6;
 /** Removes the oldest ended attempts from the state, as many as fit into one plan, and returns them. */
 export function takeEnded({ ending, config }: AssignerState): EndedAttempt[] {
   let bytes = 0;
-  const end = ending.findIndex(({ reason }, i) => {
-    bytes += endedBytes + charBytesMax * reason.length;
+  const end = ending.findIndex(({ reason, pin }, i) => {
+    bytes += endedBytes + charBytesMax * (reason.length + (pin?.suspicion ? JSON.stringify(pin).length : 0));
     return i >= config.batchMax || bytes > endedBytesMax;
   });
   return ending.splice(0, end < 0 ? ending.length : end);
+}
+
+/** Maximum size of the states of nodes in one plan as JSON (characters). */
+const fitsCharsMax = 64 * 1024;
+
+/** Removes the oldest unsaved states of nodes, as many as fit into one plan, and returns them. */
+export function takeFits({ unsavedFits }: AssignerState): AssignerState['unsavedFits'] {
+  let chars = 0;
+  const end = unsavedFits.findIndex((fit) => (chars += JSON.stringify(fit).length) > fitsCharsMax);
+  return unsavedFits.splice(0, end < 0 ? unsavedFits.length : end);
 }
 
 /** Maximum number of attempts in one stop request. Their IDs need at most half of a message. */

@@ -23,13 +23,13 @@ import {
   type TrackedNode,
   type TrackedPart,
   countFailedItems,
+  toAttemptKey,
 } from './state.js';
 import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
-import { reviewCopies } from './conditions/copies.js';
-import { reviewJobInPlace } from './conditions/in-place.js';
-import { failUnrunnableJob, recordTrial } from './conditions/compatibility.js';
+import { applyFit } from './fit/reports.js';
+import { hasNodeInPlace, reviewFits } from './fit/verdict.js';
 import { calculatePartItems } from './part-size.js';
-import { finishDeferred, takeDrops, takeEnded } from './plan-limits.js';
+import { finishDeferred, takeDrops, takeEnded, takeFits } from './plan-limits.js';
 import {
   forgetReady,
   listJobsToReview,
@@ -51,8 +51,11 @@ import { isPaused } from './conditions/store-errors.js';
 export interface Plan {
   readonly parts: NewPart[];
   readonly cuts: Array<{ readonly job: JobId; readonly generation: number; readonly cut: number }>;
-  readonly attempts: Array<AttemptRef & { readonly node: NodeId; readonly isSecond?: boolean }>;
+  readonly attempts: Array<
+    AttemptRef & { readonly node: NodeId; readonly isSecond?: boolean; readonly copy?: Assignment['copy'] }
+  >;
   readonly ended: EndedAttempt[];
+  readonly fits: AssignerState['unsavedFits'];
   readonly sends: Send[];
   readonly drops: StopRequest[];
   readonly advances: Advance[];
@@ -78,7 +81,7 @@ export interface Advance {
 
 /** Returns whether the plan contains changes that the store must save before anything is sent. */
 export const mustSave = (plan: Plan): boolean =>
-  plan.parts.length + plan.cuts.length + plan.attempts.length + plan.ended.length > 0;
+  plan.parts.length + plan.cuts.length + plan.attempts.length + plan.ended.length + plan.fits.length > 0;
 
 /**
  * Makes a plan and updates the state as if the plan was already saved. If the save fails, the caller discards the state and loads it again.
@@ -90,6 +93,7 @@ export function plan(state: AssignerState, now: number): Plan {
     cuts: [],
     attempts: [],
     ended: takeEnded(state),
+    fits: [],
     sends: [],
     drops: [],
     advances: [],
@@ -106,7 +110,8 @@ export function plan(state: AssignerState, now: number): Plan {
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.notes.splice(0));
-  state.isPlanFull = isFull(state, planned) || state.ending.length > 0;
+  planned.fits.push(...takeFits(state));
+  state.isPlanFull = isFull(state, planned) || state.ending.length + state.unsavedFits.length > 0;
   return planned;
 }
 
@@ -134,7 +139,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
       forgetReady(state, id, now);
       continue;
     }
-    reviewCopies(state, job, now);
+    if (job.fits.limited.size > 0) job.fits.hasNodeInPlace = hasNodeInPlace(state, job, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
   }
@@ -214,7 +219,7 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
 function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
   if (job.reload !== undefined || job.advancing || isPaused(job, now)) return;
   failLateJob(state, job, now);
-  if (!reviewJobInPlace(state, job, now)) failUnrunnableJob(state, job, now);
+  reviewFits(state, job, now);
   const next = decideNextStep(job);
   if (awaitFinishedItems(state, job, next, now)) return;
   if (next.kind === 'save') {
@@ -239,9 +244,9 @@ function startAttempt(
   const { spec } = job.record;
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
+  part.copy = job.fits.getCopyUse(node.node);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
-  live.copy = job.copying.assign(node.node);
-  recordTrial(job, live, now);
+  applyFit(state, job, node.node, { kind: 'assigned', attempt: toAttemptKey(live.ref) }, now);
   return live;
 }
 
@@ -254,7 +259,12 @@ function addToPlan(
   now: number,
 ): void {
   job.attempts.number(live);
-  planned.attempts.push({ ...live.ref, node: live.node, ...(live.isSecond && { isSecond: true }) });
+  planned.attempts.push({
+    ...live.ref,
+    node: live.node,
+    ...(live.isSecond && { isSecond: true }),
+    ...(live.copy && { copy: live.copy }),
+  });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);
 }
@@ -271,7 +281,7 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
     bytesPerItem: job.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
     // The first items of a copy wait for its files, and no recall frees the items behind them.
-    fixed: itemsPerPart ?? (job.copying.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
+    fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
     itemsPerSlot,
   };
   return calculatePartItems(input, getCutConfig(state, job));

@@ -3,17 +3,19 @@ import {
   type EndedAttempt,
   type Failure,
   type JobCounts,
-  type JobEvent,
   type JobRecord,
+  type NodeFit,
+  type OpenPart,
   type PartKind,
+  type Pin,
   type Range,
-  type Waiting,
+  limits,
   toAttemptKey,
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
 import type { Incident, ReadCause } from './checks/incidents.js';
-import { Copying } from './queues/copying.js';
+import { JobFits } from './fit/job-fits.js';
 import { JobAttempts } from './queues/job-attempts.js';
 import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
@@ -59,21 +61,11 @@ export interface TrackedPart {
   readonly live: Map<number, LiveAttempt>;
   /** The attempt that the leader ended last. Its node may have been silent only, and can still commit it. */
   former?: LiveAttempt | undefined;
-}
-
-/** Why a node gets no parts of a job, or only one at a time: the node cannot run the job, or it returned parts without a result. */
-export interface Incompatibility {
-  readonly reason: Failure;
-  /** Time of the latest of these events: the node rejected the job, the node returned a part, or the node received an attempt as a test. */
-  readonly askedAt: number;
-  /** The {@link toAttemptKey} of the latest attempt that tested whether the node still rejects the job. This attempt has possibly ended. */
-  readonly trial: string | undefined;
-  /** Number of parts that the node returned in a row without a result. Undefined if the node reported that it cannot run the job. */
-  readonly returns?: number;
-  /** The node has the label `temporary`, so an allocator or an autoscaler has started it. */
-  readonly isTemporary?: boolean;
-  /** The node has run the job on a copy, and has left it. It does not return after a restart, because the cause is not on the node. */
-  readonly hasLeft?: boolean;
+  /** Set while the last attempt has ended with the loss of this node, and no other one has started. */
+  lostOn: NodeId | undefined;
+  /** The field `copy` of the last assignment. */
+  copy: OpenPart['copy'];
+  pin: Pin | undefined;
 }
 
 /** A request to read the range of a part. The event with the reply must contain the same object. */
@@ -100,9 +92,10 @@ export class TrackedJob {
   /** The text of the newest items, starting with the item `from`, if announcements contained it. */
   lines: { readonly from: number; readonly texts: readonly string[] } = { from: 0, texts: [] };
   readonly parts = new Map<PartId, TrackedPart>();
-  /** Open parts without a live attempt. */
+  /** Open parts without a live attempt. Steps, retried items and pinned parts run on a copy only if no node is in place. */
   readonly pending: PendingParts<TrackedPart> = new PendingParts(
-    (part) => this.record.spec.workspace?.mayCopy === true && this.copying.isPortable(part),
+    ({ kind, tries, pin }) =>
+      this.record.spec.workspace?.mayCopy === true && kind === 'map' && tries === 0 && pin === undefined,
   );
   /** Number of open parts with an item that is retried. */
   retrying = 0;
@@ -125,24 +118,10 @@ export class TrackedJob {
   fatal: Failure | undefined;
   /** Time at which the job fails if it has not ended. Infinity if it has no deadline. */
   deadline = Number.POSITIVE_INFINITY;
-  /** Nodes that cannot run the job. */
-  readonly incompatible = new Map<NodeId, Incompatibility>();
-  /**
-   * Last time at which an attempt of the job is known to have run. If the last attempt ran before this leader loaded the job, this is the
-   * time of the load. Undefined if no attempt ever ran.
-   */
-  compatibleAt: number | undefined;
-  /** For a job in place: the nodes that have run it, and have not refused it since. */
-  ranOn = new Set<NodeId>();
-  copying = new Copying();
-  /** The job has run before this leader loaded it, so `ranOn` is incomplete. */
-  hasRunEarlier = false;
-  /** Set while a job in place waits for a node that is not available. */
-  awaited: Waiting | undefined;
-  /** Time since which no node fits the placement of the job. Undefined while a node fits. */
-  unplacedSince: number | undefined;
-  /** True if the clients that follow the job were notified that the job waits for a suitable node. */
-  reportedIncompatible = false;
+  /** Which nodes may run the job. */
+  fits = new JobFits();
+  /** For each node, the number of open parts whose pin suspects it. */
+  readonly suspicions = new Map<NodeId, number>();
   /** Reason why the hook cannot run. The job then ends without it. */
   hookFailure: Failure | undefined;
   /**
@@ -174,7 +153,10 @@ export class TrackedJob {
 }
 
 /** A message for the clients that follow a job. */
-export type Note = Pick<Extract<JobEvent, { event: 'note' }>, 'job' | 'message' | 'left'>;
+export interface Note {
+  readonly job: JobId;
+  readonly message: string;
+}
 
 /** A request to stop attempts on a node. */
 export interface StopRequest {
@@ -228,6 +210,8 @@ export class AssignerState {
   allLoaded = false;
   /** Ended attempts that the next plan saves. */
   readonly ending: EndedAttempt[] = [];
+  /** States of nodes that the next plan saves. */
+  readonly unsavedFits: Array<NodeFit & { readonly job: JobId }> = [];
   readonly resend: LiveAttempt[] = [];
   /** The remaining work of the last event, in pieces. It must be done before the next event or plan. */
   readonly deferred: Array<() => void> = [];
@@ -293,6 +277,18 @@ export function addJob(state: AssignerState, job: TrackedJob): void {
   state.jobs.set(id, job);
   if (job.record.spec.options.origin?.parent !== undefined) state.nested.add(id);
   state.changed.add(id);
+}
+
+export function notify(state: AssignerState, job: TrackedJob, message: string): void {
+  state.notes.push({ job: job.record.spec.job, message: message.slice(0, limits.messageChars) });
+}
+
+/** Fails the job. If its outcome is already decided, only its hook fails. */
+export function failJob(job: TrackedJob, { message, ...rest }: Failure): void {
+  job[job.record.decision === undefined ? 'fatal' : 'hookFailure'] ??= {
+    ...rest,
+    message: message.slice(0, limits.messageChars),
+  };
 }
 
 /**

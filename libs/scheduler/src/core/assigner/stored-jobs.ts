@@ -1,9 +1,9 @@
-import type { Failure, JobState, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
+import type { Failure, JobState, NodeFit, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { ReadCause } from './checks/incidents.js';
-import { copyCompatibility, recordEarlierRuns } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { startRepair } from './conditions/repairs.js';
+import { restoreFits } from './fit/reports.js';
 import { createPart } from './next-step.js';
 import { addPart, removeJob, removePart } from './parts.js';
 import { forEachInSteps } from './plan-limits.js';
@@ -55,6 +55,7 @@ export interface JobLoaded {
   readonly record: JobRecord;
   readonly counts: JobCounts;
   readonly parts: readonly OpenPart[] | undefined;
+  readonly fits?: readonly NodeFit[] | undefined;
   readonly bytesPerItem: number;
 }
 
@@ -87,7 +88,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   // The reply is older than the items that an open job has received since.
   if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.loads.add(id);
   if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
-  else recordEarlierRuns(job, parts, now);
+  else restoreFits(state, job, event.fits ?? [], now);
   addJob(state, job);
   forEachInSteps(state, parts, (part) => {
     addPart(state, job, part, now);
@@ -116,7 +117,6 @@ export function onRangeRead(state: AssignerState, { read, reply, refusal }: Rang
   }
   const { committed, failed, firstFailure, fatal } = reply.counts;
   removePart(state, job, part);
-  job.copying.replacePart(part.part, reply.parts);
   for (const open of reply.parts)
     addPart(state, job, open, now).former ??= open.part === part.part ? part.former : undefined;
   job.counts = { ...job.counts, committed: job.counts.committed + committed, failed: job.counts.failed + failed };
@@ -183,8 +183,8 @@ function readNewParts(state: AssignerState, job: TrackedJob, cut: number, now: n
 const countsLagMs = 2_000;
 
 /** Returns whether the store has open parts although the leader knows none, for example after a false report. */
-const hasMissedParts = ({ parts, advancing, compatibleAt }: TrackedJob, { open }: JobCounts, now: number): boolean =>
-  open > 0 && parts.size === 0 && !advancing && (compatibleAt === undefined || now - compatibleAt > countsLagMs);
+const hasMissedParts = ({ parts, advancing, fits }: TrackedJob, { open }: JobCounts, now: number): boolean =>
+  open > 0 && parts.size === 0 && !advancing && now - (fits.ranAt ?? -Infinity) > countsLagMs;
 
 /**
  * Copies the measurements of a job to its reloaded version. The parts are not copied, because the reloaded version gets them from the
@@ -197,8 +197,6 @@ function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob,
   after.stopping = before.stopping;
   after.itemTimes = before.itemTimes;
   after.measuredItems = before.measuredItems;
-  copyCompatibility(before, after);
-  after.copying = before.copying;
+  after.fits = before.fits;
   if (sameGeneration) for (const kind of before.ensured) after.ensured.add(kind);
-  else after.copying.forgetParts();
 }

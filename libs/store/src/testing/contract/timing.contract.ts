@@ -1,4 +1,5 @@
 /// <reference types="jest" />
+import type { NodeFit, RequestOf, savePlan } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { type NewScenario, createJobSpec, node1, node2, type Scenario } from './scenario.js';
 
@@ -18,16 +19,54 @@ export function timingRules(given: NewScenario): void {
       await s.commit(job, inPlace!, { more: { timing } });
       await Promise.all([commitCopy(0, 2 ** 33), commitCopy(1, 5)]);
       await commitCopy(2, 0);
-      const note = { event: 'note', job, at: 0, message: 'no' } as const;
-      const left = { node: parseNodeId('node-3'), reason: 'it reads ~/.rc' };
-      const events = [note, { ...note, left }].map((event, at) => ({ key: `${at}`, event }));
-      await s.store.appendEvents({ events });
+      const [left, cold] = [parseNodeId('node-3'), parseNodeId('node-4')];
+      const fits: NodeFit[] = [
+        { node: node2, fit: { kind: 'warmCopy', epoch: 'e1' } },
+        { node: left, fit: { kind: 'left', reason: { message: 'it reads \u0000', hint: 'Include it' } } },
+        { node: cold, fit: { kind: 'coldCopy', epoch: 'e1' } },
+      ];
+      const saved = [{ node: left, fit: { kind: 'inPlace' } } as const, ...fits].map((one) => ({ job, ...one }));
+      await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
+      const loaded = await s.other.loadParts({ job, generation: 1 });
+      expect(loaded.fits).toEqual([{ node: node1, fit: { kind: 'inPlace' } }, ...fits]);
       expect((await s.store.getJob({ job, withNodes: true })).nodes).toEqual([
         { node: node1, mode: 'inPlace', items: 2 },
         { node: node2, mode: 'copy', items: 8, fetchedBytes: 2 ** 33 + 5 },
-        { node: left.node, mode: 'copy', items: 0, leftBecause: left.reason },
+        { node: left, mode: 'copy', items: 0, leftBecause: 'it reads \u0000. Include it' },
       ]);
       expect((await s.store.getJob({ job })).nodes).toBeUndefined();
+    });
+
+    it('keeps for a new leader where a part has run and may run, also for the rests of the part', async () => {
+      const [job, part] = await s.start();
+      const save = (acts: Partial<RequestOf<typeof savePlan>>) =>
+        s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], ...acts });
+      const load = async () => (await s.other.loadParts({ job, generation: 1 })).parts;
+      const ref = { job, generation: 1, part, attempt: 1 };
+      const pin = { suspicion: { node: node1, item: 7, message: 'SIGILL' } };
+      await save({ ended: [{ ...ref, reason: 'lost', end: 'nodeLost', pin: {} }] });
+      expect((await load()).map((one) => [one.pin, one.lostOn])).toEqual([[{}, node1]]);
+      await save({ ended: [{ ...ref, reason: 'returned after its adoption', pin }] });
+      await save({ attempts: [{ ...ref, attempt: 2, node: node1, copy: 'final' }] });
+      const more = { kept: { from: 2, to: 3 } };
+      await s.commit(
+        job,
+        part,
+        {
+          done: [[0, 2]],
+          unfinished: [
+            [3, 7],
+            [7, 10],
+          ],
+          more,
+        },
+        2,
+      );
+      expect((await load()).map((one) => [one.pin, one.copy, one.lostOn])).toEqual([
+        [{}, 'final', undefined],
+        [{}, undefined, undefined],
+        [pin, undefined, undefined],
+      ]);
     });
 
     it('is stored with its part', async () => {

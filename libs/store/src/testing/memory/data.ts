@@ -21,7 +21,7 @@ import {
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
 import type { TemporaryKey } from '../../ports/joining/nodes.js';
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
-import type { NodeWork } from '../../ports/participants.js';
+import type { JobNode } from '../../ports/participants.js';
 import { getAge } from '../../core/input.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
@@ -59,7 +59,7 @@ export interface MemoryJob {
   decision: Decision | undefined;
   hookFailure: Failure | undefined;
   sandboxes: readonly WeakSandbox[] | undefined;
-  readonly nodeWork: Map<NodeId, NodeWork>;
+  readonly nodeWork: Map<NodeId, JobNode>;
   command: CommandRun | undefined;
   createdAt: EpochMs;
   /** Times of the last request of the client, and of the last new items. */

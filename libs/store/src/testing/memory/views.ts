@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../../core/pages.js';
-import { listParticipants } from '../../ports/participants.js';
+import { listFits, listParticipants } from '../../ports/participants.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../../ports/reply-pages.js';
 import {
@@ -57,7 +57,8 @@ export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {
     limits.pageBytesMax,
   );
   const counts = range && { counts: countParts([...job.parts.values()].filter(isInside)) };
-  return { parts, more: more || parts.length < page.length, ...counts };
+  const fits = (range ?? request.after) === undefined && listFits(job.nodeWork.values());
+  return { parts, more: more || parts.length < page.length, ...counts, ...fits };
 };
 
 export const listParts: MemoryOperation<'listParts'> = (context, request) => {
@@ -106,8 +107,7 @@ export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   if (job === undefined) return {};
   const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
   if (request.withNodes !== true || getMode(job.spec) === 'sandbox') return view;
-  const events = context.data.events.map(({ event }) => event).filter((event) => event.job === request.job);
-  return { ...view, nodes: listParticipants(job.nodeWork.values(), events) };
+  return { ...view, nodes: listParticipants(job.nodeWork.values()) };
 };
 
 /** Lists jobs, newest first. */

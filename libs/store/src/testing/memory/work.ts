@@ -40,6 +40,10 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
     if (job) job.cut = decision.cut;
     return { id, decision };
   });
+  for (const { job, node, fit } of request.fits ?? []) {
+    const rows = data.jobs.get(job)?.nodeWork;
+    rows?.set(node, { node, items: 0, fetchedBytes: undefined, ...rows.get(node), fit });
+  }
   return { outcome: 'saved', term, ...listOmitted(decided) };
 };
 
@@ -175,7 +179,7 @@ function apply(
   for (const key of [...job.staged.keys()]) if (key.startsWith(`${request.attempt.part} `)) job.staged.delete(key);
   if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
   const work = addNodeWork(job.nodeWork.get(request.node), request);
-  if (work !== undefined) job.nodeWork.set(request.node, work);
+  if (work !== undefined) job.nodeWork.set(request.node, { ...job.nodeWork.get(request.node), ...work });
   if (decision.sealed === undefined) return;
   job.sealed = true;
   moveJob(context, job, 'running');

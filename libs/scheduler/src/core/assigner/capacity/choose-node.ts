@@ -1,8 +1,8 @@
 import { getOpenInput } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { canAssign } from '../conditions/compatibility.js';
-import { listOwnNodes } from '../conditions/in-place.js';
 import { countFreeGpus, findRoom } from '../conditions/room.js';
+import { canAssign, listOwnNodes } from '../fit/admission.js';
+import { isHeld } from '../fit/transitions.js';
 import { countFree, hasRoom } from '../queues/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
 import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
@@ -62,7 +62,7 @@ export class NodeChooser {
     const isGood = (node: TrackedNode): boolean =>
       isUsable(node) &&
       findRoom(node, job, part) === 'fits' &&
-      !job.incompatible.has(node.node) &&
+      !isHeld(job.fits.get(node.node)) &&
       part?.avoid !== node.node;
     const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
     if (last !== undefined && hasRoom(last) && isGood(last)) return [last];
@@ -76,10 +76,10 @@ export class NodeChooser {
 }
 
 /**
- * Returns the nodes of the submitter if another node has needed a copy. In a cluster with many such nodes, a returned part would otherwise
+ * Returns the nodes of the submitter if another node has refused or needed a copy. In a cluster with many such nodes, a returned part would otherwise
  * try one after the other.
  */
-const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.copying.nodes.size > 0 ? listOwnNodes(job) : []);
+const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.fits.limited.size > 0 ? listOwnNodes(job) : []);
 
 const findLeast = (nodes: readonly TrackedNode[], count: (node: TrackedNode) => number): TrackedNode | undefined =>
   nodes.toSorted((one, other) => count(one) - count(other) || one.order - other.order)[0];
@@ -104,7 +104,7 @@ function findBestNode(
     let score = countFree(node) / node.slots;
     if (listPreferred(job).includes(node.node)) score += 1;
     // A node that rejected the job or needs a copy receives a part only if no other node has a free slot.
-    if (job.incompatible.has(node.node) || job.copying.isOnTrial(node.node)) score -= 1;
+    if (isHeld(job.fits.get(node.node)) || job.fits.getCopyUse(node.node) === 'trial') score -= 1;
     else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;

@@ -1,4 +1,4 @@
-import { canAssign } from '../conditions/compatibility.js';
+import { canAssign } from '../fit/admission.js';
 import { hasWork } from '../conditions/ready-jobs.js';
 import { hasAllWorkers } from '../conditions/room.js';
 import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';

@@ -1,6 +1,6 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { awayMs } from './compatibility.js';
+import { awayMs } from '../config.js';
 import { listWaiting } from './waiting.js';
 import { Scenario, createJobRecord, createHeartbeat } from '../../../testing/assigner.scenario.js';
 

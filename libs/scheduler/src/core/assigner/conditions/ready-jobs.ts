@@ -1,6 +1,7 @@
 import type { JobId, NodeId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
-import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
+import { canAssign, toPlacementKey } from '../fit/admission.js';
+import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
 import { isPaused } from './store-errors.js';
@@ -25,8 +26,8 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   job.pending.endCooldowns(now);
   updateCrowding(state, job);
   const isWaiting = hasWork(job, now);
-  job.copying.waitingSince = isWaiting ? (job.copying.waitingSince ?? now) : undefined;
-  job.copying.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
+  job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
+  job.fits.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
   state.changed.delete(spec.job);
   const reviewAt = findNextReview(state, job, now);
   if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);
@@ -57,7 +58,7 @@ function findNextReview(state: AssignerState, job: TrackedJob, now: number): num
     (least, at) => (at !== undefined && at > now && at < least ? at : least),
     Number.POSITIVE_INFINITY,
   );
-  return Math.min(next, findNextRestriction(state, job, now));
+  return Math.min(next, findNextFitReview(state, job, now));
 }
 
 /**
@@ -78,9 +79,9 @@ const findNextPortable = (job: TrackedJob): TrackedPart | undefined =>
 
 /** Returns the pending part that the node gets next. Returns undefined if it gets a new part. */
 export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | undefined {
-  if (!job.copying.isOnTrial(node)) return findNextPending(job);
+  if (job.fits.getCopyUse(node) !== 'trial') return findNextPending(job);
   // A new part for such a node is small, so few items wait while the node fetches.
-  return job.copying.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
+  return job.fits.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
 }
 
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */

@@ -106,10 +106,8 @@ describe('the repair of a range', () => {
   });
 
   it('keeps the children of a part in place', () => {
-    const { copying } = cluster.state.jobs.get(job)!;
-    copying.pin(first.part);
-    answer(refuse(), [openPart('map', 6, 10)]);
-    expect([...copying.pinned.keys()]).toEqual(['map:6-10']);
+    answer(refuse(), [openPart('map', 6, 10, { pin: {} })]);
+    expect(cluster.state.jobs.get(job)!.parts.get(openPart('map', 6, 10).part)?.pin).toEqual({});
   });
 });
 

@@ -2,7 +2,7 @@ import type { StoredOptions } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { awayMs } from './compatibility.js';
+import { awayMs } from '../config.js';
 import { listWaiting } from './waiting.js';
 
 const gib = 2 ** 30;

@@ -1,5 +1,6 @@
 import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
-import { isFinal, isSelective, isSuitable } from './compatibility.js';
+import { isSelective, isSuitable } from '../fit/admission.js';
+import { isExcluded } from '../fit/transitions.js';
 import { findWorkersMax, mayShareSlots } from '../slots.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 
@@ -58,6 +59,6 @@ function countRoom(state: AssignerState, job: TrackedJob): number {
     return node.slots && Math.floor(Math.min(workers, forSlots, forGpus));
   };
   let room = isSelective(job) || isPerNode ? countOnce(state, options, countOn) : countSlots(state);
-  for (const [name, refusal] of job.incompatible) if (isFinal(refusal)) room -= countOn(state.nodes.get(name));
+  for (const [name, fit] of job.fits.limited) if (isExcluded(fit)) room -= countOn(state.nodes.get(name));
   return room;
 }

@@ -1,17 +1,9 @@
 import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import {
-  awaitsNewNodes,
-  explainNewNodes,
-  canAssign,
-  canRun,
-  explainNoneSuitable,
-  findUnplacedEnd,
-  isStorageAway,
-  isSuitable,
-  lacksWorkspace,
-} from './compatibility.js';
-import { explainMissingFiles } from './copies.js';
+import { canAssign, canRun, isSuitable, listWithheld } from '../fit/admission.js';
+import { describeAwaited, describeMissingFiles, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
+import { isHeld } from '../fit/transitions.js';
+import { awaitsNewNodes } from '../fit/verdict.js';
 import { type Room, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
@@ -62,23 +54,23 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
-  const missing = explainMissingFiles(state, job);
-  if (missing !== undefined) return missing;
+  if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (liveAttempts >= getAttemptsMax(job)) return explainLimit(job);
   if (!hasNode(state, job, now))
-    return explainDrained(state, job) ?? job.awaited ?? explainPlacement(state, job, now, epochMs);
+    return (
+      explainDrained(state, job) ??
+      describeAwaited(state, job.fits.verdict) ??
+      explainPlacement(state, job, now, epochMs)
+    );
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
   const open = state.rooms.listBest((node) => getRoom(node) === 'fits');
   const rooms = open.map(getRoom);
   if (rooms.includes('fits')) return undefined;
   if (isAtRate(job)) return explainLimit(job);
-  const countSuitable = (node: TrackedNode): number =>
-    isSuitable(job, node) && !lacksWorkspace(job.incompatible.get(node.node)?.reason) ? node.slots : 0;
   if (rooms.includes('blocked') && open.some((node) => hasAllWorkers(job, node))) return explainLimit(job, true);
-  if (!rooms.includes('blocked') && !rooms.includes('full'))
-    return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
+  if (!rooms.includes('blocked') && !rooms.includes('full')) return explainSlots(state, job, context);
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
@@ -103,6 +95,12 @@ function isAtRate({ record, liveAttempts, msPerItem = Infinity }: TrackedJob): b
   return rate !== undefined && liveAttempts * calculateStartGapMs(rate) >= rateShare * msPerItem;
 }
 
+/** Returns whether the job has only copies, and all that have not left wait for the file service. */
+function awaitsFiles({ nodes }: AssignerState, { fits }: TrackedJob): boolean {
+  const copies = fits.hasNodeInPlace ? [] : [...fits.limited].flatMap(([node, fit]) => (nodes.has(node) ? [fit] : []));
+  return copies.some(lacksFiles) && copies.every((fit) => 'reason' in fit);
+}
+
 function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
   for (const node of nodes.values()) if (canRun(job, node, now)) return true;
   return false;
@@ -116,15 +114,23 @@ function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | un
   return { code: 'drained', text: `The nodes that fit are drained: ${names}.`.slice(0, 300) };
 }
 
-/**
- * Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities.
- * @param suitable Number of slots on the nodes that fit the job. The share is omitted if other nodes exist, because it refers to all nodes.
- */
-function explainSlots(
-  { record, liveSlots }: TrackedJob,
-  { slots, priorities }: WaitingContext,
-  suitable: number,
-): Waiting {
+/** Explains that all slots that may take a part are busy. The share is omitted if other nodes exist, because it refers to all nodes. */
+function explainSlots(state: AssignerState, job: TrackedJob, { slots, priorities, now }: WaitingContext): Waiting {
+  const { record, liveSlots, fits } = job;
+  const countOn = (node: TrackedNode): number =>
+    isSuitable(job, node) && !node.draining && !node.drained ? node.slots : 0;
+  const withheld = listWithheld(state, job, now).reduce((sum, node) => sum + countOn(node), 0);
+  const suitable = countOnce(state, record.spec, countOn) - withheld;
+  if (
+    withheld > 0 &&
+    fits.hasOnlyPinnedWork &&
+    [...fits.limited.keys()].some((node) => fits.getCopyUse(node) === 'trial')
+  )
+    return {
+      code: 'slots',
+      text: 'Its next items must run in place, and no slot is free there.',
+      used: Math.ceil(liveSlots),
+    };
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const [where, priority] =
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
@@ -164,12 +170,13 @@ function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
 }
 
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {
-  const end = findUnplacedEnd(state, job);
-  const until = end === undefined ? {} : { until: epochMs + end - now };
-  const [refusal] = job.incompatible.values();
-  if (refusal !== undefined && isStorageAway(refusal))
+  const { verdict, limited } = job.fits;
+  const until = verdict?.kind === 'awaitPlacement' ? { until: epochMs + verdict.until! - now } : {};
+  const refusal = [...limited.values()].find((fit) => 'reason' in fit);
+  if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  if (refusal === undefined && awaitsNewNodes(state, job, now)) return explainNewNodes(state);
+  if (refusal === undefined && awaitsNewNodes(state, job, now))
+    return describeAwaited(state, { kind: 'awaitNewNodes' })!;
   const none = explainNoneSuitable(state, job);
   return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }

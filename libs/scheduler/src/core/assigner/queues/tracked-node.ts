@@ -7,8 +7,8 @@ export interface LiveAttempt {
   readonly node: NodeId;
   /** The attempt started while another attempt of its part was live. */
   readonly isSecond: boolean;
-  /** The field `copy` of the assignment. Omitted for an attempt that was loaded from the store. */
-  copy?: Assignment['copy'];
+  /** The field `copy` of the assignment. */
+  readonly copy: Assignment['copy'];
   /** The attempt is one of the first on its copy. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
   /** Time when the assignment was last sent, or when a new leader loaded it. */

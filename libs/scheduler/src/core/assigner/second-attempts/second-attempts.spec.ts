@@ -189,7 +189,7 @@ describe('a part with two attempts', () => {
 
   it('does not blame a node that cancels the second attempt', () => {
     expect(job.finish(second, { outcome: 'abandoned' })).toMatchObject({ ended: [{ attempt: 2 }], attempts: [] });
-    expect(job.state.jobs.get(second.job)?.incompatible.size).toBe(0);
+    expect(job.state.jobs.get(second.job)?.fits.limited.size).toBe(0);
     expect(job.runFor(99_000).attempts).toEqual([]);
   });
 

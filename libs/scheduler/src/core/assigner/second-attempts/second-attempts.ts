@@ -1,12 +1,21 @@
 import { type NodeAttempt, getMode, spareReasons, nameItem } from '@das/contracts';
 import { getBudgetMs } from '../capacity/budget.js';
 import type { NodeChooser } from '../capacity/choose-node.js';
-import { canAssign, notify } from '../conditions/compatibility.js';
 import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
+import { canAssign } from '../fit/admission.js';
+import { isHeld } from '../fit/transitions.js';
 import { addAttempt, endAttempt } from '../parts.js';
 import { countFree } from '../queues/tracked-node.js';
-import type { AssignerState, ItemProgress, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+import {
+  type AssignerState,
+  type ItemProgress,
+  type LiveAttempt,
+  type TrackedJob,
+  type TrackedNode,
+  type TrackedPart,
+  notify,
+} from '../state.js';
 
 /*
  * Starts a slow item once more in a slot that nothing else needs. The first attempt continues, and the store accepts the first commit.
@@ -78,9 +87,9 @@ function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs:
 }
 
 /** Returns whether the user permits second attempts, or the sandbox of the node proves that the job has no effects outside of it. */
-function mayRunTwice({ record, copying }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
+function mayRunTwice({ record, fits }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
   // A copy returns its files before its commit, so the attempt that loses could overwrite the files of the winner.
-  if (copying.nodes.has(node)) return false;
+  if (fits.isCopy(node)) return false;
   const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
   const isSandboxed = isConfined && getMode(record.spec) === 'sandbox';
   return secondAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
@@ -111,7 +120,7 @@ function findSpareNode(
   const isSpare = (node: TrackedNode): boolean =>
     findRoom(node, job, part) === 'fits' &&
     canAssign(job, node, now) &&
-    !job.incompatible.has(node.node) &&
+    !isHeld(job.fits.get(node.node)) &&
     mayRunTwice(job, node) &&
     !nodes.isReserved(node);
   const rank = (node: TrackedNode): number => (node === first ? 0 : countFree(node));

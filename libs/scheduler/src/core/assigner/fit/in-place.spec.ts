@@ -1,10 +1,10 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { countWantedSlots } from '../capacity/wanted-slots.js';
 import type { Plan } from '../plan.js';
-import { awayMs } from './compatibility.js';
-import { listWaiting } from './waiting.js';
+import { awayMs } from '../config.js';
+import { listWaiting } from '../conditions/waiting.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
 const temporary = { labels: { temporary: 'slurm-7' } };
@@ -115,13 +115,15 @@ describe('a job in place', () => {
     expect(findFailure()).toMatchObject(failure);
   });
 
-  const running = openPart('map', 0, 1, { lastAttempt: 1, live: [{ attempt: 1, node: parseNodeId('nfs') }] });
-  it.each([
-    ['results', { committed: 1 }, []],
-    ['an attempt', {}, [running]],
-  ])('waits under a new leader if the store has %s', (_, counts, parts) => {
-    cluster.load({ ...createRecord(), cut: 1 }, counts, parts);
-    lose('nfs');
+  const ranOnNfs = [{ node: parseNodeId('nfs'), fit: { kind: 'inPlace' as const } }];
+
+  it('waits under a new leader for a node whose attempt has only started', () => {
+    report('nfs');
+    cluster.load(createRecord());
+    const attempts = cluster.listAttempts(parseNodeId('nfs')).map((attempt) => ({ ...attempt, runningMs: 1 }));
+    expect(report('nfs', { attempts }).fits).toMatchObject(ranOnNfs);
+    cluster = new Scenario().wait(5_000);
+    cluster.load(createRecord(), {}, [], ranOnNfs);
     refuse('lab');
     expect(waitLong()).toMatchObject({ code: 'workspace' });
   });
@@ -148,7 +150,7 @@ describe('a job in place', () => {
 
   it('stops requesting nodes after three refusals if it has run', () => {
     requestNodes();
-    cluster.load(createRecord(), { committed: 1 });
+    cluster.load(createRecord(), { committed: 1 }, [], ranOnNfs);
     const wishes = ['a', 'b', 'c'].map((name) => (refuse(name, temporary), waitLong(requestNodes)));
     expect(wishes).toMatchObject([{ wantsNodes: true }, { wantsNodes: true }, { wantsNodes: false }]);
   });

@@ -8,13 +8,13 @@ import {
   openPart,
 } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { copyDelayMs } from '../queues/copying.js';
-import { awayMs } from './compatibility.js';
-import { listWaiting } from './waiting.js';
+import { copyDelayMs } from './admission.js';
+import { awayMs } from '../config.js';
+import { listWaiting } from '../conditions/waiting.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
 const needed = { code: 'COPY_NEEDED', message: 'no proof' };
-const failed = { code: 'COPY_FAILED', message: 'item 7 failed there: SIGILL: illegal instruction' };
+const failed = { code: 'COPY_FAILED', item: 6, message: 'SIGILL: illegal instruction' };
 const away = { code: 'FILES_UNAVAILABLE', message: 'no answer' };
 const refused = { code: 'WORKSPACE_UNAVAILABLE', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
 
@@ -112,7 +112,7 @@ describe('a node that needs a copy', () => {
   it('gets a part without `copy` after its restart', () => {
     startTrial();
     lose('lab');
-    expect(listSent(report('lab'))).toEqual(['lab map:1-2 plain']);
+    expect(listSent(report('lab', { epoch: 'e2' }))).toEqual(['lab map:1-2 plain']);
   });
 
   it('begins with one item, which does not change the estimate', () => {
@@ -167,10 +167,10 @@ describe('work that stays in place', () => {
   it('includes the parts of a lost node, also after a reload', () => {
     startTrial(createRecord(4));
     report('nfs');
-    lose('own');
+    expect(lose('own').ended).toMatchObject([{ part: 'map:0-1', pin: {} }]);
     cluster.do({ kind: 'jobsStale', jobs: [createRecord().spec.job] });
     const live = [{ attempt: 1, node: parseNodeId('nfs') }];
-    const parts = [openPart('map', 0, 1, { lastAttempt: 1 }), openPart('map', 3, 4, { lastAttempt: 1, live })];
+    const parts = [openPart('map', 0, 1, { lastAttempt: 1, pin: {} }), openPart('map', 3, 4, { lastAttempt: 1, live })];
     cluster.load({ ...createRecord(4), cut: 4 }, {}, parts);
     cluster.wait(60_000);
     expect(listSent(report('lab'))).toEqual([]);
@@ -179,7 +179,7 @@ describe('work that stays in place', () => {
 
   it('includes the parts that an earlier leader has started', () => {
     for (const name of ['own', 'lab']) report(name);
-    const parts = [0, 1].map((item) => openPart('map', item, item + 1, { lastAttempt: 1 }));
+    const parts = [0, 1].map((item) => openPart('map', item, item + 1, { lastAttempt: 1, pin: {} }));
     cluster.load({ ...createRecord(2), cut: 2 }, {}, parts);
     giveBack('lab', needed);
     expect(listSent(waitForCopies())).toEqual([]);
@@ -212,7 +212,8 @@ describe('a failure on trial', () => {
   it('runs in place without a retry, and the node leaves for good if it succeeds', () => {
     expect(listLive('lab')).toEqual([]);
     expect(listSent(commit('own'))).toEqual(['own map:1-2 plain']);
-    expect(commit('own').notes).toMatchObject([{ message: note, left: { node: 'lab' } }]);
+    expect(commit('own').notes).toMatchObject([{ message: note }]);
+    expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
     cluster.wait(awayMs);
     expect(listSent(report('lab', { epoch: 'e2' }))).toEqual([]);
   });
@@ -226,14 +227,6 @@ describe('a failure on trial', () => {
     expect(listLive('lab')).toHaveLength(1);
     commit('own');
     expect(listNotes()).toEqual([]);
-  });
-
-  it('is decided only when the rest of a divided part has run', () => {
-    commit('own');
-    expect(listSent(commit('own', { children: [openPart('map', 70, 71)] }))).toEqual(['own map:70-71 plain']);
-    expect(listNotes()).toEqual([]);
-    commit('own');
-    expect(listNotes()).toEqual([note]);
   });
 
   it('runs on the copy again if no node is in place', () => {

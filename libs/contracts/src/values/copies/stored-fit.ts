@@ -1,0 +1,46 @@
+import { z } from 'zod';
+import { count, nodeIdSchema } from '../ids.js';
+import { limits } from '../limits.js';
+
+/* What the store keeps about the places where a job in place can run, so that a new leader need not guess (ADR 103). */
+
+export const copyUseSchema = z.enum(['trial', 'final']);
+
+const leavingSchema = z.object({
+  message: z.string().max(limits.messageChars),
+  hint: z.string().max(1_000).optional(),
+});
+
+/** Returns a reason with its remedy. */
+export const appendHint = ({ message, hint }: z.infer<typeof leavingSchema>): string =>
+  hint ? `${message}. ${hint}` : message;
+
+/** The lasting states of one node for one job. Pauses and refusals are not stored, because a new leader can ask the node again. */
+export const storedFitSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.enum(['untried', 'inPlace']) }),
+  z.object({
+    kind: z.enum(['needsCopy', 'coldCopy', 'warmCopy']),
+    epoch: z.string().max(64).describe('the run of the executor that has needed the copy'),
+  }),
+  z.object({ kind: z.literal('left'), reason: leavingSchema }),
+]);
+export type StoredFit = z.infer<typeof storedFitSchema>;
+
+export const nodeFitSchema = z.object({ node: nodeIdSchema, fit: storedFitSchema });
+export type NodeFit = z.infer<typeof nodeFitSchema>;
+
+/** Maximum length of the error that a part keeps from a failure on a copy (characters). */
+export const suspicionCharsMax = 1_000;
+
+/** A part with a pin stays in place while a node is in place. It has started there, or a copy has given it up. */
+export const pinSchema = z.object({
+  suspicion: z
+    .object({
+      node: nodeIdSchema,
+      item: count('the item that has failed; omitted if the whole script has').optional(),
+      message: z.string().max(suspicionCharsMax),
+    })
+    .optional()
+    .describe('a failure on a copy. The run in place shows whether the node or the item is its cause'),
+});
+export type Pin = z.infer<typeof pinSchema>;

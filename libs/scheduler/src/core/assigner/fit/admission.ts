@@ -1,0 +1,72 @@
+import { fitsAnySlot, isLargeEnough, isPermitted, knowsOptions, listNewOptions, namesNodes } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import { type Fit, isExcluded, isHeld } from './transitions.js';
+
+/* Answers whether a node may receive a part of a job now. */
+
+/** Time for which items must have waited for a slot before a node begins to fetch a copy (ms). So a short job sends no files. */
+export const copyDelayMs = 2_000;
+
+/** Returns the nodes on the machine of the submitter. */
+export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
+
+/** Returns whether the placement of the job permits the node, and the node knows its options and is large enough for an attempt. */
+export const isSuitable = ({ record: { spec } }: TrackedJob, node: TrackedNode): boolean =>
+  isPermitted(spec.options.placement, node.labelled) &&
+  isLargeEnough(spec.options, node) &&
+  knowsOptions(node, listNewOptions(spec.options));
+
+/** A drained node runs only a command whose placement names the node. Operators need such commands for maintenance. */
+function isPlacedOn(job: TrackedJob, node: TrackedNode): boolean {
+  const { command, options } = job.record.spec;
+  return (!node.drained || (command?.once === true && namesNodes(options.placement))) && isSuitable(job, node);
+}
+
+export const takesWork = (job: TrackedJob, node: TrackedNode): boolean =>
+  node.slots > 0 && !node.draining && isPlacedOn(job, node);
+
+/** Returns whether the options of the job can exclude nodes. */
+export const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
+  spec.options.placement !== undefined || !fitsAnySlot(spec.options) || listNewOptions(spec.options).length > 0;
+
+export const isRestricted = (job: TrackedJob): boolean => job.fits.limited.size > 0 || isSelective(job);
+
+export const isProbing = (fit: Fit, { live }: TrackedNode): boolean => isHeld(fit) && live.has(fit.probe ?? '');
+
+function acceptsPart({ fits }: TrackedJob, node: TrackedNode, now: number): boolean {
+  const fit = fits.get(node.node);
+  return isHeld(fit) ? now >= fit.until && !isProbing(fit, node) : !isExcluded(fit);
+}
+
+/** Returns whether a copy must leave the waiting parts to the nodes in place. */
+function givesWay({ fits, suspicions }: TrackedJob, { node, slots }: TrackedNode, now: number): boolean {
+  if (fits.getCopyUse(node) !== 'trial') return false;
+  // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
+  if (fits.hasOnlyPinnedWork || (suspicions.get(node) ?? 0) >= slots) return true;
+  return fits.get(node).kind === 'needsCopy' && now < (fits.waitingSince ?? now) + copyDelayMs;
+}
+
+/** Like {@link canAssign}, but also true for a copy that gives way. */
+export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
+  isPlacedOn(job, node) && acceptsPart(job, node, now);
+
+export const canAssign = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
+  canRun(job, node, now) && !givesWay(job, node, now);
+
+/** Returns the available nodes whose state keeps them from receiving a part now. */
+export const listWithheld = ({ nodes }: AssignerState, job: TrackedJob, now: number): TrackedNode[] =>
+  [...job.fits.limited.keys()]
+    .flatMap((name) => nodes.get(name) ?? [])
+    .filter((node) => !acceptsPart(job, node, now) || givesWay(job, node, now));
+
+/** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
+export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
+  const { command, options, job: id } = job.record.spec;
+  // The workers that such a job has on a node decide whether it has room.
+  if (typeof options.concurrency === 'string' || job.crowding > 1) return id;
+  const withheld = listWithheld(state, job, now).map(({ node }) => node);
+  if (withheld.length === 0 && !isSelective(job)) return '';
+  const needs = [options.cpus, options.gpus, options.limits?.memoryBytes, ...listNewOptions(options)];
+  return JSON.stringify([options.placement, command?.once === true, withheld.sort(), ...needs]);
+}

@@ -1,0 +1,59 @@
+import type { Assignment } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import { type Fit, toStoredFit, untried } from './transitions.js';
+
+export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
+
+/** What happens to a job that no available node can run. A wait without `until` has no limit. */
+export type Verdict = { readonly until?: number; readonly since?: number } & (
+  | { readonly kind: 'awaitNewNodes' | 'awaitHeartbeats' | 'failPlacement' }
+  | { readonly kind: 'awaitReturn' | 'awaitPlacement'; readonly nodes: readonly NodeId[] }
+  | { readonly kind: 'awaitRepair'; readonly nodes: readonly NodeId[]; readonly refusals: readonly Refusal[] }
+  | { readonly kind: 'failWorkspace' | 'failRefused'; readonly refusals: readonly Refusal[] }
+);
+
+/** The states of the nodes for one job. They survive a reload of the job. */
+export class JobFits {
+  /** The nodes that are in place. They have their own set, so that a plan never walks them. */
+  readonly inPlace = new Set<NodeId>();
+  /** The nodes that are neither untried nor in place. */
+  readonly limited = new Map<NodeId, Fit>();
+  verdict: Verdict | undefined;
+  /** Last time at which an attempt is known to have run, or at which this leader has loaded a job that has run. */
+  ranAt: number | undefined;
+  /** Number of nodes of an allocator that have refused the job since `ranAt`. */
+  newRefusals = 0;
+  /** True while a node possibly runs the job in place. */
+  hasNodeInPlace = true;
+  /** Time since which a part waits for a slot. */
+  waitingSince: number | undefined;
+  /** True if all parts that wait must run in place. */
+  hasOnlyPinnedWork = false;
+
+  get(node: NodeId): Fit {
+    return this.limited.get(node) ?? (this.inPlace.has(node) ? { kind: 'inPlace' } : untried);
+  }
+
+  set(node: NodeId, fit: Fit): void {
+    if (fit.kind === 'inPlace') this.inPlace.add(node);
+    else this.inPlace.delete(node);
+    if (fit.kind === 'inPlace' || fit.kind === 'untried') this.limited.delete(node);
+    else this.limited.set(node, fit);
+  }
+
+  /** Returns whether the node is known to have no real files. That stays true during a pause, and after it has left. */
+  isCopy(node: NodeId): boolean {
+    const { kind } = toStoredFit(this.get(node));
+    return kind !== 'untried' && kind !== 'inPlace';
+  }
+
+  /** Returns whether the node runs the job on a copy, and has not committed a part yet. */
+  isFetching(node: NodeId): boolean {
+    return this.isCopy(node) && toStoredFit(this.get(node)).kind !== 'warmCopy';
+  }
+
+  /** While a node is in place, a copy is on trial: whatever it cannot finish runs in place. Otherwise, its failures count. */
+  getCopyUse(node: NodeId): Assignment['copy'] {
+    return this.isCopy(node) ? (this.hasNodeInPlace ? 'trial' : 'final') : undefined;
+  }
+}

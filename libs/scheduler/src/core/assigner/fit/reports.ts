@@ -1,0 +1,136 @@
+import {
+  type AttemptFinished,
+  type Failure,
+  type NodeAttempt,
+  type NodeFit,
+  type Pin,
+  getMode,
+  namesNodes,
+  suspicionCharsMax,
+  temporaryLabel,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import { type AssignerState, type LiveAttempt, type TrackedJob, notify, toAttemptKey } from '../state.js';
+import { isRestricted, listOwnNodes, takesWork } from './admission.js';
+import { describeChange, describeDisproof, unnamedCopy } from './sentences.js';
+import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from './transitions.js';
+
+/* Turns the reports of nodes into events for the table of transitions. */
+
+/** The only function that changes the state of a node. It also tells the store and the clients. */
+export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, event: FitEvent, now: number): void {
+  const { fits, record } = job;
+  const before = fits.get(node);
+  const moved = moveFit(before, event, now);
+  const isInPlace = getMode(record.spec) === 'inPlace';
+  const after = moved.kind === 'inPlace' && !isInPlace ? untried : moved;
+  if (after === before) return;
+  const note = describeChange(job, node, before, after);
+  if (note !== undefined) notify(state, job, note);
+  fits.set(node, after);
+  state.changed.add(record.spec.job);
+  job.progressed ||= isHeld(after) && after.cause === 'files';
+  const isNew = temporaryLabel in (state.nodes.get(node)?.labelled.labels ?? {});
+  if (isNew && isExcluded(after) && !isExcluded(before)) fits.newRefusals += 1;
+  const fit = toStoredFit(after);
+  // The job itself names the nodes of the submitter. So a job on one machine needs no further write.
+  const isKnown = fit.kind === toStoredFit(before).kind || (fit.kind === 'inPlace' && listOwnNodes(job).includes(node));
+  if (isInPlace && !isKnown) state.unsavedFits.push({ job: record.spec.job, node, fit });
+}
+
+/** Takes the states that earlier leaders have saved. */
+export function restoreFits(state: AssignerState, job: TrackedJob, stored: readonly NodeFit[], now: number): void {
+  const { state: stage, spec, items, kept = 0, decision } = job.record;
+  const wasSplit = spec.functions.split && items > 0;
+  if (job.counts.committed > kept || wasSplit || stage === 'gathering' || decision?.outcome === 'succeeded')
+    job.fits.ranAt = now;
+  for (const { node, fit } of stored) {
+    job.fits.set(node, fit);
+    const epoch = getEpoch(state, node);
+    if (epoch !== '') applyFit(state, job, node, { kind: 'arrived', epoch }, now);
+  }
+}
+
+const getEpoch = ({ nodes }: AssignerState, node: NodeId): string => nodes.get(node)?.epoch ?? '';
+
+/** Lets the next plan check the jobs that cannot run on every node. They possibly wait for a node, or must fail without it. */
+export function reviewRestrictedJobs(state: AssignerState): void {
+  for (const [id, job] of state.jobs) if (isRestricted(job)) state.changed.add(id);
+}
+
+export function recordArrival(state: AssignerState, node: NodeId, epoch: string, now: number): void {
+  reviewRestrictedJobs(state);
+  for (const job of state.jobs.values()) applyFit(state, job, node, { kind: 'arrived', epoch }, now);
+}
+
+/** A node that cannot start a worker or read its first file returns the attempt within 60 s. It waits as long for the file service. */
+const provenAfterMs = { files: 120_000, storage: 60_000, returns: 60_000, refusal: 0 };
+
+/** Returns whether an attempt in a heartbeat shows that its node runs the job. It must be past the wait for the cause of a pause. */
+export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, attempt: NodeAttempt): boolean {
+  const fit = fits.get(node);
+  // The node has restarted since the assignment. Only the commit tells whether it has used the copy.
+  if (copy !== undefined && !fits.isCopy(node)) return false;
+  return attempt.items > 0 || attempt.runningMs > (isHeld(fit) ? provenAfterMs[fit.cause] : 0);
+}
+
+type Run = Pick<AttemptFinished, 'node' | 'attempt' | 'isOnCopy'>;
+
+/** Records that an attempt runs or was committed. */
+export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
+  job.fits.ranAt = now;
+  job.fits.newRefusals = 0;
+  if (isOnCopy === true && mayUseCopies(job))
+    applyFit(state, job, node, { kind: 'committedCopy', epoch: getEpoch(state, node) }, now);
+  applyFit(state, job, node, { kind: 'ran', attempt: toAttemptKey(attempt) }, now);
+}
+
+/** Judges the commit of an open part that has failed on a copy. That node leaves the job if the item has now succeeded in place. */
+export function judgeSuspicion(state: AssignerState, job: TrackedJob, commit: AttemptFinished, now: number): void {
+  const { pin, tries } = job.parts.get(commit.attempt.part)!;
+  if (pin?.suspicion === undefined || commit.isOnCopy === true || commit.failed.length > 0) return;
+  if (commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined)) return;
+  applyFit(state, job, pin.suspicion.node, { kind: 'disproved', reason: describeDisproof(pin.suspicion) }, now);
+}
+
+/** Returns whether a node other than this one can possibly run the job. */
+export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: NodeId): boolean =>
+  [...nodes.values()].some((other) => {
+    const fit = job.fits.get(other.node);
+    return other.node !== node && takesWork(job, other) && (isHeld(fit) ? fit.cause === 'returns' : !isExcluded(fit));
+  });
+
+/** Returns whether a node has ignored the field `copy`. Its return must count, because it could repeat without end. */
+export const ignoresCopyUse = ({ copy }: LiveAttempt, { code }: Failure): boolean =>
+  code === 'COPY_NEEDED' ? copy !== undefined : code === 'COPY_FAILED' && copy === 'final';
+
+/** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way, and leave one after the other. */
+export function recordRefusal(
+  state: AssignerState,
+  job: TrackedJob,
+  node: NodeId,
+  reason: Failure,
+  now: number,
+): Pin | undefined {
+  const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
+  const { code, item, message } = reason;
+  if (code === 'WORKSPACE_UNAVAILABLE') {
+    apply({ kind: 'lackedWorkspace', reason });
+    return job.fits.isCopy(node) ? {} : undefined;
+  }
+  if (code !== 'COPY_NEEDED' && code !== 'COPY_FAILED' && code !== 'FILES_UNAVAILABLE')
+    return apply({ kind: 'blocked', cause: code === 'OBJECTS_UNAVAILABLE' ? 'storage' : 'refusal', reason });
+  if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
+  apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
+  if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
+  return code === 'COPY_FAILED'
+    ? { suspicion: { node, item, message: message.slice(0, suspicionCharsMax) } }
+    : undefined;
+}
+
+const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>
+  spec.workspace?.mayCopy === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
+
+/** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
+export const mayHaveRunInPlace = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>
+  mayUseCopies(job) && copy === undefined && !job.fits.isCopy(node) && job.fits.get(node).kind !== 'unable';

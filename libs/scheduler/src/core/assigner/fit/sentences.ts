@@ -1,0 +1,122 @@
+import {
+  type Failure,
+  type Pin,
+  type Waiting,
+  appendHint,
+  explainNoneFits,
+  fitsAnySlot,
+  formatList,
+  isPermitted,
+  knowsOptions,
+  listNewOptions,
+  nameItem,
+  shortenList,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import { awayMs } from '../config.js';
+import type { AssignerState, TrackedJob } from '../state.js';
+import { listOwnNodes } from './admission.js';
+import type { Refusal, Verdict } from './job-fits.js';
+import { type Fit, isHeld, returnsMax } from './transitions.js';
+
+/* The texts for states and verdicts. No decision reads them. */
+
+/** Maximum number of nodes that get their own note because they lack the workspace, or because they leave. */
+const notedNodesMax = 10;
+/** Maximum number of lost nodes in a note. */
+const listedNodesMax = 5;
+
+export const unnamedCopy: Failure = {
+  code: 'WORKSPACE_UNAVAILABLE',
+  message: 'it has only a copy of your files, which a command uses only if --node names the node',
+};
+
+export const describeDisproof = ({ item, message }: NonNullable<Pin['suspicion']>): Failure => ({
+  code: 'WORKSPACE_UNAVAILABLE',
+  message: `${item === undefined ? 'the script' : nameItem(item)} failed there and succeeded here: ${message}`,
+});
+
+export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';
+
+export const describeMissingFiles = (job: TrackedJob): string =>
+  `waiting for files from ${listOwnNodes(job)[0] ?? "the submitter's machine"}. On that machine, run: das results ${job.record.spec.job}`;
+
+/** Returns the note for a transition that is about to happen, if users must know it. */
+export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): string | undefined {
+  if (!('reason' in after) || after.reason === unnamedCopy) return undefined;
+  const others = [...job.fits.limited.values()];
+  if (isHeld(after)) {
+    const { cause, returns, reason } = after;
+    if (cause === 'files') return others.some(lacksFiles) ? undefined : describeMissingFiles(job);
+    if (cause !== 'returns') return isHeld(before) ? undefined : `${node} cannot run this job: ${reason.message}`;
+    const isThird = returns === returnsMax && before.kind === 'paused';
+    return isThird ? `${node} returned ${returns} parts of this job in a row: ${reason.message}` : undefined;
+  }
+  const noted = others.filter(({ kind }) => kind === after.kind).length;
+  const [what, why] = after.kind === 'left' ? ['left the job', ', because'] : ['cannot run this job', ':'];
+  if (noted < notedNodesMax) return `${node} ${what}${why} ${appendHint(after.reason)}`;
+  return noted === notedNodesMax ? `further nodes ${what}, and get no note` : undefined;
+}
+
+/** Explains why none of the available nodes is suitable for the job. */
+export function explainNoneSuitable({ nodes }: AssignerState, { record }: TrackedJob): string {
+  const { placement } = record.spec.options;
+  const all = [...nodes.values()].map(({ labelled }) => labelled);
+  const used = listNewOptions(record.spec.options);
+  const placed = [...nodes.values()].filter(({ labelled }) => isPermitted(placement, labelled));
+  if (placed.length > 0 && !placed.some((node) => knowsOptions(node, used)))
+    return `the available nodes need an upgrade for its option ${used.join(', ')}`;
+  if (placed.length > 0 && !fitsAnySlot(record.spec.options))
+    return 'the available nodes are too small for its --cpus, --memory or --gpus';
+  return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
+}
+
+/** Returns the reason of a job that waits for certain nodes. */
+export function describeAwaited({ requestDelay }: AssignerState, verdict: Verdict | undefined): Waiting | undefined {
+  if (verdict?.kind === 'awaitReturn')
+    return { code: 'workspace', text: `It waits for the return of ${formatList(verdict.nodes)}.`.slice(0, 300) };
+  if (verdict?.kind === 'awaitHeartbeats')
+    return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
+  if (verdict?.kind !== 'awaitNewNodes') return undefined;
+  const delay = requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
+  return { code: 'placement', text: `It waits for a new node; ${delay}.` };
+}
+
+const listReasons = (refusals: readonly Refusal[]): string =>
+  refusals.map(({ node, reason }) => `${node}: ${reason.message}`).join('; ');
+
+export function describeWaitNote(state: AssignerState, job: TrackedJob, verdict: Verdict): string | undefined {
+  if (verdict.kind === 'awaitReturn') return `no node can run this job now. ${describeAwaited(state, verdict)!.text}`;
+  if (!('nodes' in verdict)) return undefined;
+  const lost = verdict.nodes.length === 0 ? '' : ` (unavailable: ${verdict.nodes.slice(-listedNodesMax).join(', ')})`;
+  const reasons = 'refusals' in verdict ? listReasons(verdict.refusals) : explainNoneSuitable(state, job);
+  return `no node can run this job now. It waits up to ${awayMs / 60_000} minutes for a suitable node${lost}. ${reasons}`;
+}
+
+/** Returns undefined if the verdict is to wait. */
+export function describeFailure(state: AssignerState, job: TrackedJob, verdict: Verdict): Failure | undefined {
+  if (verdict.kind === 'failPlacement')
+    return {
+      code: 'NODE_NONE_FITS',
+      message: explainNoneSuitable(state, job),
+      hint: 'run das nodes to see the labels and sizes',
+    };
+  if (verdict.kind === 'failRefused')
+    return {
+      ...(verdict.refusals[0]!.reason as Failure),
+      message: `no node can run this job: ${listReasons(verdict.refusals)}`,
+    };
+  if (verdict.kind !== 'failWorkspace') return undefined;
+  const left = verdict.refusals.filter(({ kind }) => kind === 'left');
+  const groups = new Map<string, NodeId[]>();
+  for (const { node, kind, reason } of new Set([...left, ...verdict.refusals])) {
+    const text = `${kind === 'left' ? ' left the job, because' : ':'} ${reason.message}`;
+    groups.set(text, [...(groups.get(text) ?? []), node]);
+  }
+  const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
+  return {
+    code: 'WORKSPACE_UNAVAILABLE',
+    message: `no node can run items in your environment: ${reasons.join('; ')}`,
+    hint: left.find(({ reason }) => reason.hint !== undefined)?.reason.hint ?? "--sandbox uses the nodes' own programs",
+  };
+}

@@ -1,0 +1,127 @@
+import { getMode, isPermitted, namesNodes, toLabelledNode } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import { type AssignerState, type TrackedJob, failJob, notify } from '../state.js';
+import { copyDelayMs, isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
+import type { Refusal, Verdict } from './job-fits.js';
+import { describeFailure, describeWaitNote } from './sentences.js';
+import { isExcluded, isHeld, toStoredFit } from './transitions.js';
+import { awayMs } from '../config.js';
+
+/** Every running node sends two heartbeats within this time (ms). */
+const firstHeartbeatsMs = 2_000;
+/** A job that has run gives up on new nodes after this number of them have refused it in a row. One node may only lack a mount. */
+const newRefusalsMax = 3;
+/** Pause between two checks of a job that waits or has copies (ms). No event reports that an allocator has ended or a node is drained. */
+const reviewMs = 1_000;
+
+/** Lets a job that no available node can run wait or fail. Its clients get one note each time it begins to wait. */
+export function reviewFits(state: AssignerState, job: TrackedJob, now: number): void {
+  const before = job.fits.verdict;
+  const verdict = (job.fits.verdict = decideVerdict(state, job, now));
+  if (verdict === undefined) return;
+  const failure = describeFailure(state, job, verdict);
+  const note = verdict.kind === before?.kind ? undefined : describeWaitNote(state, job, verdict);
+  if (failure !== undefined) failJob(job, failure);
+  else if (note !== undefined) notify(state, job, note);
+}
+
+/** Decides between waiting and failing. Returns undefined while an available node may run the job. */
+function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verdict | undefined {
+  const { fits } = job;
+  const isInPlace = getMode(job.record.spec) === 'inPlace';
+  if (!isInPlace && !isRestricted(job)) return undefined;
+  const refusals: Refusal[] = [];
+  let [isDrained, isProbed] = [false, false];
+  for (const node of state.nodes.values()) {
+    if (!isSuitable(job, node)) continue;
+    const fit = fits.get(node.node);
+    if (isExcluded(fit)) refusals.push({ ...fit, node: node.node });
+    // A drained node gets no part, so it would never refuse.
+    else if (node.drained && !isExpected(job, node.node)) isDrained = true;
+    else return undefined;
+    isProbed ||= isProbing(fit, node);
+  }
+  if (isProbed) return fits.verdict;
+  // Most nodes never get the environment of a submitter. So a job in place waits for certain nodes without a limit, or fails at once.
+  const awaited = isInPlace ? findAwaited(state, job, now) : undefined;
+  if (awaited !== undefined) return awaited;
+  if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals };
+  if (isDrained || (refusals.length === 0 && !isSelective(job))) return undefined;
+  if (now < state.graceUntil) return fits.verdict;
+  return refusals.length === 0 ? judgePlacement(state, job, now) : judgeRefusals(state, job, refusals, now);
+}
+
+/** Returns whether the job has reason to count on the node: it is the submitter's, or has had work. */
+const isExpected = (job: TrackedJob, node: NodeId): boolean =>
+  ['inPlace', 'coldCopy', 'warmCopy'].includes(toStoredFit(job.fits.get(node)).kind)
+    ? !isExcluded(job.fits.get(node))
+    : listOwnNodes(job).includes(node);
+
+function findAwaited(state: AssignerState, job: TrackedJob, now: number): Verdict | undefined {
+  const { fits, record } = job;
+  if (awaitsNewNodes(state, job, now) && fits.newRefusals < (fits.ranAt === undefined ? 1 : newRefusalsMax))
+    return { kind: 'awaitNewNodes' };
+  if (awaitsFirstHeartbeats(state, now)) return { kind: 'awaitHeartbeats' };
+  // The leader knows only the name of a node that is down, so the node may have any label. An ID probably names another node.
+  const { name = [], id = [] } = record.spec.options.placement ?? {};
+  const own = listOwnNodes(job).filter(
+    (node) => id.length === 0 && isPermitted({ name }, toLabelledNode(node, undefined)),
+  );
+  const others = [...fits.inPlace, ...fits.limited.keys()].filter((node) => isExpected(job, node));
+  const nodes = [...new Set([...own, ...others])].filter((node) => isDown(state, node, now));
+  return nodes.length > 0 ? { kind: 'awaitReturn', nodes } : undefined;
+}
+
+/** No available node is suitable. The limit of the wait does not begin while the cluster requests nodes. */
+function judgePlacement(state: AssignerState, job: TrackedJob, now: number): Verdict {
+  const since = job.fits.verdict?.since ?? now;
+  const isNamed = namesNodes(job.record.spec.options.placement);
+  const until = awayMs + (isNamed ? since : Math.max(since, state.nodesRequestedAt));
+  if (awaitsNewNodes(state, job, now)) return { kind: 'awaitNewNodes', since, until };
+  return now < until
+    ? { kind: 'awaitPlacement', nodes: listLost(state, job, now), since, until }
+    : { kind: 'failPlacement', since };
+}
+
+/** All suitable nodes refuse. The job waits if it has run recently, or if a node that can probably run it was lost recently. */
+function judgeRefusals(state: AssignerState, job: TrackedJob, refusals: Refusal[], now: number): Verdict {
+  const nodes = listLost(state, job, now);
+  const until = awayMs + Math.max(job.fits.ranAt ?? -Infinity, ...nodes.map((node) => state.lost.get(node)!.at));
+  return now < until ? { kind: 'awaitRepair', nodes, refusals, until } : { kind: 'failRefused', refusals };
+}
+
+const listLost = ({ lost }: AssignerState, { fits }: TrackedJob, now: number): NodeId[] =>
+  [...lost].flatMap(([node, { at }]) => (now - at < awayMs && !isExcluded(fits.get(node)) ? [node] : []));
+
+/** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
+export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
+  now - state.nodesRequestedAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
+
+const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: number): boolean =>
+  now < graceUntil - config.lostMs + firstHeartbeatsMs;
+
+const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
+  !nodes.has(node) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
+
+/** Returns whether a node possibly runs the job in place. A node that has not answered yet counts, until it returns its first part. */
+export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: number): boolean {
+  const { fits, record } = job;
+  // A command that runs once cannot be repeated in place.
+  if (record.spec.command?.once === true) return false;
+  for (const node of state.nodes.values())
+    if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
+  const isUnheard = (node: NodeId): boolean =>
+    (state.nodes.get(node)?.epoch === '' || isDown(state, node, now)) && !state.lost.has(node);
+  return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
+}
+
+/** Returns the next time at which a pause or a wait of the job can end without an event. */
+export function findNextFitReview(state: AssignerState, job: TrackedJob, now: number): number {
+  const { verdict, limited, waitingSince } = job.fits;
+  const times = [...limited.values()].flatMap((fit) => (isHeld(fit) ? [fit.until] : []));
+  if (verdict !== undefined) times.push(verdict.until ?? now + reviewMs);
+  if (isRestricted(job)) times.push(state.graceUntil);
+  if (limited.size > 0 && waitingSince !== undefined && job.record.spec.workspace?.mayCopy === true)
+    times.push(waitingSince + copyDelayMs, now + reviewMs);
+  return Math.min(...times.filter((at) => at > now));
+}
