@@ -109,6 +109,8 @@ export const limits = {
    */
   hookCooldownMs: 4_000,
   messageChars: 4_000,
+  /** Maximum length of the error that a part keeps from a failure on a copy. */
+  suspicionChars: 1_000,
   tracebackChars: 8_000,
   /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */
   itemsPerSlotMax: 200,

@@ -4,6 +4,7 @@ import {
   type AssignerState,
   type LiveAttempt,
   type TrackedJob,
+  type TrackedPart,
   countSlots,
   toAttemptKey,
 } from '../core/assigner/state.js';
@@ -50,21 +51,16 @@ function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJ
     ],
     [`repairs of ${id}`, job.repairs.size, parts.filter(({ part }) => job.repairs.has(part)).length],
     [`places of ${id}`, countUsableSlots(state, job), countUsableSlots(uncached, job)],
-    ...compareFits(job, live),
+    ...compareFits(job, parts),
   ];
 }
 
-function compareFits(
-  { record, parts, fits, suspicions, pending }: TrackedJob,
-  live: readonly LiveAttempt[],
-): Comparison[] {
+function compareFits({ record, fits, suspicions }: TrackedJob, parts: readonly TrackedPart[]): Comparison[] {
   const id = record.spec.job;
-  const open = [...parts.values()];
-  const suspected = open.flatMap(({ pin }) => pin?.suspicion?.node ?? []);
+  const marked = parts.filter(({ pin, lostOn }) => (pin ?? lostOn) !== undefined);
+  const suspected = marked.flatMap(({ pin }) => pin?.suspicion?.node ?? []);
   const nodes = [...fits.inPlace, ...fits.limited.keys()];
-  const isMisplaced = ({ ref, copy }: LiveAttempt): boolean =>
-    copy === 'trial' && parts.get(ref.part)?.pin !== undefined;
-  const mayCopy = record.spec.workspace?.mayCopy === true;
+  const running = marked.filter(({ live, lastAttempt }) => live.has(lastAttempt));
   return [
     ...[...new Set([...suspected, ...suspicions.keys()])].map((node): Comparison => [
       `suspicions of ${node}`,
@@ -72,13 +68,13 @@ function compareFits(
       suspected.filter((one) => one === node).length,
     ]),
     [`states of ${id}`, nodes.length, new Set(nodes).size],
-    [`forbidden copies of ${id}`, nodes.filter((node) => !mayCopy && fits.isCopy(node)).length, 0],
-    [`pinned trials of ${id}`, live.filter(isMisplaced).length + (pending.peekPortable()?.pin ? 1 : 0), 0],
     [
-      `lost parts with an attempt of ${id}`,
-      open.filter((part) => part.lostOn && part.live.has(part.lastAttempt)).length,
+      `forbidden copies of ${id}`,
+      record.spec.workspace?.mayCopy ? 0 : nodes.filter((node) => fits.isCopy(node)).length,
       0,
     ],
+    [`pinned trials of ${id}`, running.filter(({ pin, copy }) => pin && copy === 'trial').length, 0],
+    [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
   ];
 }
 

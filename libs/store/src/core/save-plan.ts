@@ -126,8 +126,9 @@ function endAttempt(
   now: number,
 ): StoredPart | 'stale' | 'same' {
   const known = part?.attempts.find(({ attempt }) => attempt === act.attempt);
-  // A leader adopts the attempt of a lost node that returns. So an attempt can end twice, and bring its pin only then.
-  if (known?.state === 'ended') return part && isPartOpen(part) && act.pin ? { ...part, pin: act.pin } : 'same';
+  // A leader adopts the attempt of a lost node that returns. If it ends once more, it can no longer commit.
+  const wasAdopted = known?.end === 'nodeLost' && act.end === undefined && part !== undefined && isPartOpen(part);
+  if (known?.state === 'ended' && !wasAdopted) return 'same';
   if (!part || !isPartOpen(part) || !known) return 'stale';
   const { reason, slot, end, pin = part.pin } = act;
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };

@@ -29,16 +29,13 @@ export type StoredFit = z.infer<typeof storedFitSchema>;
 export const nodeFitSchema = z.object({ node: nodeIdSchema, fit: storedFitSchema });
 export type NodeFit = z.infer<typeof nodeFitSchema>;
 
-/** Maximum length of the error that a part keeps from a failure on a copy (characters). */
-export const suspicionCharsMax = 1_000;
-
 /** A part with a pin stays in place while a node is in place. It has started there, or a copy has given it up. */
 export const pinSchema = z.object({
   suspicion: z
     .object({
       node: nodeIdSchema,
       item: count('the item that has failed; omitted if the whole script has').optional(),
-      message: z.string().max(suspicionCharsMax),
+      message: z.string().max(limits.suspicionChars),
     })
     .optional()
     .describe('a failure on a copy. The run in place shows whether the node or the item is its cause'),

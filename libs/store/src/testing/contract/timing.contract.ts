@@ -47,6 +47,7 @@ export function timingRules(given: NewScenario): void {
       await save({ ended: [{ ...ref, reason: 'lost', end: 'nodeLost', pin: {} }] });
       expect((await load()).map((one) => [one.pin, one.lostOn])).toEqual([[{}, node1]]);
       await save({ ended: [{ ...ref, reason: 'returned after its adoption', pin }] });
+      expect((await load()).map((one) => [one.pin, one.lostOn])).toEqual([[pin, undefined]]);
       await save({ attempts: [{ ...ref, attempt: 2, node: node1, copy: 'final' }] });
       const more = { kept: { from: 2, to: 3 } };
       await s.commit(

@@ -1,9 +1,9 @@
 import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import { canAssign, canRun, isSuitable, listWithheld } from '../fit/admission.js';
-import { describeAwaited, describeMissingFiles, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
+import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
+import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
-import { awaitsNewNodes } from '../fit/verdict.js';
+import { awaitsNewNodes, findAbsentOwn } from '../fit/verdict.js';
 import { type Room, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
@@ -57,12 +57,7 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (liveAttempts >= getAttemptsMax(job)) return explainLimit(job);
-  if (!hasNode(state, job, now))
-    return (
-      explainDrained(state, job) ??
-      describeAwaited(state, job.fits.verdict) ??
-      explainPlacement(state, job, now, epochMs)
-    );
+  if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
   const open = state.rooms.listBest((node) => getRoom(node) === 'fits');
@@ -117,20 +112,16 @@ function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | un
 /** Explains that all slots that may take a part are busy. The share is omitted if other nodes exist, because it refers to all nodes. */
 function explainSlots(state: AssignerState, job: TrackedJob, { slots, priorities, now }: WaitingContext): Waiting {
   const { record, liveSlots, fits } = job;
-  const countOn = (node: TrackedNode): number =>
-    isSuitable(job, node) && !node.draining && !node.drained ? node.slots : 0;
-  const withheld = listWithheld(state, job, now).reduce((sum, node) => sum + countOn(node), 0);
-  const suitable = countOnce(state, record.spec, countOn) - withheld;
-  if (
-    withheld > 0 &&
-    fits.hasOnlyPinnedWork &&
-    [...fits.limited.keys()].some((node) => fits.getCopyUse(node) === 'trial')
-  )
-    return {
-      code: 'slots',
-      text: 'Its next items must run in place, and no slot is free there.',
-      used: Math.ceil(liveSlots),
-    };
+  const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
+  if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
+    const [own, text] = [
+      findAbsentOwn(state, job, now),
+      'Its next items must run in place, and no slot is free there.',
+    ];
+    return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn([own]);
+  }
+  const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? node.slots : 0));
+  const suitable = withheld.reduce((rest, node) => rest - node.slots, placed);
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const [where, priority] =
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
@@ -171,14 +162,18 @@ function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
 
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {
   const { verdict, limited } = job.fits;
-  const until = verdict?.kind === 'awaitPlacement' ? { until: epochMs + verdict.until! - now } : {};
   const refusal = [...limited.values()].find((fit) => 'reason' in fit);
+  const delay = state.requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
+  if (verdict?.kind === 'awaitReturn') return describeReturn(verdict.away);
+  if (verdict?.kind === 'awaitHeartbeats')
+    return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
+  if (verdict?.kind === 'awaitNewNodes' || (refusal === undefined && awaitsNewNodes(state, job, now)))
+    return { code: 'placement', text: `It waits for a new node; ${delay}.` };
+  if ([...limited.values()].some(lacksFiles)) return { code: 'files', text: describeMissingFiles(job) };
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  if (refusal === undefined && awaitsNewNodes(state, job, now))
-    return describeAwaited(state, { kind: 'awaitNewNodes' })!;
-  const none = explainNoneSuitable(state, job);
-  return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
+  const text = `No node fits: ${refusal?.reason.message ?? explainNoneSuitable(state, job)}.`.slice(0, 300);
+  return { code: 'placement', text, ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }) };
 }
 
 const count = (value: number, what: string): string => `${value} ${what}${value === 1 ? '' : 's'}`;

@@ -230,6 +230,7 @@ describe('a failure on trial', () => {
   });
 
   it('runs on the copy again if no node is in place', () => {
+    report('own', { slots: 0 });
     expect(listSent(lose('own'))).toEqual(['lab map:0-1 final']);
     expect(listSent(commit('lab'))).toEqual(['lab map:1-2 final']);
     expect(commit('lab').notes).toEqual([]);

@@ -4,13 +4,24 @@ import { type Fit, toStoredFit, untried } from './transitions.js';
 
 export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
 
-/** What happens to a job that no available node can run. A wait without `until` has no limit. */
-export type Verdict = { readonly until?: number; readonly since?: number } & (
-  | { readonly kind: 'awaitNewNodes' | 'awaitHeartbeats' | 'failPlacement' }
-  | { readonly kind: 'awaitReturn' | 'awaitPlacement'; readonly nodes: readonly NodeId[] }
-  | { readonly kind: 'awaitRepair'; readonly nodes: readonly NodeId[]; readonly refusals: readonly Refusal[] }
-  | { readonly kind: 'failWorkspace' | 'failRefused'; readonly refusals: readonly Refusal[] }
-);
+/** What happens to a job that no available node can run. */
+export interface Verdict {
+  /** `awaitSuitable` and `failUnsuitable` apply to all jobs: the suitable nodes refuse, or there are none. */
+  readonly kind:
+    | 'awaitNewNodes'
+    | 'awaitHeartbeats'
+    | 'awaitReturn'
+    | 'awaitSuitable'
+    | 'failUnsuitable'
+    | 'failWorkspace';
+  readonly refusals: readonly Refusal[];
+  /** The unavailable nodes that can probably run the job. */
+  readonly away: readonly NodeId[];
+  /** Time since which no node is suitable. */
+  readonly since?: number | undefined;
+  /** End of the wait. Omitted if it has no limit. */
+  readonly until?: number;
+}
 
 /** The states of the nodes for one job. They survive a reload of the job. */
 export class JobFits {

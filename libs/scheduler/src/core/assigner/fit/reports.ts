@@ -3,10 +3,9 @@ import {
   type Failure,
   type NodeAttempt,
   type NodeFit,
-  type Pin,
   getMode,
   namesNodes,
-  suspicionCharsMax,
+  limits,
   temporaryLabel,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
@@ -105,13 +104,7 @@ export const ignoresCopyUse = ({ copy }: LiveAttempt, { code }: Failure): boolea
   code === 'COPY_NEEDED' ? copy !== undefined : code === 'COPY_FAILED' && copy === 'final';
 
 /** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way, and leave one after the other. */
-export function recordRefusal(
-  state: AssignerState,
-  job: TrackedJob,
-  node: NodeId,
-  reason: Failure,
-  now: number,
-): Pin | undefined {
+export function recordRefusal(state: AssignerState, job: TrackedJob, node: NodeId, reason: Failure, now: number) {
   const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
   const { code, item, message } = reason;
   if (code === 'WORKSPACE_UNAVAILABLE') {
@@ -123,9 +116,8 @@ export function recordRefusal(
   if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
   apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
-  return code === 'COPY_FAILED'
-    ? { suspicion: { node, item, message: message.slice(0, suspicionCharsMax) } }
-    : undefined;
+  const suspicion = { node, item, message: message.slice(0, limits.suspicionChars) };
+  return code === 'COPY_FAILED' ? { suspicion } : undefined;
 }
 
 const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>

@@ -62,7 +62,7 @@ class Cluster {
     /** `return NODE REFUSAL` returns the oldest attempt of the node. A failed item is the last one of its part. */
     return: (node, name) => {
       const assignment = this.#nodes.get(node as NodeId)!.running.shift()!;
-      const incompatible = { ...refusals[name!]!, item: assignment.to - 1 };
+      const incompatible = { ...refusals[name]!, item: assignment.to - 1 };
       this.#report(node as NodeId, assignment, { outcome: 'abandoned', incompatible });
     },
     /** `cut NODE`: the node keeps its attempts, and sends nothing until `connect NODE`. */
@@ -99,7 +99,7 @@ class Cluster {
     why: () => void this.output.push(listWaiting(this.#scheduler.assigner, this.#now, 0)[0]?.waiting.text ?? 'no wait'),
     /** `quietly COMMAND…` omits the output. */
     quietly: (name, ...words) => {
-      this.commands[name!]!(...words);
+      this.commands[name]!(...words);
       this.output.length = 0;
     },
   };

@@ -71,45 +71,34 @@ export function explainNoneSuitable({ nodes }: AssignerState, { record }: Tracke
   return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
 }
 
-/** Returns the reason of a job that waits for certain nodes. */
-export function describeAwaited({ requestDelay }: AssignerState, verdict: Verdict | undefined): Waiting | undefined {
-  if (verdict?.kind === 'awaitReturn')
-    return { code: 'workspace', text: `It waits for the return of ${formatList(verdict.nodes)}.`.slice(0, 300) };
-  if (verdict?.kind === 'awaitHeartbeats')
-    return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
-  if (verdict?.kind !== 'awaitNewNodes') return undefined;
-  const delay = requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
-  return { code: 'placement', text: `It waits for a new node; ${delay}.` };
-}
+export const describeReturn = (away: readonly NodeId[]): Waiting => ({
+  code: 'workspace',
+  text: `It waits for the return of ${formatList(away)}.`.slice(0, 300),
+});
 
 const listReasons = (refusals: readonly Refusal[]): string =>
   refusals.map(({ node, reason }) => `${node}: ${reason.message}`).join('; ');
 
-export function describeWaitNote(state: AssignerState, job: TrackedJob, verdict: Verdict): string | undefined {
-  if (verdict.kind === 'awaitReturn') return `no node can run this job now. ${describeAwaited(state, verdict)!.text}`;
-  if (!('nodes' in verdict)) return undefined;
-  const lost = verdict.nodes.length === 0 ? '' : ` (unavailable: ${verdict.nodes.slice(-listedNodesMax).join(', ')})`;
-  const reasons = 'refusals' in verdict ? listReasons(verdict.refusals) : explainNoneSuitable(state, job);
+export function describeWaitNote(state: AssignerState, job: TrackedJob, { kind, away, refusals }: Verdict): string {
+  if (kind === 'awaitReturn') return `no node can run this job now. ${describeReturn(away).text}`;
+  const lost = away.length === 0 ? '' : ` (unavailable: ${away.slice(-listedNodesMax).join(', ')})`;
+  const reasons = listReasons(refusals) || explainNoneSuitable(state, job);
   return `no node can run this job now. It waits up to ${awayMs / 60_000} minutes for a suitable node${lost}. ${reasons}`;
 }
 
-/** Returns undefined if the verdict is to wait. */
-export function describeFailure(state: AssignerState, job: TrackedJob, verdict: Verdict): Failure | undefined {
-  if (verdict.kind === 'failPlacement')
-    return {
-      code: 'NODE_NONE_FITS',
-      message: explainNoneSuitable(state, job),
-      hint: 'run das nodes to see the labels and sizes',
-    };
-  if (verdict.kind === 'failRefused')
-    return {
-      ...(verdict.refusals[0]!.reason as Failure),
-      message: `no node can run this job: ${listReasons(verdict.refusals)}`,
-    };
-  if (verdict.kind !== 'failWorkspace') return undefined;
-  const left = verdict.refusals.filter(({ kind }) => kind === 'left');
+export function describeFailure(state: AssignerState, job: TrackedJob, { kind, refusals }: Verdict): Failure {
+  const [first] = refusals;
+  const hint = 'run das nodes to see the labels and sizes';
+  if (first === undefined) return { code: 'NODE_NONE_FITS', message: explainNoneSuitable(state, job), hint };
+  if (kind === 'failWorkspace') return describeMissingWorkspace(refusals);
+  return { ...(first.reason as Failure), message: `no node can run this job: ${listReasons(refusals)}` };
+}
+
+/** The nodes that have left come first, because their remedy helps most. */
+function describeMissingWorkspace(refusals: readonly Refusal[]): Failure {
+  const left = refusals.filter(({ kind }) => kind === 'left');
   const groups = new Map<string, NodeId[]>();
-  for (const { node, kind, reason } of new Set([...left, ...verdict.refusals])) {
+  for (const { node, kind, reason } of new Set([...left, ...refusals])) {
     const text = `${kind === 'left' ? ' left the job, because' : ':'} ${reason.message}`;
     groups.set(text, [...(groups.get(text) ?? []), node]);
   }

@@ -44,7 +44,7 @@ const pausesMs = { files: 10_000, storage: 10_000, returns: 2_000, refusal: rech
 /** A node that returns this number of parts in a row counts as refusing. */
 export const returnsMax = 3;
 
-function hold({ cause, reason, before, probe, returns = 0 }: Omit<Held, 'kind' | 'until'>, now: number): Held {
+function hold({ cause, reason, before, probe, returns }: Omit<Held, 'kind' | 'until'>, now: number): Held {
   const isFinal = cause === 'refusal' || returns >= returnsMax;
   const until = now + (isFinal ? recheckAfterMs : pausesMs[cause]);
   return { kind: isFinal ? 'refusing' : 'paused', cause, reason, until, before, probe, returns };

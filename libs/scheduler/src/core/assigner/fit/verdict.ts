@@ -1,11 +1,11 @@
 import { getMode, isPermitted, namesNodes, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { awayMs } from '../config.js';
 import { type AssignerState, type TrackedJob, failJob, notify } from '../state.js';
 import { copyDelayMs, isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
 import type { Refusal, Verdict } from './job-fits.js';
 import { describeFailure, describeWaitNote } from './sentences.js';
 import { isExcluded, isHeld, toStoredFit } from './transitions.js';
-import { awayMs } from '../config.js';
 
 /** Every running node sends two heartbeats within this time (ms). */
 const firstHeartbeatsMs = 2_000;
@@ -19,10 +19,10 @@ export function reviewFits(state: AssignerState, job: TrackedJob, now: number): 
   const before = job.fits.verdict;
   const verdict = (job.fits.verdict = decideVerdict(state, job, now));
   if (verdict === undefined) return;
-  const failure = describeFailure(state, job, verdict);
-  const note = verdict.kind === before?.kind ? undefined : describeWaitNote(state, job, verdict);
-  if (failure !== undefined) failJob(job, failure);
-  else if (note !== undefined) notify(state, job, note);
+  if (verdict.kind === 'failUnsuitable' || verdict.kind === 'failWorkspace')
+    failJob(job, describeFailure(state, job, verdict));
+  else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable'))
+    notify(state, job, describeWaitNote(state, job, verdict));
 }
 
 /** Decides between waiting and failing. Returns undefined while an available node may run the job. */
@@ -44,11 +44,10 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
   if (isProbed) return fits.verdict;
   // Most nodes never get the environment of a submitter. So a job in place waits for certain nodes without a limit, or fails at once.
   const awaited = isInPlace ? findAwaited(state, job, now) : undefined;
-  if (awaited !== undefined) return awaited;
-  if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals };
+  if (awaited !== undefined) return { away: [], ...awaited, refusals };
+  if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals, away: [] };
   if (isDrained || (refusals.length === 0 && !isSelective(job))) return undefined;
-  if (now < state.graceUntil) return fits.verdict;
-  return refusals.length === 0 ? judgePlacement(state, job, now) : judgeRefusals(state, job, refusals, now);
+  return now < state.graceUntil ? fits.verdict : limitWait(state, job, refusals, now);
 }
 
 /** Returns whether the job has reason to count on the node: it is the submitter's, or has had work. */
@@ -57,41 +56,36 @@ const isExpected = (job: TrackedJob, node: NodeId): boolean =>
     ? !isExcluded(job.fits.get(node))
     : listOwnNodes(job).includes(node);
 
-function findAwaited(state: AssignerState, job: TrackedJob, now: number): Verdict | undefined {
+function findAwaited(state: AssignerState, job: TrackedJob, now: number) {
   const { fits, record } = job;
   if (awaitsNewNodes(state, job, now) && fits.newRefusals < (fits.ranAt === undefined ? 1 : newRefusalsMax))
-    return { kind: 'awaitNewNodes' };
-  if (awaitsFirstHeartbeats(state, now)) return { kind: 'awaitHeartbeats' };
+    return { kind: 'awaitNewNodes' } as const;
+  if (awaitsFirstHeartbeats(state, now)) return { kind: 'awaitHeartbeats' } as const;
   // The leader knows only the name of a node that is down, so the node may have any label. An ID probably names another node.
   const { name = [], id = [] } = record.spec.options.placement ?? {};
   const own = listOwnNodes(job).filter(
     (node) => id.length === 0 && isPermitted({ name }, toLabelledNode(node, undefined)),
   );
   const others = [...fits.inPlace, ...fits.limited.keys()].filter((node) => isExpected(job, node));
-  const nodes = [...new Set([...own, ...others])].filter((node) => isDown(state, node, now));
-  return nodes.length > 0 ? { kind: 'awaitReturn', nodes } : undefined;
+  const away = [...new Set([...own, ...others])].filter((node) => isDown(state, node, now));
+  return away.length > 0 ? ({ kind: 'awaitReturn', away } as const) : undefined;
 }
 
-/** No available node is suitable. The limit of the wait does not begin while the cluster requests nodes. */
-function judgePlacement(state: AssignerState, job: TrackedJob, now: number): Verdict {
-  const since = job.fits.verdict?.since ?? now;
-  const isNamed = namesNodes(job.record.spec.options.placement);
-  const until = awayMs + (isNamed ? since : Math.max(since, state.nodesRequestedAt));
-  if (awaitsNewNodes(state, job, now)) return { kind: 'awaitNewNodes', since, until };
-  return now < until
-    ? { kind: 'awaitPlacement', nodes: listLost(state, job, now), since, until }
-    : { kind: 'failPlacement', since };
+/**
+ * If the suitable nodes refuse, the limit counts from the last run, or from the loss of a node that can probably run the job. If no node
+ * is suitable, it does not begin while the cluster requests nodes.
+ */
+function limitWait(state: AssignerState, job: TrackedJob, refusals: readonly Refusal[], now: number): Verdict {
+  const { fits, record } = job;
+  const lost = [...state.lost].filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)));
+  const since = refusals.length === 0 ? (fits.verdict?.since ?? now) : undefined;
+  const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodesRequestedAt;
+  const starts =
+    since === undefined ? [fits.ranAt ?? -Infinity, ...lost.map(([, { at }]) => at)] : [since, requestedAt];
+  const facts = { refusals, away: lost.map(([node]) => node), since, until: awayMs + Math.max(...starts) };
+  if (since !== undefined && awaitsNewNodes(state, job, now)) return { kind: 'awaitNewNodes', ...facts };
+  return { kind: now < facts.until ? 'awaitSuitable' : 'failUnsuitable', ...facts };
 }
-
-/** All suitable nodes refuse. The job waits if it has run recently, or if a node that can probably run it was lost recently. */
-function judgeRefusals(state: AssignerState, job: TrackedJob, refusals: Refusal[], now: number): Verdict {
-  const nodes = listLost(state, job, now);
-  const until = awayMs + Math.max(job.fits.ranAt ?? -Infinity, ...nodes.map((node) => state.lost.get(node)!.at));
-  return now < until ? { kind: 'awaitRepair', nodes, refusals, until } : { kind: 'failRefused', refusals };
-}
-
-const listLost = ({ lost }: AssignerState, { fits }: TrackedJob, now: number): NodeId[] =>
-  [...lost].flatMap(([node, { at }]) => (now - at < awayMs && !isExcluded(fits.get(node)) ? [node] : []));
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
 export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
@@ -103,6 +97,15 @@ const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: numbe
 const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
   !nodes.has(node) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
 
+/**
+ * Returns a node of the submitter that is down with an attempt. Its part waits for it, because a copy cannot tell which items have run.
+ * The copy would also get no files while that machine is away.
+ */
+export const findAbsentOwn = (state: AssignerState, job: TrackedJob, now: number): NodeId | undefined =>
+  listOwnNodes(job).find(
+    (node) => isDown(state, node, now) && [...job.parts.values()].some((part) => part.lostOn === node),
+  );
+
 /** Returns whether a node possibly runs the job in place. A node that has not answered yet counts, until it returns its first part. */
 export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: number): boolean {
   const { fits, record } = job;
@@ -110,6 +113,7 @@ export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: numbe
   if (record.spec.command?.once === true) return false;
   for (const node of state.nodes.values())
     if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
+  if (findAbsentOwn(state, job, now) !== undefined) return true;
   const isUnheard = (node: NodeId): boolean =>
     (state.nodes.get(node)?.epoch === '' || isDown(state, node, now)) && !state.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);

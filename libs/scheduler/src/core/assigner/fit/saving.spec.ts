@@ -1,0 +1,14 @@
+import { limits } from '@das/contracts';
+import { parseJobId, parseNodeId } from '@das/kernel';
+import { Scenario } from '../../../testing/assigner.scenario.js';
+import { mustSave } from '../plan.js';
+
+it('saves many long reasons in several plans, because a request has a maximum size', () => {
+  const cluster = new Scenario();
+  const fit = { kind: 'left', reason: { message: 'x'.repeat(limits.messageChars) } } as const;
+  for (let index = 0; index < 20; index += 1)
+    cluster.state.unsavedFits.push({ job: parseJobId('j'), node: parseNodeId(`lab-${index}`), fit });
+  const first = cluster.do({ kind: 'tick' });
+  expect([first.fits.length, mustSave(first), cluster.state.isPlanFull]).toEqual([16, true, true]);
+  expect([cluster.do({ kind: 'tick' }).fits.length, cluster.state.isPlanFull]).toEqual([4, false]);
+});
