@@ -217,7 +217,13 @@ export const folders = {
     'fork-server': ['core', 'launch'],
     modes: ['core', 'launch', 'fork-server'],
   },
-  'libs/workspace': { core: [], view: [], service: ['core', 'machine', 'proofs'], machine: ['core'], proofs: ['core'] },
+  'libs/workspace': {
+    core: [],
+    view: [],
+    service: ['core', 'machine', 'proofs'],
+    machine: ['core'],
+    proofs: ['core', 'machine'],
+  },
   'libs/workers': {
     core: [],
     ports: ['core'],

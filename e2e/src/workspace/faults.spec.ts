@@ -1,5 +1,6 @@
 // @tier always
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { runDasWith } from '../command-line.js';
@@ -44,6 +45,44 @@ echo $(({} * 2)) | tee {}.txt`;
   expect(names.map((name) => readFileSync(join(folder, name), 'utf8')).join('')).toBe(job.expected);
   expect(readdirSync(marks).length).toBeGreaterThan(itemCount - freeItemCount);
 }
+
+it('a paused node loses its part, and starts no item that another node has started', async () => {
+  const rest = running.node(1);
+  const victim = (await findRoles(rest)).others.find((node) => node !== 'node-1') ?? '';
+  using gate = new Gate();
+  using successorGate = new Gate();
+  const folder = createTestFolder();
+  const command = `echo {} $DAS_NODE >> log
+if [ $DAS_NODE = ${victim} ]; then gate=${gate.file}; else gate=${successorGate.file}; fi
+while [ $(({} % 5)) = 2 -a -e $gate ]; do sleep 0.05; done; echo $(({} * 2))`;
+  const flags = ['--range', `0:${itemCount}`, '--set', 'items-per-part=5', '--set', 'output-format=json', '--detach'];
+  const id = (await runDasWith(running, folder, ['run', ...flags, '--command', command], { env })).stdout.trim();
+  const readLog = (): string => (existsSync(join(folder, 'log')) ? readFileSync(join(folder, 'log'), 'utf8') : '');
+  const listStarts = (node = '.*'): number[] =>
+    [...readLog().matchAll(new RegExp(`^(\\d+) ${node}$`, 'gm'))].map(([, item]) => Number(item));
+  await until('an item waits', async () => listStarts(victim).some((item) => item % 5 === 2));
+  // The group has all services of the node, but not its workers.
+  const { pid } = running.cluster.getNode(victim);
+  process.kill(-pid, 'SIGSTOP');
+  try {
+    successorGate.open();
+    await waitForEnd(rest, id);
+    // The workers of the node continue, and nothing but their fences can stop them.
+    gate.open();
+    const ended = join(env.HOME, '.local/state/das/workspaces/ended');
+    await until('a worker finds its fence', async () => spawnSync('grep', ['-rq', 'unstarted', ended]).status === 0);
+  } finally {
+    process.kill(-pid, 'SIGCONT');
+  }
+  await findRoles(rest);
+  await expectCompleteResult(rest, id, work(itemCount, 0));
+  const repeated = listStarts().filter((item, at, all) => all.indexOf(item) !== at);
+  const { stdout } = await runDasWith(running, folder, ['job', id], { env });
+  const named = [...stdout.matchAll(/item (\d+) was interrupted/g)].map(([, item]) => Number(item) - 1);
+  expect(repeated.length).toBeGreaterThan(0);
+  expect(named).toEqual(expect.arrayContaining(repeated));
+  expect(new Set(named.map((item) => Math.floor(item / 5))).size).toBe(named.length);
+});
 
 describe('a job in place has each result once, and in order', () => {
   it('if a worker is killed', () =>

@@ -55,6 +55,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     job: jobIdSchema,
     at: z.number(),
     message: z.string().max(4000),
+    namesRepeats: z.boolean().optional().describe('set if the note names items of a command that run a second time'),
   }),
   z.object({
     event: z.literal('log'),

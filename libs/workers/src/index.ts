@@ -35,6 +35,7 @@ export type {
   StartPermit,
   Work,
   WorkSink,
+  WorkerJournal,
 } from './ports/runtime.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';

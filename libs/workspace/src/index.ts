@@ -19,6 +19,7 @@ export {
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
 export type { Block, Listing, View, ViewChange, ViewSource } from './view/ports.js';
+export { JournalFolder } from './proofs/journal-folder.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';
 export { listFileGrants } from './machine/file-grants.js';
 export { FileService } from './service/file-service.js';

@@ -12,6 +12,7 @@ import { resumeService } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine } from '../output/event.js';
 import { hasItems, formatJob, shortenDigest } from '../output/job.js';
+import { readRepeatNotes } from '../output/items/repeat-notes.js';
 import { formatReport } from '../output/report.js';
 import { formatRunningItems, formatStack } from '../output/running-items.js';
 import { type ConfirmOptions, confirmLoss } from './safety/confirm-loss.js';
@@ -79,7 +80,9 @@ export async function printJob(
     return context.print(report, formatReport(report));
   }
   const client = await context.createClient();
-  const view = await client.call(api.getJob, { job: id });
+  const found = await client.call(api.getJob, { job: id });
+  const repeats = await readRepeatNotes(client, found);
+  const view = repeats.length === 0 ? found : { ...found, repeats };
   const isCommand = (view.command ?? view.outputFormat) !== undefined;
   const submission =
     isCommand && context.options.json !== true ? await client.call(api.getSubmission, { job: view.id }) : undefined;

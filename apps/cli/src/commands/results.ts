@@ -14,6 +14,7 @@ import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { CommandResults, printsBytes } from '../output/items/command-results.js';
 import { formatNextSteps, formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
+import { readRepeatNotes } from '../output/items/repeat-notes.js';
 import { OutputError } from '../process-io.js';
 import { deliverFiles } from './files.js';
 import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
@@ -45,7 +46,9 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
   await Promise.all([client.learn(), resumeService(context, client, job)]);
-  for (const note of listRowNotes(job, context.options)) context.note(note);
+  // The watch of a running job shows these notes itself.
+  const repeats = isJobEnded(job.state) ? await readRepeatNotes(client, job) : [];
+  for (const note of [...repeats, ...listRowNotes(job, context.options)]) context.note(note);
   const isFollowed =
     isUnordered(job, context.options) || (follow === true && !isJobEnded(job.state) && table === undefined);
   const resume = formatResumeCommand(job.id, context.options);

@@ -7,6 +7,7 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { isArchive, isFolder } from '../input/code.js';
+import type { ProofSource } from './create-proof.js';
 import { InPlaceMode } from './in-place-mode.js';
 import { resolveLocalProgram } from './local-program.js';
 import type { JobMode, ModeOptions } from './mode.js';
@@ -61,7 +62,7 @@ export async function recallMode(context: ModeContext, client: ClusterClient, jo
       hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,
     });
   if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
-  return createInPlaceMode(context, await readDefaults(client), earlier);
+  return createInPlaceMode(context, await readDefaults(client), { ...earlier, id: job.workspace });
 }
 
 const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client.call(api.getJobDefaults, {}));
@@ -69,5 +70,5 @@ const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client
 const createInPlaceMode = (
   { io, options, note }: ModeContext,
   { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
-  earlier?: JobNote,
+  earlier?: ProofSource['earlier'],
 ): JobMode => new InPlaceMode({ io, cluster, user, include: options.include ?? [], earlier }, options, note);

@@ -26,7 +26,7 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
   /** The values of `--include`. */
   readonly include: readonly string[];
   /** For a retry: the note of the old job. Nothing in a proof comes from the cluster, which could otherwise choose what runs. */
-  readonly earlier?: JobNote | undefined;
+  readonly earlier?: (JobNote & { readonly id: string }) | undefined;
 }
 
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };

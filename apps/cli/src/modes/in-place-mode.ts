@@ -3,7 +3,7 @@ import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { ProofFolder, toWorkspaceId } from '@das/workspace';
+import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { listOwnNodes } from '../client/own-nodes.js';
@@ -53,8 +53,10 @@ export class InPlaceMode implements JobMode {
   async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {
     const proof = await createProof(draft, this.source, client.clock.now());
     this.#resumption = new Resumption(this.#proofs, proof, draft);
-    const spec = { ...draft.spec, reuse: await this.#resumption.findSource() };
-    await this.#proofs.create(proof).catch(({ code }: NodeJS.ErrnoException) => {
+    const resumed = await this.#resumption.findSource();
+    const spec = { ...draft.spec, reuse: resumed?.job };
+    const continued = draft.spec['items'] === 'all' ? undefined : (resumed ?? this.source.earlier);
+    await this.#store(proof, continued?.id, resumed !== undefined).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
         hint: 'make this folder writable, or add --sandbox',
       });
@@ -75,6 +77,14 @@ export class InPlaceMode implements JobMode {
     return job;
   }
 
+  /** `continued` is the workspace of the job whose finished items the new one keeps. */
+  async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean): Promise<void> {
+    await this.#proofs.create(proof);
+    if (proof.code.command === undefined || proof.code.command.once === true) return;
+    const earlier = continued === undefined ? undefined : { folder: this.#proofs.getJournals(continued), isRenumbered };
+    await this.#proofs.getJournals(toWorkspaceId(proof.key)).create(earlier);
+  }
+
   async recordEnd(job: JobView, now: number): Promise<void> {
     await this.#resumption
       ?.save(job, now)
@@ -86,11 +96,13 @@ export class InPlaceMode implements JobMode {
   }
 
   /** A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them. */
-  async leave({ state, command, open }: JobView): Promise<void> {
+  async leave({ state, command, open, items }: JobView): Promise<void> {
     // An open job ends without its client.
     await Promise.all([this.#housework, this.#stopService(!isJobEnded(state) && open === undefined)]);
     if (!isJobEnded(state)) return;
     const id = toWorkspaceId(this.#key);
+    // Journals that remain are deleted with the note.
+    if (state === 'succeeded' && items.failed === 0) await Promise.allSettled([this.#proofs.getJournals(id).clear()]);
     await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : this.#proofs.end(id)).catch(
       (error: unknown) => this.note(`your variables remain in ${this.#proofs.path}/${id}: ${getErrorMessage(error)}`),
     );

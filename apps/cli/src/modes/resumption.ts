@@ -38,8 +38,8 @@ export class Resumption {
     private readonly draft: Draft,
   ) {}
 
-  /** Returns the job whose results `--resume` can keep. Must be called before the submission, also for a retry. */
-  async findSource(): Promise<string | undefined> {
+  /** Returns the job whose results `--resume` can keep, with the ID of its workspace. Must be called before the submission, also for a retry. */
+  async findSource(): Promise<{ readonly job: string; readonly id: string } | undefined> {
     const { retryOf, spec } = this.draft;
     if (retryOf !== undefined) await this.#followRetry(retryOf, spec['items'] === 'all');
     if (retryOf !== undefined || spec['resume'] !== true) return undefined;
@@ -47,7 +47,7 @@ export class Resumption {
     const earlier = findEarlierJob(await this.proofs.readNotes(), this.proof);
     if (typeof earlier === 'string') return void (this.#obstacle = earlier);
     this.#obstacle = await this.#findObstacle(earlier.job, await this.proofs.readSnapshot(earlier.id));
-    return this.#obstacle === undefined ? earlier.job : undefined;
+    return this.#obstacle === undefined ? earlier : undefined;
   }
 
   /** Says what `--resume` has done for the accepted job. If the cluster has kept no results, the job has the reason as a note. */

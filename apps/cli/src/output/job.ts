@@ -105,7 +105,7 @@ export const indentTraceback = (traceback = ''): string[] =>
     .map((line) => `    ${line}`);
 
 /** Returns the complete description of a job. `submission` contains its command, if it runs one. */
-export function formatJob(job: JobView, submission?: Submission): string {
+export function formatJob(job: JobView & { readonly repeats?: readonly string[] }, submission?: Submission): string {
   const defined = Object.entries(job.functions).filter(([, isDefined]) => isDefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['job', job.id],
@@ -113,6 +113,7 @@ export function formatJob(job: JobView, submission?: Submission): string {
     ['command', submission && formatCommand(submission)],
     ['retry of', job.retryOf],
     ['kept', formatMixedResults(job)],
+    ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],
     ['state', job.state],
     ['items', hasItems(job) ? formatItems(job.items) : undefined],
     [

@@ -152,7 +152,8 @@ export class AttemptResources {
     const { node, clock, createId, env, settings, logs } = this;
     const own = { node, limits, note: logs.note.bind(logs) };
     const sandboxes: Environments = new Sandboxes(variables, folders);
-    const workspaces = new Workspaces({ ...own, env, checker: new ProofChecker(new ProofFolder(env), cluster, clock) });
+    const proofs = new ProofFolder(env);
+    const workspaces = new Workspaces({ ...own, env, proofs, checker: new ProofChecker(proofs, cluster, clock) });
     const copies = new Copies(workspaces, {
       ...own,
       clock,

@@ -17,13 +17,14 @@ import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
-import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import { StartPermits } from '../rate/start-times.js';
 import type { WorkingAttempt } from '../running/running-items.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
+import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
+import { createScriptObjects } from './parts/part-objects.js';
 import { PartAttempt } from './parts/part-attempt.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
 import { isPermanent } from '../store/store-faults.js';
@@ -57,6 +58,8 @@ export class AttemptRun {
   readonly #bounds: EffectiveLimits;
   /** Set if the attempt is a command that runs once. */
   readonly #command: CommandRun | undefined;
+  /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a copy. */
+  readonly journal: AttemptJournal | undefined;
 
   constructor(
     private readonly context: AttemptContext,
@@ -68,6 +71,7 @@ export class AttemptRun {
       spec.command?.once === true && assignment.kind === 'main'
         ? new CommandRun(context, assignment, spec.options.limits?.stepOutputBytes)
         : undefined;
+    this.journal = createJournal(context, spec, assignment, this.#stop.signal);
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
@@ -75,18 +79,14 @@ export class AttemptRun {
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
-    const open = (sha256: string): Promise<OpenedObject> => this.#openObject(sha256);
-    const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal, {
-      items: assignment.kind === 'map' ? assignment : { from: assignment.from, to: assignment.from + 1 },
-      bytesPerItem: this.#bounds.outputFileBytes,
-    });
+    const owner = { getWorker: () => this.#worker, signal: this.#input.signal, bounds: this.#bounds };
     const attempt = new PartAttempt(context, spec, assignment, {
       node,
       run: createId(),
       sandbox: getMode(spec) === 'sandbox' ? context.sandbox : undefined,
       store,
       ledger,
-      objects,
+      objects: createScriptObjects(context, assignment, owner),
       starts: this.#early.withhold(new StartPermits(context.starts, assignment.job, this.#input.signal)),
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
@@ -94,6 +94,7 @@ export class AttemptRun {
       signal: this.#stop.signal,
       inputSignal: this.#input.signal,
       command: this.#command,
+      journal: this.journal,
       getOutputs: () => this.#outputs!,
       hideSecrets: (failure) => this.#environment.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
@@ -114,8 +115,9 @@ export class AttemptRun {
     return this.#attempt.assignment;
   }
 
-  /** Fetches the code and the first items in advance. */
+  /** Fetches the code and the first items, and opens the journal, in advance. */
   prepare(): void {
+    this.journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
     this.#pages?.fetchFirst();
     if (this.#hasFiles) this.#pages?.first?.then((page) => this.context.code.files.fetch(page)).catch(() => undefined);
@@ -153,7 +155,10 @@ export class AttemptRun {
   async stop(): Promise<void> {
     this.#stop.abort();
     this.#attempt.part.output.drop();
-    if (this.#command === undefined) return this.#worker?.cancel();
+    if (this.#command === undefined) {
+      await this.#worker?.cancel();
+      return this.journal?.close(false);
+    }
     await this.#worker?.cancel(this.spec.command?.graceMs ?? graceMsDefault);
     await this.#command.end();
     await this.#command.abandon();
@@ -221,6 +226,7 @@ export class AttemptRun {
       Promise.all([
         waitUnlessStopped(this.#stop.signal, this.context.code.ensure(this.spec)),
         this.#pages?.waitForFirst(),
+        this.#environment.copy === undefined && this.journal?.open(),
       ]),
     );
     this.#check();
@@ -292,6 +298,7 @@ export class AttemptRun {
     const { startedUpTo, ...position } = worker.runtime.readPosition();
     const item = this.#stopper.item ?? position.item;
     if (end.kind === 'ended' && end.isSpent === true) worker.loaded = false;
+    else if (end.kind === 'ended') this.journal?.markReported();
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
     const commit = await this.#attempt.part.toCommit(end, {
@@ -312,6 +319,7 @@ export class AttemptRun {
       this.#files = await this.context.code.files.createPages(worker, pages, this.assignment.from);
     const { stdin } = this.spec.command ?? {};
     const work = toWork(this.spec, this.assignment, {
+      journal: this.#environment.copy === undefined ? await this.journal?.handOver(worker.gone) : undefined,
       store: this.context.store,
       signal: this.#input.signal,
       pages: watchFirstPage(this.#files?.read ?? pages, (isRead) => this.#attempt.enter(isRead ? 'run' : 'fetch')),
@@ -334,12 +342,6 @@ export class AttemptRun {
       cancel();
       void this.#files?.close();
     }
-  }
-
-  async #openObject(sha256: string): Promise<OpenedObject> {
-    const { files } = this.context.code;
-    if (this.#worker === undefined) throw new StoppedError();
-    return files.openObject(this.#worker, sha256, this.assignment.job);
   }
 
   #check(): void {

@@ -76,6 +76,11 @@ export class JobLogs {
     return withTimeout(this.clock, endMs, noted, () => undefined);
   }
 
+  /** Adds a note that names items which run again, once for each `topic`. Resolves only when it is stored. @throws the fault of the event log. */
+  noteRepeat(job: JobId, topic: string, message: string): Promise<void> {
+    return this.events.append({ event: 'note', job, at: this.clock.now(), message, namesRepeats: true }, topic);
+  }
+
   /** Appends an event that is no line of the log. @throws the fault of the event log. */
   append(event: JobEvent): Promise<void> {
     return this.events.append(event);

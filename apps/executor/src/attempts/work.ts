@@ -10,7 +10,7 @@ import {
   listBlocks,
   getResultKind,
 } from '@das/contracts';
-import type { Overlap, Pages, Work } from '@das/workers';
+import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
 import { createOutputPages } from '../store/pages.js';
 import { startedItemsMax } from './parts/part-commits.js';
 
@@ -22,6 +22,7 @@ interface Inputs {
   readonly traceparent: string | undefined;
   /** The standard input of a command that runs once. */
   readonly stdin?: Pages | undefined;
+  readonly journal?: WorkerJournal | undefined;
 }
 
 /** Converts an assignment to work for a worker, including the source of its input. */
@@ -44,6 +45,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         items: toItems(spec, inputs.pages),
         runMs: part.timeSlice?.runMs,
         overlap: toOverlap(spec.options),
+        journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
         endsAtFailure: spec.options.halt !== undefined || undefined,
         startsAhead: countStartsAhead(spec.options.rate),

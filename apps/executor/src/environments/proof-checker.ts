@@ -9,6 +9,8 @@ export interface CheckedProof {
   readonly proof: Proof;
   /** `files`: the node is another host, which shares only a network file system with the submitter. */
   readonly shares: 'machine' | 'files';
+  /** The boot ID of this node. */
+  readonly boot: string;
 }
 
 /** The parts of a job follow each other quickly, so they share one check for this time (ms). */
@@ -65,6 +67,6 @@ export class ProofChecker {
     });
     const sharing = comparePlaces(proof.place, place);
     if ('refusal' in sharing) throw new NotSharedError(sharing.refusal);
-    return { proof, shares: sharing.shares };
+    return { proof, shares: sharing.shares, boot: place.boot };
   }
 }

@@ -2,7 +2,7 @@ import { type JobSpec, commandSchema, jobDefaults } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
-import { type Proof, readNodePlace } from '@das/workspace';
+import { type Proof, ProofFolder, readNodePlace } from '@das/workspace';
 import { ProofChecker } from './proof-checker.js';
 import { Workspaces } from './workspaces.js';
 
@@ -33,6 +33,7 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
     env: { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
     checker: new ProofChecker({ readProof: async (id) => stored.get(id) }, 'c', clock, readPlace),
+    proofs: new ProofFolder({ HOME: '/nowhere' }),
     note: (_job, _topic, message) => void notes.push(message),
   });
   return { workspaces, stored, clock, notes };

@@ -1,7 +1,7 @@
 import type { JobSpec } from '@das/contracts';
 import type { Env } from '@das/platform';
 import type { OwnInterpreter } from '@das/workers';
-import { findForgery } from '@das/workspace';
+import { type JournalFolder, type ProofFolder, findForgery } from '@das/workspace';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';
@@ -9,6 +9,15 @@ import { type CheckedProof, type ProofChecker, createRefusal } from './proof-che
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
   readonly checker: Pick<ProofChecker, 'check'>;
+  readonly proofs: Pick<ProofFolder, 'getJournals'>;
+}
+
+/** Where the journals of a job are, as this node sees it. */
+export interface JournalPlace {
+  readonly folder: JournalFolder;
+  readonly boot: string;
+  /** This machine has restarted since the job was submitted on it. */
+  readonly hasRestarted: boolean;
 }
 
 /** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
@@ -16,15 +25,26 @@ export class Workspaces implements Environments {
   constructor(private readonly context: WorkspacesContext) {}
 
   async open(spec: JobSpec): Promise<JobEnvironment> {
-    const { checker, node, note } = this.context;
-    const checked = await checker.check(spec.workspace?.id ?? '');
-    const forgery = findForgery(checked.proof, spec);
-    if (forgery !== undefined)
-      throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
+    const { node, note } = this.context;
+    const checked = await this.#check(spec);
     if (checked.shares === 'files')
       await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
     const own = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined } };
+  }
+
+  /** @throws NodeIncompatibleError if this node does not run the job in place. */
+  async findJournals(spec: JobSpec): Promise<JournalPlace> {
+    const { proof, shares, boot } = await this.#check(spec);
+    const folder = this.context.proofs.getJournals(spec.workspace?.id ?? '');
+    return { folder, boot, hasRestarted: shares === 'machine' && boot !== proof.place.boot };
+  }
+
+  async #check(spec: JobSpec): Promise<CheckedProof> {
+    const checked = await this.context.checker.check(spec.workspace?.id ?? '');
+    const forgery = findForgery(checked.proof, spec);
+    if (forgery === undefined) return checked;
+    throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */

@@ -10,6 +10,7 @@ from . import failures
 from .failures import Limit
 from .files import open_files
 from .in_place import enter_folder
+from .journal import Journal
 from .orphans import Orphans
 from .output_folder import link_files
 from .piping import Run, how_it_ended
@@ -56,7 +57,7 @@ class Command:
         self.is_in_place = 'workspace' in head
         # The job slots of the running items.
         self._slots: set[int] = set()
-        self.orphans = Orphans(head)
+        self._orphans = Orphans(head)
         self.temp_folders = TempFolders(not self.is_in_place and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
@@ -69,6 +70,13 @@ class Command:
         cpu_ms = head['cpuMs']
         self.cpu_s = None if cpu_ms is None else cpu_ms / 1000
         self.env = {**self._env, **part_environment(head)}
+        self.state.journal = Journal(head['journal']) if 'journal' in head else None
+
+    def end_map(self) -> None:
+        """No item may be running."""
+        self._orphans.wait()
+        if self.state.journal:
+            self.state.journal.close()
 
     def start(
         self,

@@ -11,7 +11,7 @@ from time import monotonic
 
 from . import failures
 from .channel import U32, Channel
-from .command import Command, failed
+from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
 from .item_values import BadItem
@@ -20,7 +20,6 @@ from .mapping import FLUSH_BYTES, FLUSH_S, Full, get_failures_max
 from .output_relay import OutputRelay
 from .piping import Run
 from .started import Outcome
-from .state import FINISH
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -117,7 +116,7 @@ class CommandMapper:
 
     @property
     def has_slice_ended(self) -> bool:
-        return monotonic() >= self._slice_end or self.state.view[3] >= FINISH
+        return monotonic() >= self._slice_end or self.state.is_part_ending
 
     def return_rest_after_slice(self) -> None:
         """After the time slice of this part, returns the remaining items to the leader."""
@@ -139,36 +138,69 @@ class CommandMapper:
             return self.skip()
         if self._has_rate:
             self.channel.wait_for_start()
-        self.start_item(self.at, item)().report()
+        finish = self.start_item(self.at, item)
+        if finish is None:
+            raise Full
+        finish().report()
         self.return_rest_after_slice()
 
-    def start_item(self, number: int, item: bytes) -> Callable[[], Outcome]:
-        """Starts the command for an item. Returns a function that waits for its end, which any thread may call."""
-        cleanup = ExitStack()
+    def start_item(self, number: int, item: bytes) -> Callable[[], Outcome] | None:
+        """Starts the command for an item. Returns a function that waits for its end, which any thread may call. Returns
+        None if the journal does not let the item start."""
+        journal = self.state.journal
+        if journal and not journal.start(number, item):
+            return None
+        out, cleanup = OutputRelay(self.channel, self.command, number), ExitStack()
         try:
-            return partial(self._finish, *self._start(number, item, cleanup), cleanup)
-        except ITEM_ERRORS as fault:
+            if journal and (earlier := journal.find_result(number, item)):
+                return partial(self._finish, number, item, out, partial(out.replay, earlier))
+            run = self._start(number, item, out, cleanup)
+        except (*ITEM_ERRORS, Hopeless) as fault:
             cleanup.close()
+            if journal:
+                journal.withdraw(number)
+            if isinstance(fault, Hopeless):
+                raise
             return partial(Outcome, partial(self.fail, failed(fault)), True)
+        return partial(self._finish, number, item, out, partial(self._wait, run, out, cleanup))
 
-    def _finish(self, run: Run, out: OutputRelay, cleanup: ExitStack) -> Outcome:
-        try:
-            with cleanup:
-                self.command.finish(run)
-        except ITEM_ERRORS as fault:
-            return Outcome(partial(self.fail, failed(fault)), True)
+    def _wait(self, run: Run, out: OutputRelay, cleanup: ExitStack) -> JsonObject:
+        with cleanup:
+            self.command.finish(run)
         ending = out.describe(run)
-        if run.exit != 0:
-            return Outcome(partial(self.fail, {**self.command.failure_of(run, out.tail), 'ending': ending}), True)
-        if self.command.as_json:
-            return Outcome(partial(self._report_value, b''.join(out.pieces)), False)
-        return Outcome(partial(self._succeed, ending), False)
+        if run.exit == 0:
+            return {'ending': ending}
+        return {'failure': {**self.command.failure_of(run, out.tail), 'ending': ending}}
 
-    def _report_value(self, text: bytes) -> None:
-        self.result(text)
+    def _finish(self, number: int, item: bytes, out: OutputRelay, wait: Callable[[], JsonObject]) -> Outcome:
+        try:
+            result = wait()
+            outcome = self._to_outcome(result, out)
+        except ITEM_ERRORS as fault:
+            result = {'failure': failed(fault)}
+            outcome = self._to_outcome(result, out)
+        output, journal = out.take_held(), self.state.journal
+        # A command that a stop or the kernel has killed has not ended, but is interrupted.
+        was_killed = self.state.cancelled or 'retry' in result.get('failure', ())
+        if journal and output is not None and not was_killed:
+            journal.end(number, item, {**result, **output}, outcome.is_failure)
+        return outcome
+
+    def _to_outcome(self, result: JsonObject, out: OutputRelay) -> Outcome:
+        """Raises NotAResult or Limit."""
+        if 'failure' in result:
+            return Outcome(partial(self.fail, result['failure']), True)
+        if not self.command.as_json:
+            return Outcome(partial(self._succeed, result['ending']), False)
+        line = result_of(b''.join(out.pieces), True)
+        check_result(len(line))
+        return Outcome(partial(self._report_value, line), False)
+
+    def _report_value(self, line: bytes) -> None:
+        self._add_line(line)
         self.flush()
 
-    def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, OutputRelay]:
+    def _start(self, number: int, item: bytes, out: OutputRelay, cleanup: ExitStack) -> Run:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
         from standard input. Close `cleanup` when the command has ended."""
         files, path, source = self.command.files, None, None
@@ -180,8 +212,7 @@ class CommandMapper:
             item = os.fsencode(given.get('path', file['name']))
             if not self.command.program.has_placeholder:
                 source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
-        out = OutputRelay(self.channel, self.command, number)
         source = None if self.command.program.has_placeholder else source or partial(next, iter([item + b'\n']), b'')
         if self.state.output:
             self.state.output.enter(number, item if path is None else {'name': item.decode('utf-8', 'replace')})
-        return self.command.start(source, out.on_output, out.on_error, item, number, path), out
+        return self.command.start(source, out.on_output, out.on_error, item, number, path)

@@ -105,7 +105,7 @@ class Worker:
             output.begin(head)
         done = self.dispatch(script, head)
         if isinstance(script, Command) and head['kind'] == 'map' and not done.get('isSpent'):
-            script.orphans.wait()
+            script.end_map()
         if output:
             output.end()
         else:

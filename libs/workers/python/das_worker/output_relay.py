@@ -4,6 +4,7 @@ no memory or disk here, and it survives this worker."""
 from __future__ import annotations
 
 import struct
+from binascii import a2b_base64, b2a_base64
 from time import monotonic, time
 
 from .encode import check_result
@@ -31,10 +32,14 @@ class OutputRelay:
         self.tail = b''
         # For a command that returns JSON, standard output is a value, which the worker must check as a whole.
         self.pieces: list[bytes] = []
+        self._journal = command.state.journal
+        # The two streams, for the journal. None if it has no room for them.
+        self._held: dict[str, list[bytes]] | None = {}
 
     def on_output(self, piece: bytes) -> None:
         """Raises Limit."""
         self._size += len(piece)
+        self._hold('stdout', piece)
         self.tail = piece[-TAIL_BYTES:] if len(piece) >= TAIL_BYTES else (self.tail + piece)[-TAIL_BYTES:]
         if self._command.as_json:
             check_result(self._size)
@@ -44,7 +49,32 @@ class OutputRelay:
         self._channel.send('Y', HEAD.pack(self._item, 1), piece)
 
     def on_error(self, piece: bytes) -> None:
+        self._hold('stderr', piece)
         self._channel.send('Y', HEAD.pack(self._item, 2), piece)
+
+    def _hold(self, stream: str, piece: bytes) -> None:
+        if self._journal is None or self._held is None:
+            return
+        if self._journal.hold(len(piece)):
+            self._held.setdefault(stream, []).append(piece)
+        else:
+            self.take_held()
+
+    def take_held(self) -> JsonObject | None:
+        """Returns the output in the form of the journal, and forgets it. Returns None if it was not kept."""
+        held, self._held = self._held, None
+        if self._journal is None or held is None:
+            return None
+        streams = {stream: b''.join(pieces) for stream, pieces in held.items()}
+        self._journal.hold(-sum(map(len, streams.values())))
+        return {stream: b2a_base64(data, newline=False).decode() for stream, data in streams.items()}
+
+    def replay(self, result: JsonObject) -> JsonObject:
+        """Passes on the output of a result that an earlier attempt has recorded, and returns the result. Raises Limit."""
+        for stream, add in (('stdout', self.on_output), ('stderr', self.on_error)):
+            if stream in result:
+                add(a2b_base64(result[stream]))
+        return result
 
     def describe(self, run: Run) -> JsonObject:
         """Returns how the run has ended. Call it at that time."""

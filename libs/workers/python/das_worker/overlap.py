@@ -13,7 +13,7 @@ from . import failures
 from .channel import FD, U32, Channel, Closed, is_valid
 from .mapping import Full, get_failures_max
 from .started import Outcome, Started
-from .state import FINISH, REPORT, current
+from .state import REPORT, current
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -30,7 +30,7 @@ TICK_S = 0.25
 
 class Runner(Protocol):
     def add_page(self, count: int, block: bytes) -> None: ...
-    def start(self, number: int) -> asyncio.Future[Outcome]: ...
+    def start(self, number: int) -> asyncio.Future[Outcome] | None: ...
     def fail_next(self, failure: JsonObject) -> None: ...
     def flush(self) -> None: ...
     def allow_cpu(self, items: int) -> None: ...
@@ -91,7 +91,7 @@ class Overlap:
         return bool(self._unreported) or self._wants_more() or (self._asked > 0 and not self._is_halted())
 
     def _is_halted(self) -> bool:
-        return self._has_given_up or self._failed >= self._failures_max or self._state.view[3] >= FINISH
+        return self._has_given_up or self._failed >= self._failures_max or self._state.is_part_ending
 
     def _wants_more(self) -> bool:
         # Until the first item ends, the part lasts anyway. So further items start even after the time slice.
@@ -119,8 +119,13 @@ class Overlap:
         self._state.view[4] = self._next + 1
         self._runner.allow_cpu(len(self._running) + 1)
         token = current.set(item)
-        self._running[item] = future = self._runner.start(self._next)
+        future = self._runner.start(self._next)
         current.reset(token)
+        if future is None:
+            # The journal is closed, so the part ends when its running items have ended.
+            self._state.view[4] = self._next
+            return
+        self._running[item] = future
         future.add_done_callback(self._wake)
         self._unreported.append(item)
         self._next += 1

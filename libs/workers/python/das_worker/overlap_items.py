@@ -184,14 +184,15 @@ class CommandItems(CommandMapper):
     def allow_cpu(self, items: int) -> None:
         """Each command has its own limit."""
 
-    def start(self, number: int) -> asyncio.Future[Outcome]:
+    def start(self, number: int) -> asyncio.Future[Outcome] | None:
         """Starts the process in this thread, because the process inherits the working directory of its item."""
         item = self.items.get(number)
         if isinstance(item, Refused):
             return fail_at_once(self.loop, partial(self.fail, item.failure))
         if self.is_skipped(number):
             return end_at_once(self.loop, Outcome(self.skip, False))
-        return run_in_thread(self.loop, self._threads, self.start_item(number, item))
+        finish = self.start_item(number, item)
+        return None if finish is None else run_in_thread(self.loop, self._threads, finish)
 
     def fail_next(self, failure: JsonObject) -> None:
         self.fail(failure)

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from asyncio import Future
     from collections.abc import Callable
 
+    from .journal import Journal
     from .locks import Locks
     from .output_folder import OutputFolder
     from .started import Outcome, Started
@@ -51,7 +52,14 @@ class State:
         self.locks = locks
         # The folder for files that the script writes, if the job returns them.
         self.output: OutputFolder | None = None
+        # The journal of the running part, if it is a command in place.
+        self.journal: Journal | None = None
         self._ours = True
+
+    @property
+    def is_part_ending(self) -> bool:
+        """Whether the part must start no further item."""
+        return self.view[3] >= FINISH or (self.journal is not None and self.journal.is_closed)
 
     def advance(self) -> None:
         self.view[1] += 1

@@ -163,6 +163,17 @@ export interface Overlap {
   readonly wallMs?: number | undefined;
 }
 
+/** The files of a part of a command in place (ADR 102). In the worker, python/das_worker/journal.py uses them. */
+export interface WorkerJournal {
+  readonly path: string;
+  /** The worker starts items only while this file exists and is empty. */
+  readonly fence: string;
+  /** The file with the results of the items that have finished in earlier attempts. */
+  readonly replay?: string | undefined;
+  /** Other machines read the journal, so the worker flushes each record. */
+  readonly isShared: boolean;
+}
+
 interface WorkBase {
   readonly part: string;
   readonly range: Range;
@@ -182,6 +193,7 @@ export type Work =
       /** Time after which the worker stops between two items and returns the remaining ones (ms). */
       readonly runMs?: number | undefined;
       readonly overlap?: Overlap | undefined;
+      readonly journal?: WorkerJournal | undefined;
       /** The first of the numbers that the running items of a command get as {%}. @default 1 */
       readonly jobSlot?: number | undefined;
       /** The part ends after its first failed item, so that the leader learns of it before another item starts. */

@@ -26,6 +26,7 @@ export function encodeWorkHeader(work: Work): Record<string, unknown> {
     runMs: work.runMs,
     startsAhead: work.startsAhead,
     overlap: work.overlap,
+    journal: work.journal,
     jobSlot: work.jobSlot,
     endsAtFailure: work.endsAtFailure,
   };

@@ -44,6 +44,7 @@ const modules = [
   'stderr',
   'temp_folders',
   'orphans',
+  'journal',
   'command',
   'loading',
   'once',

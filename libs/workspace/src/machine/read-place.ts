@@ -44,11 +44,14 @@ export async function readPlace(folder: string): Promise<Place> {
   };
 }
 
+/** Returns whether several hosts can mount a file system with this type of statfs(2). */
+export const isNetworkFileSystem = (type: bigint): boolean => networkTypes.has(Number(BigInt.asUintN(32, type)));
+
 /** Like {@link readPlace}, for a node. */
 export async function readNodePlace(folder: string): Promise<NodePlace> {
-  const type = Number(BigInt.asUintN(32, (await statfs(folder, { bigint: true })).type));
+  const { type } = await statfs(folder, { bigint: true });
   const isContainer = containerMarks.some((path) => existsSync(path));
-  return { ...(await readPlace(folder)), isContainer, isNetworkFolder: networkTypes.has(type) };
+  return { ...(await readPlace(folder)), isContainer, isNetworkFolder: isNetworkFileSystem(type) };
 }
 
 /** Returns the umask and the resource limits that this process has inherited. */

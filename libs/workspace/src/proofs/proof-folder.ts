@@ -9,6 +9,7 @@ import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
+import { JournalFolder } from './journal-folder.js';
 import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
 
 /** Draws the secret of a new workspace. */
@@ -96,8 +97,14 @@ export class ProofFolder {
     return this.#read('ended', id, snapshotSchema, snapshotSuffix);
   }
 
+  /** The journals stay as long as the note, because a retry needs them. */
+  getJournals(id: string): JournalFolder {
+    return new JournalFolder(this.#getFile('ended', id, '.journals'));
+  }
+
   /** Deletes all that is stored about a workspace. */
   async remove(id: string): Promise<void> {
+    await this.getJournals(id).remove();
     await Promise.all([this.#delete('open', id), this.#delete('ended', id), this.#delete('ended', id, snapshotSuffix)]);
   }
 

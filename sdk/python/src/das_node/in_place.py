@@ -152,3 +152,4 @@ def _end_missed_proofs(connection: Connection, folder: Path, owner: Mapping[str,
         except Refused as error:
             if error.code == 'JOB_NOT_FOUND':
                 remove_proof(path)
+                shutil.rmtree(folder / 'ended' / f'{path.name}.journals', ignore_errors=True)

@@ -6,6 +6,7 @@ import { sendUntilReply } from '../../output/commit-sender.js';
 import type { FinishedAttempt, PendingCommit } from '../../output/pending-commit.js';
 import type { AttemptContext } from '../attempt-context.js';
 import { AttemptLocks } from '../attempt-locks.js';
+import type { AttemptJournal } from './attempt-journal.js';
 import type { PartContext } from './part-context.js';
 import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
@@ -14,6 +15,7 @@ import { PartRun } from './part-run.js';
 export interface RunContext extends Omit<PartContext, 'locks'> {
   /** Aborted when the worker no longer waits for replies. */
   readonly inputSignal: AbortSignal;
+  readonly journal: AttemptJournal | undefined;
 }
 
 /** The state that belongs to one attempt in the store: its output, locks, durations and commit. */
@@ -84,6 +86,7 @@ export class PartAttempt {
   finish({ request, keepsOutput, items }: Commit, logged?: Promise<void>): FinishedAttempt {
     const { assignment, spec } = this;
     const { output } = this.part;
+    this.run.journal?.addCommit(request);
     const head = {
       assignment,
       request: findTraceId(spec.traceparent) === undefined ? request : { ...request, isTraced: true },

@@ -221,6 +221,8 @@ export abstract class PartCommits {
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {
     if (this.context.isKept === true && this.next === range.from)
       throw new Error('the worker did not run the items that it had kept');
+    if (this.next === range.from && !isCut)
+      throw new Error('the worker started no item, because its journal is fenced or cannot be written');
     const outcome = toPartOutcome(range, this.next, this.failures);
     const { timeSlice } = this.part;
     const { itemsPerSlot } = this.spec.options;

@@ -1,0 +1,152 @@
+import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Assignment } from '@das/contracts';
+import { type JournalRecord, formatJournal } from '@das/execution';
+import { parseNodeId } from '@das/kernel';
+import { createTestFolder } from '@das/testing/folder';
+import { JournalFolder } from '@das/workspace';
+import { RefusedError } from '../../output/output.js';
+import { AttemptJournal, type JournalContext } from './attempt-journal.js';
+
+const node = parseNodeId('node-1');
+const start = (item: number) => ({ start: item, text: 'a' });
+const end = (item: number) => ({ end: item, key: 'k', result: item });
+const interrupted = 'item 2 was interrupted and runs again: a';
+let [folder, notes, runs] = [new JournalFolder(''), [] as string[], 0];
+
+async function createFolder(earlier?: Parameters<JournalFolder['create']>[0]): Promise<void> {
+  [folder, notes] = [new JournalFolder(join(createTestFolder(), 'journals')), []];
+  await folder.create(earlier);
+}
+beforeEach(() => createFolder());
+
+function createAttempt({ boot = 'a', findNode = (): unknown => node } = {}): AttemptJournal {
+  const context = {
+    node,
+    createId: () => `run${runs++}`,
+    store: { askUntilReply: async () => ({ body: { node: findNode() } }) },
+    logs: { noteRepeat: async (...[, , message]: string[]) => void notes.push(message!) },
+  } as unknown as JournalContext;
+  const assignment = { job: 'j-1', from: 0, to: 5, tries: 0, attempt: 1 } as Assignment;
+  const place = { folder, boot, hasRestarted: false };
+  return new AttemptJournal(context, assignment, async () => place, new AbortController().signal);
+}
+
+/** Starts an attempt, and appends records as its worker would. */
+async function runAttempt(records: JournalRecord[] = [], options = {}) {
+  const journal = createAttempt(options);
+  const files = await journal.handOver(Promise.resolve());
+  writeFileSync(files.path, readFileSync(files.path, 'latin1').slice(0, -2) + formatJournal(records));
+  const finished = files.replay === undefined ? [] : (JSON.parse(readFileSync(files.replay, 'utf8')) as object[]);
+  return { journal, ...files, finished };
+}
+const runKilled = () => runAttempt([start(0), end(0), start(1)]);
+
+async function commit(journal: AttemptJournal, to: number): Promise<void> {
+  journal.addCommit({ done: [{ from: 0, to }], failures: [] });
+  await journal.close(true);
+}
+
+describe('a later attempt', () => {
+  it('fences the earlier one, takes its results, and names its running item', async () => {
+    const { fence } = await runKilled();
+    const next = await runAttempt();
+    expect([statSync(fence).size, statSync(next.fence).size]).toEqual([1, 0]);
+    expect([next.finished, notes]).toEqual([[end(0)], [interrupted]]);
+  });
+
+  it('reads a journal only behind its fence', async () => {
+    const { fence } = await runKilled();
+    const [read, sizes] = [folder.read.bind(folder), [] as number[]];
+    folder.read = (name) => (sizes.push(statSync(fence).size), read(name));
+    await runAttempt();
+    expect(sizes).toEqual([1]);
+  });
+
+  it('asks whether it is live after it has created its journal and read the others', async () => {
+    const { fence } = await runKilled();
+    let seen: unknown;
+    await runAttempt([], { findNode: () => ((seen = [readdirSync(folder.path).length, statSync(fence).size]), node) });
+    expect(seen).toEqual([5, 1]);
+  });
+
+  it('neither runs nor names an item if it is not live', async () => {
+    await runKilled();
+    const stale = createAttempt({ findNode: () => undefined });
+    await expect(stale.handOver(Promise.resolve())).rejects.toThrow(RefusedError);
+    await stale.close(false);
+    expect([notes, readdirSync(folder.path).length]).toEqual([[], 3]);
+  });
+
+  it.each([
+    ['a missing journal', (path: string) => rmSync(path)],
+    ['a missing folder', () => rmSync(folder.path, { recursive: true })],
+  ])('names all items after %s', async (_, damage) => {
+    damage((await runKilled()).path);
+    expect([(await runAttempt()).finished, notes]).toEqual([[], [expect.stringContaining('items 1-5 may have run')]]);
+  });
+
+  it('trusts the end of a journal after a restart only if its attempt has closed it', async () => {
+    const { journal } = await runKilled();
+    await runAttempt([], { boot: 'b' });
+    expect(notes.splice(0)).toEqual([interrupted, expect.stringContaining('items 3-5 may have run')]);
+    await journal.close(false);
+    await runAttempt([], { boot: 'b' });
+    expect(notes).toEqual([interrupted]);
+  });
+});
+
+describe('the end of an attempt', () => {
+  it.each([true, false])('deletes a journal whose items are committed (reported: %s)', async (isReported) => {
+    const { journal, path, fence } = await runAttempt([start(0), end(0)]);
+    expect([folder.path, path, fence].map((file) => statSync(file).mode & 0o77)).toEqual([0, 0, 0]);
+    if (isReported) journal.markReported();
+    await commit(journal, 1);
+    expect(readdirSync(folder.path)).toEqual(['origin']);
+  });
+
+  it('keeps all records if the store has refused the commit', async () => {
+    const { journal } = await runAttempt([start(0), end(0)]);
+    journal.markReported();
+    journal.addCommit({ done: [{ from: 0, to: 1 }], failures: [] });
+    await journal.close(false);
+    expect((await runAttempt()).finished).toEqual([end(0)]);
+  });
+
+  it('keeps only the interrupted item after a stop', async () => {
+    await commit((await runKilled()).journal, 1);
+    expect([(await runAttempt()).finished, notes]).toEqual([[], [interrupted]]);
+  });
+
+  it('records that the items of an earlier journal are committed', async () => {
+    await runKilled();
+    const { journal, replay } = await runAttempt();
+    journal.markReported();
+    await commit(journal, 5);
+    expect([(await runAttempt()).finished, notes.length, existsSync(replay!)]).toEqual([[], 1, false]);
+  });
+});
+
+describe('a job that continues another one', () => {
+  it('fences its journals, and takes their results', async () => {
+    const { fence } = await runKilled();
+    await createFolder({ folder, isRenumbered: false });
+    expect([statSync(fence).size, (await runAttempt()).finished, notes]).toEqual([1, [end(0)], [interrupted]]);
+  });
+
+  it('keeps the claims of results with other numbers', async () => {
+    await runKilled();
+    await createFolder({ folder, isRenumbered: true });
+    const findClaim = async () => join(folder.path, ((await runAttempt()).finished[0] as { claim: string }).claim);
+    writeFileSync(await findClaim(), '', { flag: 'wx' });
+    await createFolder({ folder, isRenumbered: false });
+    expect([existsSync(await findClaim()), notes]).toEqual([true, []]);
+  });
+
+  it('knows that journals were lost', async () => {
+    await folder.remove();
+    await createFolder({ folder, isRenumbered: false });
+    await runAttempt();
+    expect(notes).toEqual([expect.stringContaining('items 1-5 may have run')]);
+  });
+});

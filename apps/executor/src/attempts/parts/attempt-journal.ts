@@ -1,0 +1,147 @@
+import { type Assignment, type CommitRequest, type JobSpec, findLiveAttempt } from '@das/contracts';
+import {
+  type FoundJournal,
+  type Recovery,
+  concernsPart,
+  formatJournal,
+  listRemainingRecords,
+  parseJournal,
+  planRecovery,
+} from '@das/execution';
+import type { NodeId } from '@das/kernel';
+import type { StoreClient } from '@das/store-client';
+import type { WorkerJournal } from '@das/workers';
+import type { JournalFolder } from '@das/workspace';
+import { createRefusal } from '../../environments/proof-checker.js';
+import type { JournalPlace } from '../../environments/workspaces.js';
+import { RefusedError } from '../../output/output.js';
+import type { JobLogs } from '../job-logs.js';
+
+export interface JournalContext {
+  readonly node: NodeId;
+  readonly createId: () => string;
+  readonly store: Pick<StoreClient, 'askUntilReply'>;
+  readonly logs: Pick<JobLogs, 'noteRepeat'>;
+}
+
+interface Opened {
+  readonly recovery: Recovery;
+  readonly isShared: boolean;
+}
+
+/** The journal of one attempt of a command in place. libs/execution/src/core/journal/recovery.ts explains the order of its steps. */
+export class AttemptJournal {
+  readonly #name: string;
+  readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];
+  /** Set as soon as files of this attempt can exist. */
+  #folder: JournalFolder | undefined;
+  #opening: Promise<Opened> | undefined;
+  #closing: Promise<void> | undefined;
+  /** The journal must remain, because it says what has become of the items in earlier ones. */
+  #continuesOthers = false;
+  /** Resolves when the worker writes no more. Undefined while every record that it has written was also reported. */
+  #writer: Promise<unknown> | undefined;
+
+  constructor(
+    private readonly context: JournalContext,
+    private readonly assignment: Assignment,
+    private readonly findPlace: () => Promise<JournalPlace>,
+    private readonly signal: AbortSignal,
+  ) {
+    this.#name = `${assignment.from}-${assignment.to}.0.${context.createId()}`;
+  }
+
+  /**
+   * Creates the journal, and takes the items over from earlier attempts. Can be called in advance, and again.
+   * @throws RefusedError if the attempt is not live; NodeIncompatibleError; StoppedError.
+   */
+  async open(): Promise<Opened> {
+    const place = await this.findPlace();
+    return (this.#opening ??= this.#open(place));
+  }
+
+  async #open(place: JournalPlace): Promise<Opened> {
+    if (this.#closing !== undefined) throw new RefusedError('staleAttempt');
+    const opened = await this.#takeOver(place).catch((error: unknown) => refuseFolder(place.folder, error));
+    const { job, generation, part, attempt } = this.assignment;
+    const ref = { job, generation, part, attempt };
+    const { body } = await this.context.store.askUntilReply(findLiveAttempt, ref, this.signal);
+    if (body.node !== this.context.node) throw new RefusedError('staleAttempt');
+    return opened;
+  }
+
+  async #takeOver({ folder, boot, hasRestarted }: JournalPlace): Promise<Opened> {
+    const { job, tries } = this.assignment;
+    const { isShared } = await (this.#folder = folder).prepare();
+    await folder.add(this.#name, formatJournal([{ head: { job, tries, boot: isShared ? undefined : boot } }]));
+    const { journals: entries, isLost } = await folder.list();
+    const journals: FoundJournal[] = [];
+    for (const entry of entries.filter((one) => one.name !== this.#name && concernsPart(one, this.assignment))) {
+      const text = await folder.fenceAndRead(entry.name);
+      if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
+    }
+    const findings = { journals, boot, isLost, hasRestarted: hasRestarted && !isShared };
+    return { recovery: planRecovery(this.assignment, findings), isShared };
+  }
+
+  /** Names the items that run again, and returns what the worker needs. `gone` resolves at its exit. @throws the errors of {@link open}. */
+  async handOver(gone: Promise<unknown>): Promise<WorkerJournal> {
+    const { recovery, isShared } = await this.open();
+    const { finished, notes } = recovery;
+    for (const { topic, message } of notes) await this.context.logs.noteRepeat(this.assignment.job, topic, message);
+    this.#writer = gone;
+    this.#continuesOthers = finished.length + notes.length > 0;
+    const [folder, json] = [this.#folder!, finished.length === 0 ? undefined : JSON.stringify(finished)];
+    const paths = await folder.handOver(this.#name, json).catch((error: unknown) => refuseFolder(folder, error));
+    return { ...paths, isShared };
+  }
+
+  /** Must be called if the worker has ended its part, and has reported every item that it has started. */
+  markReported(): void {
+    this.#writer = undefined;
+  }
+
+  /** Must be called with each commit that is sent. The store has accepted all but the last one. */
+  addCommit(request: Pick<CommitRequest, 'done' | 'failures'>): void {
+    this.#commits.push(request);
+  }
+
+  /** Deletes the records that no later attempt needs. Only the first call counts. Never rejects, because a journal that remains is still true. */
+  close(isCommitted: boolean): Promise<void> {
+    return (this.#closing ??= this.#close(isCommitted).catch(() => undefined));
+  }
+
+  async #close(isCommitted: boolean): Promise<void> {
+    await this.#opening?.catch(() => undefined);
+    const folder = this.#folder;
+    if (folder === undefined) return;
+    const commits = isCommitted ? this.#commits : [];
+    const done = commits.flatMap((commit) => commit.done);
+    const failed = commits.flatMap(({ failures }) => failures.map(({ item }) => item));
+    // This is the usual case, in which reading the journal would only cost time.
+    if (isCommitted && this.#writer === undefined && failed.length === 0 && !this.#continuesOthers)
+      return folder.delete(this.#name);
+    await this.#writer;
+    const records = listRemainingRecords(parseJournal(await folder.read(this.#name)), { done, failed });
+    if (records === undefined) return;
+    if (records.length === 1 && !this.#continuesOthers) await folder.delete(this.#name);
+    else await folder.replace(this.#name, formatJournal(records));
+  }
+}
+
+/** Returns undefined unless the attempt runs one process for each item in a workspace. Second attempts ask for repeated items. */
+export function createJournal(
+  context: JournalContext & { readonly workspaces: { findJournals(spec: JobSpec): Promise<JournalPlace> } },
+  spec: JobSpec,
+  assignment: Assignment,
+  signal: AbortSignal,
+): AttemptJournal | undefined {
+  const { workspace, command, options } = spec;
+  if (workspace === undefined || command?.perItem !== true || options.secondAttempts === true) return undefined;
+  return new AttemptJournal(context, assignment, () => context.workspaces.findJournals(spec), signal);
+}
+
+function refuseFolder({ path }: JournalFolder, error: unknown): never {
+  const { code = 'unknown error' } = error as NodeJS.ErrnoException;
+  throw createRefusal(`it cannot keep the journal of the job in ${path} (${code})`, 'Make room in this folder');
+}

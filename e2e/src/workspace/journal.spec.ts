@@ -1,0 +1,96 @@
+// @tier always
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Terminal, machineForTests } from '../pages/machine.js';
+
+/*
+ * An item must not repeat: a second `mv` fails. An item waits while its gate exists, and then tells the ID of its worker. So each fault
+ * meets a part with finished items that no commit contains.
+ */
+const item = `echo x >> log/{}
+if [ -e ~/gates/{} ]; then echo $PPID > ~/held/{}; while [ -e ~/gates/{} ]; do sleep 0.05; done; fi
+mv in/{} out/{} || [ -e out/{} ]; echo {}`;
+const tools = `wait_for() { until eval "$1"; do sleep 0.05; done; }
+held() { wait_for "[ -s ~/held/$1 ]"; }
+open() { rm ~/gates/$1; }
+node_of() { local pid=$(cat ~/held/$1); until [[ $(readlink /proc/$pid/exe) = */node ]]; do pid=$(ps -o ppid= $pid | tr -d ' '); done; echo $pid; }
+kill_worker() { kill -KILL $(cat ~/held/$1); wait_for_end $1; }
+kill_node() { kill -KILL $(node_of $1); wait_for_end $1; }
+wait_for_end() { wait_for "[ ! -e /proc/$(cat ~/held/$1) ]"; }
+cancel_with_node() { das job pause last >&2; kill_node $1; wait_for 'das cancel last >&2'; open $1; }
+journals() { echo ~/.local/state/das/workspaces/ended/$(das job last --json | grep -o '"workspace": *"[^"]*' | grep -o '[0-9a-f]*$').journals; }`;
+/** With one slot, the job is exactly at the gate when the fault comes. */
+const run = 'das run -j 1 --set items-per-part=150 --command "$(cat item)"';
+
+async function prepare(terminal: Terminal, count: number, gates: readonly number[]): Promise<Terminal> {
+  await terminal.shell(`rm -rf ~/gates ~/held ~/err; mkdir in out log ~/gates ~/held; cat > item <<'END'\n${item}\nEND
+seq ${count} > ~/items; (cd in; xargs touch < ~/items); (cd ~/gates; touch ${gates.join(' ')})`);
+  return { ...terminal, shell: (line) => terminal.shell(`${tools}\n${line}`) };
+}
+
+/** Returns the items that have started more than once, once for each further start. */
+const listRepeated = ({ folder }: Terminal): number[] =>
+  readdirSync(join(folder, 'log'))
+    .flatMap((name) => Array<number>(readFileSync(join(folder, 'log', name)).length / 2 - 1).fill(Number(name)))
+    .sort((one, other) => one - other);
+
+const listNamed = (notes: string): number[] =>
+  [...notes.matchAll(/item (\d+)(?: of the earlier job)? was interrupted and runs again: \1$/gm)].map(([, number]) =>
+    Number(number),
+  );
+const count = (to: number): string => Array.from({ length: to }, (_, at) => `${at + 1}\n`).join('');
+
+describe('a command in place', () => {
+  const openTerminal = machineForTests('das up --nodes 1 --detach');
+
+  it('repeats only the interrupted items of 3,000, and names them', async () => {
+    const gates = [100, 550, 1000, 1450, 1900, 2350];
+    const terminal = await prepare(openTerminal(), 3000, gates);
+    const { code, stdout, stderr } = await terminal.shell(`set -em
+${run} --resume :::: ~/items > /dev/null & held 100; kill -INT $!; wait $! || open 100
+${run} --resume :::: ~/items > /dev/null & held 550; das cancel last >&2; wait $! || open 550
+das retry last > /dev/null & held 1000; kill -KILL $!; kill_worker 1000; open 1000
+held 1450; kill_node 1450; open 1450
+held 1900; das down >&2; open 1900; das up --nodes 1 --detach >&2
+held 2350; cancel_with_node 2350; das results last > /dev/null || das retry last`);
+    expect({ code, isComplete: stdout === count(3000), stderr }).toMatchObject({ code: 0, isComplete: true });
+    expect(listRepeated(terminal)).toEqual(gates);
+    expect([...new Set(listNamed(stderr))].sort((one, other) => one - other)).toEqual(gates);
+    expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 2350 was interrupted/m);
+    expect((await terminal.shell('ls $(journals)')).stdout).toBe('origin\n');
+  }, 240_000);
+
+  it('--resume finds the finished items of a killed node, although their numbers have changed', async () => {
+    const terminal = await prepare(openTerminal(), 20, [10]);
+    const { stdout, stderr } = await terminal.shell(`${run} --resume :::: ~/items > /dev/null &
+held 10; cancel_with_node 10; wait $!; tac ~/items > ~/reversed; ${run} --resume :::: ~/reversed | tac`);
+    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [10], [10]]);
+  });
+
+  it('keeps the finished items of a worker that is killed behind a long one', async () => {
+    const terminal = await prepare(openTerminal(), 20, [3]);
+    const { stdout, stderr } = await terminal.shell(`${run} --items-per-slot 4 :::: ~/items &
+held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 3; open 3; wait $!`);
+    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [3], [3]]);
+  });
+
+  it('keeps the finished items of a job that ends because its first items have failed', async () => {
+    const terminal = await prepare(openTerminal(), 40, [30]);
+    const failing = `if [ {} -le 20 ] && [ -e ~/gates/30 ]; then until [ -s ~/held/30 ]; do sleep 0.05; done; exit 127; fi`;
+    const { stdout, stderr } =
+      await terminal.shell(`das run --set items-per-part=20 --command '${failing}; '"$(cat item)" :::: ~/items >&2
+wait_for "[ ! -e /proc/$(cat ~/held/30) ]"; open 30; das retry last`);
+    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(40), [30], [30]]);
+  });
+
+  it.each([
+    ['is truncated', 'truncate -s 20 $(ls $(journals)/*.fence | sed s/.fence$//)'],
+    ['is missing', 'rm -r $(journals)'],
+  ])('names the items that may have run if the journal %s', async (_, damage) => {
+    const terminal = await prepare(openTerminal(), 20, [10]);
+    const { stdout, stderr } = await terminal.shell(`${run} --detach :::: ~/items >&2
+held 10; das cancel last >&2; open 10; wait_for 'grep -q committed $(journals)/*'; ${damage}; das retry last`);
+    expect([stdout, listRepeated(terminal)]).toEqual([count(20), [10]]);
+    expect(stderr).toContain('note: items 1-20 may have run before and run again');
+  });
+});

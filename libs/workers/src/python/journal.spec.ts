@@ -1,0 +1,116 @@
+import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import type { CommandSpec } from '@das/contracts';
+import { createTestFolder } from '@das/testing/folder';
+import type { Overlap, Work } from '../ports/runtime.js';
+import { benchHarness } from '../testing/bench-harness.js';
+import { plainCommand } from '../testing/limited.js';
+import { useWorkers } from '../testing/runtime-harness.js';
+import { mapRange, runPart } from '../testing/runtime-parts.js';
+
+const overlap: Overlap = { runningMax: 2, startedMax: 16, failuresMax: 100 };
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
+const createResult = (text: string) => ({ ending: { exitCode: 0 }, stdout: toBase64(text) });
+
+describe('the journal of a worker', () => {
+  const workers = useWorkers(() => benchHarness({ how: 'fork' }));
+  let [folder, path, fence] = ['', '', ''];
+
+  beforeEach(() => {
+    folder = createTestFolder();
+    [path, fence] = [join(folder, 'journal'), join(folder, 'fence')];
+    writeFileSync(path, '.\n');
+    writeFileSync(fence, '');
+    for (const file of [folder, path, fence]) chmodSync(file, 0o777);
+  });
+
+  async function run(text: string, { finished = [] as object[], command = {} as Partial<CommandSpec>, ...more } = {}) {
+    const replay = join(folder, 'replay');
+    writeFileSync(replay, JSON.stringify(finished));
+    const code = { language: 'command', filename: 'a.sh', text: `cd ${folder}; ${text}`, node: 'node-1' } as const;
+    const { worker } = await workers.load({ ...code, command: { ...plainCommand, perItem: true, ...command } });
+    return runPart(worker, { ...mapRange(0, 3), journal: { path, fence, replay, isShared: true }, ...more } as Work);
+  }
+
+  function readRecords(): object[] {
+    const lines = readFileSync(path, 'latin1').split('\n');
+    expect(lines.splice(-2)).toEqual(['.', '']);
+    for (const line of lines) expect(Number.parseInt(line.slice(0, 8), 16)).toBe(crc32(line.slice(9)));
+    return lines.map((line) => JSON.parse(line.slice(9)) as object);
+  }
+  const listSteps = (): string[] => readRecords().map((record) => Object.entries(record)[0]!.join(' '));
+
+  it('has the start of an item before it runs, and its result before the next one starts', async () => {
+    const { lines } = await run('grep -c "{" journal; echo é >&2; [ {} != 1 ]');
+    expect(lines).toEqual(['"1"', '"5"']);
+    expect(readRecords().slice(0, 4)).toMatchObject([
+      { start: 0, text: '0' },
+      { end: 0, key: '=0', result: { ...createResult('1\n'), stderr: toBase64('é\n') } },
+      { start: 1 },
+      { end: 1, isFailure: true, result: { failure: { ending: { exitCode: 1 } } } },
+    ]);
+  });
+
+  it.each([
+    ['is closed', 'echo x > fence'],
+    ['is missing', 'rm fence'],
+  ])('stops the part if the fence %s, and tests it after the record of the start', async (_, close) => {
+    expect((await run(`touch ran-{}; ${close}`)).received).toBe(1);
+    expect([listSteps(), existsSync(join(folder, 'ran-1'))]).toEqual([
+      ['start 0', 'end 0', 'start 1', 'unstarted 1'],
+      false,
+    ]);
+  });
+
+  it('lets running items end behind a closed fence', async () => {
+    const text =
+      'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x > fence; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
+    expect(await run(text, { overlap } as object)).toMatchObject({ received: 2, end: { isSpent: false } });
+  });
+
+  it.each([{}, { overlap }])('reports the results of earlier attempts without a run: %j', async (more) => {
+    const failure = { message: 'no', ending: { exitCode: 3 } };
+    const finished = [
+      { end: 0, result: createResult('old') },
+      { end: 2, result: { failure, stderr: toBase64('why') } },
+    ];
+    const { lines, failures, streams } = await run('echo {} >> ran; echo new', { finished, ...more });
+    expect([lines, failures, streams.stderr[2]]).toMatchObject([['"old"', '"new"'], [{ item: 2, ...failure }], 'why']);
+    expect(readFileSync(join(folder, 'ran'), 'utf8')).toBe('1\n');
+  });
+
+  it('uses the result of an item with another number only once', async () => {
+    const finished = [{ end: 7, key: '=1', claim: 'old.7', result: createResult('old') }];
+    expect((await run('echo new', { finished })).lines).toEqual(['"new"', '"old"', '"new"']);
+    expect((await run('echo new', { finished })).lines).toEqual(['"new"', '"new"', '"new"']);
+  });
+
+  it('records output that is not the expected JSON as a failure', async () => {
+    await run('echo oops', { command: { results: 'json' } });
+    expect(readRecords()[1]).toMatchObject({ end: 0, isFailure: true });
+  });
+
+  it('has no end for an item that was killed', async () => {
+    await run('[ {} = 1 ] || kill -KILL $$');
+    expect(listSteps()).toEqual(['start 0', 'start 1', 'end 1', 'start 2']);
+  });
+
+  it('has no end for an item that a stop has ended', async () => {
+    await run('trap "exit 0" TERM; kill -TERM $PPID; while :; do sleep 0.01; done', {
+      range: { from: 0, to: 1 },
+    } as object);
+    expect(listSteps()).toEqual(['start 0']);
+  });
+
+  it('ends the part after an item whose output is too large for it', async () => {
+    const { received, streams } = await run('head -c 9000000 /dev/zero');
+    expect([received, streams.stdout[0]?.length, listSteps()]).toEqual([1, 9_000_000, ['start 0']]);
+  });
+
+  it('starts no item without a record', async () => {
+    rmSync(path);
+    path = '/dev/full';
+    expect([(await run('touch ran')).received, existsSync(join(folder, 'ran'))]).toEqual([0, false]);
+  });
+});
