@@ -297,7 +297,7 @@ export class AttemptRun {
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
     const { startedUpTo, ...position } = worker.runtime.readPosition();
     const item = this.#stopper.item ?? position.item;
-    if (end.kind === 'ended' && end.isSpent === true) worker.loaded = false;
+    if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
     else if (end.kind === 'ended') this.journal?.markReported();
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;

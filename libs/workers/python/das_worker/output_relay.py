@@ -58,16 +58,18 @@ class OutputRelay:
         if self._journal.hold(len(piece)):
             self._held.setdefault(stream, []).append(piece)
         else:
-            self.take_held()
+            self._release()
+
+    def _release(self) -> dict[str, list[bytes]] | None:
+        held, self._held = self._held, None
+        if self._journal and held:
+            self._journal.hold(-sum(len(piece) for pieces in held.values() for piece in pieces))
+        return held
 
     def take_held(self) -> JsonObject | None:
         """Returns the output in the form of the journal, and forgets it. Returns None if it was not kept."""
-        held, self._held = self._held, None
-        if self._journal is None or held is None:
-            return None
-        streams = {stream: b''.join(pieces) for stream, pieces in held.items()}
-        self._journal.hold(-sum(map(len, streams.values())))
-        return {stream: b2a_base64(data, newline=False).decode() for stream, data in streams.items()}
+        held = self._release()
+        return held and {name: b2a_base64(b''.join(pieces), newline=False).decode() for name, pieces in held.items()}
 
     def replay(self, result: JsonObject) -> JsonObject:
         """Passes on the output of a result that an earlier attempt has recorded, and returns the result. Raises Limit."""

@@ -9,6 +9,12 @@ import { plainCommand } from '../testing/limited.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
 
+interface Options extends Pick<Partial<Work>, 'range'> {
+  readonly finished?: readonly object[];
+  readonly command?: Partial<CommandSpec>;
+  readonly overlap?: Overlap;
+}
+
 const overlap: Overlap = { runningMax: 2, startedMax: 16, failuresMax: 100 };
 const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 const createResult = (text: string) => ({ ending: { exitCode: 0 }, stdout: toBase64(text) });
@@ -25,7 +31,7 @@ describe('the journal of a worker', () => {
     for (const file of [folder, path, fence]) chmodSync(file, 0o777);
   });
 
-  async function run(text: string, { finished = [] as object[], command = {} as Partial<CommandSpec>, ...more } = {}) {
+  async function run(text: string, { finished = [], command, ...more }: Options = {}) {
     const replay = join(folder, 'replay');
     writeFileSync(replay, JSON.stringify(finished));
     const code = { language: 'command', filename: 'a.sh', text: `cd ${folder}; ${text}`, node: 'node-1' } as const;
@@ -66,7 +72,7 @@ describe('the journal of a worker', () => {
   it('lets running items end behind a closed fence', async () => {
     const text =
       'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x > fence; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
-    expect(await run(text, { overlap } as object)).toMatchObject({ received: 2, end: { isSpent: false } });
+    expect(await run(text, { overlap })).toMatchObject({ received: 2, end: { isSpent: false } });
   });
 
   it.each([{}, { overlap }])('reports the results of earlier attempts without a run: %j', async (more) => {
@@ -99,7 +105,7 @@ describe('the journal of a worker', () => {
   it('has no end for an item that a stop has ended', async () => {
     await run('trap "exit 0" TERM; kill -TERM $PPID; while :; do sleep 0.01; done', {
       range: { from: 0, to: 1 },
-    } as object);
+    });
     expect(listSteps()).toEqual(['start 0']);
   });
 

@@ -105,11 +105,14 @@ describe('the end of an attempt', () => {
     expect(readdirSync(folder.path)).toEqual(['origin']);
   });
 
-  it('keeps all records if the store has refused the commit', async () => {
+  it.each([
+    ['the store has refused the commit', false, [{ from: 0, to: 1 }]],
+    ['the commit fails the whole part', true, []],
+  ])('keeps all records if %s', async (_, isCommitted, done) => {
     const { journal } = await runAttempt([start(0), end(0)]);
     journal.markReported();
-    journal.addCommit({ done: [{ from: 0, to: 1 }], failures: [] });
-    await journal.close(false);
+    journal.addCommit({ done, failures: [] });
+    await journal.close(isCommitted);
     expect((await runAttempt()).finished).toEqual([end(0)]);
   });
 

@@ -119,7 +119,7 @@ export class AttemptJournal {
     const done = commits.flatMap((commit) => commit.done);
     const failed = commits.flatMap(({ failures }) => failures.map(({ item }) => item));
     // This is the usual case, in which reading the journal would only cost time.
-    if (isCommitted && this.#writer === undefined && failed.length === 0 && !this.#continuesOthers)
+    if (done.length > 0 && this.#writer === undefined && failed.length === 0 && !this.#continuesOthers)
       return folder.delete(this.#name);
     await this.#writer;
     const records = listRemainingRecords(parseJournal(await folder.read(this.#name)), { done, failed });
@@ -129,7 +129,7 @@ export class AttemptJournal {
   }
 }
 
-/** Returns undefined unless the attempt runs one process for each item in a workspace. Second attempts ask for repeated items. */
+/** Returns undefined unless the attempt runs the items of a command in a workspace. */
 export function createJournal(
   context: JournalContext & { readonly workspaces: { findJournals(spec: JobSpec): Promise<JournalPlace> } },
   spec: JobSpec,
@@ -137,7 +137,9 @@ export function createJournal(
   signal: AbortSignal,
 ): AttemptJournal | undefined {
   const { workspace, command, options } = spec;
-  if (workspace === undefined || command?.perItem !== true || options.secondAttempts === true) return undefined;
+  const isCommand = workspace !== undefined && command !== undefined && assignment.kind === 'map';
+  // Second attempts ask for repeated items.
+  if (!isCommand || options.secondAttempts === true) return undefined;
   return new AttemptJournal(context, assignment, () => context.workspaces.findJournals(spec), signal);
 }
 
