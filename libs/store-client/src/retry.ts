@@ -1,5 +1,5 @@
 import { Fault } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import { type Clock, DasError } from '@das/kernel';
 import { sleep, unlessAborted } from '@das/platform/basics';
 
 /** Pauses between two requests (ms). Each pause is twice as long as the previous one, up to the longest. */
@@ -7,7 +7,14 @@ export const retryPauseMs = { first: 50, longest: 1_000 } as const;
 export const increasePause = (pauseMs: number): number => Math.min(pauseMs * 2, retryPauseMs.longest);
 
 /** The caller was cancelled and no longer needs the reply. */
-export class StoppedError extends Error {}
+export class StoppedError extends DasError {
+  readonly code = 'STOPPED';
+  readonly retryable = false;
+
+  constructor() {
+    super('the operation was stopped');
+  }
+}
 
 /**
  * Waits for `wanted`. Rejects with StoppedError as soon as the signal is aborted. The operation behind `wanted` then continues, because
