@@ -1,16 +1,20 @@
 // A job of items that must not repeat, and the person who runs it. Each item appends to its log, and moves its input.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkEffects, checkResult, listInterrupted } from '@das/reliability';
+import { checkEffects, checkResult, isExpelledByKill, listInterrupted } from '@das/reliability';
 import type { Ended } from '../command-line.js';
 import { until } from '../harness.js';
 import { findProcesses, readLines, signalAll } from '../processes.js';
 import type { CopySite } from './site.js';
 
-/** Duration of an item (s). The last digits distinguish the items of this test from all other processes. */
-const itemSeconds = `0.50${process.pid}`;
+/** An item takes 0.3 s, so a part has several. The last digits distinguish the items of this test from all other processes. */
+const fraction = `.30${process.pid}`;
+/** The last items take 6 s longer. So items wait for minutes, until the test lets them hurry. */
+const slowItems = 200;
+
 /** Only the logs judge a repeat, so an item succeeds even if its input has moved. */
-const command = `echo $DAS_NODE >> {}; [ -e hurry ] || sleep ${itemSeconds}; mv in/{/} out/ 2> /dev/null; echo {/}`;
+const createCommand = (quickItems: number): string =>
+  `echo $DAS_NODE >> {}; [ -e hurry ] || sleep $(({/} > ${quickItems} ? 6 : 0))${fraction}; mv in/{/} out/ 2> /dev/null; echo {/}`;
 
 export class MovingJob {
   /** The process ID of the `das` that follows the job. */
@@ -23,17 +27,17 @@ export class MovingJob {
 
   constructor(
     private readonly site: CopySite,
-    items: number,
+    private readonly quickItems: number,
   ) {
     this.#folder = join(site.home, 'project');
-    this.#numbers = Array.from({ length: items }, (_, index) => index + 1);
+    this.#numbers = Array.from({ length: quickItems + slowItems }, (_, index) => index + 1);
   }
 
   async submit(): Promise<void> {
     const list = `seq ${this.#numbers.length}`;
     await this.site.run(`rm -rf ~/project; mkdir -p ~/project/{in,out,log}; cd ~/project
       ${list} | sed 's,.*,in/& log/&,' | xargs touch`);
-    await this.#startJob(`run '${command}' ::: $(${list} | sed s,^,log/,)`);
+    await this.#startJob(`run '${createCommand(this.quickItems)}' ::: $(${list} | sed s,^,log/,)`);
   }
 
   /** Presses Ctrl-C, and follows the advice to retry. */
@@ -66,9 +70,14 @@ export class MovingJob {
 
   /** Returns the processes of the items that run on a node. The cluster is not asked, because it can believe in attempts that have ended. */
   listRunning(node: string): number[] {
-    return findProcesses('cmdline', `sleep\0${itemSeconds}\0`).filter((pid) =>
+    return findProcesses('cmdline', `${fraction}\0`).filter((pid) =>
       readLines(`/proc/${pid}/environ`).join('\n').includes(`\0DAS_NODE=${node}\0`),
     );
+  }
+
+  /** Returns whether the node has left the current job because its worker was killed. See {@link isExpelledByKill}. */
+  hasExpelled(node: string): boolean {
+    return isExpelledByKill(this.readNotes().slice(this.readNotes().indexOf(`job ${this.#id}`)), node);
   }
 
   /** Returns what all clients have written to standard error. */

@@ -1,4 +1,4 @@
-import { checkEffects, listInterrupted } from './effects.js';
+import { checkEffects, isExpelledByKill, listInterrupted } from './effects.js';
 
 const check = (nodes: string[], { isMoved = true, interrupted = [] as number[] } = {}) =>
   checkEffects([{ item: 7, nodes, isMoved }], new Set(interrupted), ['lab']);
@@ -7,6 +7,14 @@ const clean = { violations: [], excused: [] };
 it('reads the interrupted items from the notes', () => {
   const notes = 'note: item 11 was interrupted and runs again: item 3\nnote: items 5-40 may have run before';
   expect([...listInterrupted(notes)]).toEqual([11]);
+});
+
+it('excuses the idle slots of a copy only if it has left because of a killed worker', () => {
+  const reasons = ['item 3 failed there: the worker process was killed by SIGKILL', 'an item has changed log/3'];
+  expect(reasons.map((one) => isExpelledByKill(`note: lab left the job, because ${one}`, 'lab'))).toEqual([
+    true,
+    false,
+  ]);
 });
 
 describe('checkEffects', () => {

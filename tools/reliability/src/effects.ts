@@ -38,11 +38,18 @@ export function checkEffects(
 }
 
 /**
- * The only exception, which is a known defect: a copy returns the files of a part, and commits the part in a second step. After a fault
+ * Exception for a known defect: a copy returns the files of a part, and commits the part in a second step. After a fault
  * between these steps, the part runs again. So every run before the last one must have been on a copy.
  */
 const hasLostCommitOfCopy = ({ nodes }: ItemEffects, copies: readonly string[]): boolean =>
   nodes.slice(0, -1).every((node) => copies.includes(node));
+
+/**
+ * Exception for a known defect: a copy leaves the job after a single item has failed there and succeeded in place, even if the worker was
+ * killed from outside. The slots of that node then stay idle.
+ */
+export const isExpelledByKill = (notes: string, node: string): boolean =>
+  new RegExp(`^note: ${node} left the job, because .* killed by SIGKILL`, 'm').test(notes);
 
 function describeItems(items: readonly ItemEffects[], what: string): string[] {
   const samples = items.map(({ item, nodes }) => `${item} (${nodes.join(' ')})`);
