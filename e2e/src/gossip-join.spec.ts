@@ -5,9 +5,10 @@ import type { MembersView } from '@das/contracts';
 import { getJoinHome } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { needsCluster, until } from './harness.js';
-import { TwoMachines, ip } from './two-machines.js';
+import type { Namespace } from './namespace.js';
+import { TwoMachines } from './two-machines.js';
 
-const machines = new TwoMachines('g', 8);
+const machines = new TwoMachines();
 const { first, second, firstAddress, secondAddress } = machines;
 needs('root', 'iproute');
 needsCluster();
@@ -16,15 +17,15 @@ beforeAll(() => machines.make());
 afterAll(() => machines.remove());
 
 /** Returns the members that the node on a machine reports, in the form `{ name: [state, ip] }`. */
-async function readMembers(space: string): Promise<Record<string, [string, string]>> {
+async function readMembers(space: Namespace): Promise<Record<string, [string, string]>> {
   const command = machines.on(space, ['nodes', '--wide', '--json']);
   await command.ended;
   const { members } = JSON.parse(command.out()) as MembersView;
   return Object.fromEntries(members.map(({ node, state, address }) => [node, [state, address.split(':')[0] ?? '']]));
 }
 
-async function readKeyring(space: string): Promise<unknown> {
-  const home = join(machines.folder, space);
+async function readKeyring(space: Namespace): Promise<unknown> {
+  const home = join(machines.folder, space.name);
   const gossip = join(space === second ? getJoinHome(home) : home, 'gossip');
   const file = (await readdir(gossip)).find((name) => name.endsWith('.keyring')) ?? '';
   return JSON.parse(await readFile(join(gossip, file), 'utf8')) as unknown;
@@ -40,7 +41,7 @@ it('a machine that joins uses encrypted gossip, and is alive again after its net
   // which the machine reaches the cluster.
   const joined = machines.on(second, ['join', line[2]!, line[1]!, '--name', 'far']);
   await joined.printed(/ready/);
-  machines.env = { DAS_TOKEN_FILE: join(machines.folder, first, 'token') };
+  machines.env = { DAS_TOKEN_FILE: join(machines.folder, first.name, 'token') };
 
   const whole = { 'node-1': ['alive', firstAddress], far: ['alive', secondAddress] };
   for (const space of [first, second]) {
@@ -52,9 +53,9 @@ it('a machine that joins uses encrypted gossip, and is alive again after its net
   }
   expect(await readKeyring(second)).toEqual(await readKeyring(first));
 
-  ip('-n', first, 'link', 'set', 'eth0', 'down');
+  first.run('ip', 'link', 'set', 'eth0', 'down');
   await until('the far machine is dead', async () => (await readMembers(first))['far']?.[0] === 'dead');
-  ip('-n', first, 'link', 'set', 'eth0', 'up');
+  first.run('ip', 'link', 'set', 'eth0', 'up');
   await until('the far machine is alive again', async () => (await readMembers(first))['far']?.[0] === 'alive');
   await until(
     'node-1 is alive for the far machine',

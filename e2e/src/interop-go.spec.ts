@@ -1,7 +1,8 @@
 // @tier slice
 import { needs } from '@das/testing/run';
 import { base64, compileMs, modes, original, ours, text } from './interop/set-up.js';
-import { OwnNetwork } from './interop/own-network.mjs';
+import { dropDatagrams } from './interop/packet-filter.js';
+import { Namespace } from './namespace.js';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
 
 needs('memberlist');
@@ -150,23 +151,23 @@ describe('a member whose UDP packets are all lost', () => {
   it.each(['libs/memberlist', 'HashiCorp memberlist'])(
     'stays alive because of probes over TCP (%s)',
     async (library) => {
-      const network = await OwnNetwork.open();
+      const network = await new Namespace('own').open();
       const address = loopbackNetwork();
       const [tcpOnlyAddress, otherAddress] = [address(), address()];
       const programs = library === 'libs/memberlist' ? [ours, await original()] : [await original(), ours];
-      const [tcpOnlyProgram, otherProgram] = programs.map((program) => network.inside(program)) as [string[], string[]];
+      const [tcpOnlyProgram, otherProgram] = programs.map((program) => network.enter(program)) as [string[], string[]];
       const tcpOnly = await Peer.start(tcpOnlyProgram, { name: 'tcp-only', bind: tcpOnlyAddress, profile: 'lan' });
       const other = await Peer.start(otherProgram, { name: 'other', bind: otherAddress, profile: 'lan' });
       try {
         await tcpOnly.ask('join', { to: [other.address] });
         await other.saw('join', 'tcp-only');
-        await network.dropDatagrams(tcpOnlyAddress);
+        dropDatagrams(network, tcpOnlyAddress);
         const by = /^udpBroken: |but other probes failed/;
         await Promise.all([tcpOnly.logged(by), other.logged(by)]);
         expect([...tcpOnly.told(['suspect', 'leave']), ...other.told(['suspect', 'leave'])]).toEqual([]);
       } finally {
         await Promise.all([tcpOnly.kill(), other.kill()]);
-        await network.close();
+        network.close();
       }
     },
   );

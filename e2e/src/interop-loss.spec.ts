@@ -1,7 +1,8 @@
 // @tier slice
 import { needs } from '@das/testing/run';
 import { compileMs, original, ours } from './interop/set-up.js';
-import { OwnNetwork } from './interop/own-network.mjs';
+import { countLost, losePackets } from './interop/packet-filter.js';
+import { Namespace } from './namespace.js';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
 
 needs('memberlist', 'root', 'iproute', 'nftables');
@@ -15,17 +16,17 @@ const lossPercent = 10;
 const lostMin = 100;
 
 describe('three members with libs/memberlist and three with HashiCorp memberlist, with 10 % packet loss', () => {
-  let network: OwnNetwork;
+  const network = new Namespace('own');
   const peers: Peer[] = [];
 
   beforeAll(async () => {
-    network = await OwnNetwork.open();
+    await network.open();
     const address = loopbackNetwork();
     const go = await original();
     for (const index of [1, 2, 3]) {
       for (const [kind, program] of Object.entries({ our: ours, go })) {
         const options = { name: `${kind}-${index}`, bind: address(), profile: 'lan' as const };
-        peers.push(await Peer.start(network.inside(program), options));
+        peers.push(await Peer.start(network.enter(program), options));
       }
     }
     const [first, ...others] = peers;
@@ -34,13 +35,13 @@ describe('three members with libs/memberlist and three with HashiCorp memberlist
   }, compileMs);
   afterAll(async () => {
     await Promise.all(peers.map((peer) => peer.kill()));
-    await network.close();
+    network.close();
   });
 
   it(
     'declare no running member dead for two minutes, and then detect killed members',
     async () => {
-      await network.lose(lossPercent);
+      losePackets(network, lossPercent);
       const deaths = peers.map((peer) =>
         peer
           .until('a death', ({ event }) => event === 'leave', { limitMs: stableMs })
@@ -50,7 +51,7 @@ describe('three members with libs/memberlist and three with HashiCorp memberlist
           ),
       );
       expect(await Promise.all(deaths)).toEqual(peers.map(() => undefined));
-      const lost = await network.lost();
+      const lost = countLost(network);
       expect(lost).toBeGreaterThan(lostMin);
       for (const peer of peers) expect(await peer.ask('members')).toHaveLength(peers.length);
       const accused = peers.flatMap((peer) => peer.told(['suspect'])).length;

@@ -1,5 +1,5 @@
 // @tier slice
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,12 +8,12 @@ import { readState } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { needsCluster, parseLines, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
-import { TwoMachines, ip } from './two-machines.js';
+import { TwoMachines } from './two-machines.js';
 
 needsCluster();
 needs('mount', 'iproute');
 
-const machines = new TwoMachines('j', 7);
+const machines = new TwoMachines();
 const { first, second } = machines;
 
 beforeAll(() => machines.make());
@@ -31,21 +31,20 @@ async function copyFileOnSecond(way: 'direct' | 'fallback', brokerPort: string):
   const copy = await readFile(join(machines.folder, `${way}-out`, 'b.txt'), 'utf8');
   expect(copy === `${content}\n`).toBe(true);
   // The connections to the broker stay open, so their counters include the whole job.
-  const ss = ['netns', 'exec', second, 'ss', '-tinH', `dport = :${brokerPort}`];
-  const counts = execFileSync('ip', ss, { encoding: 'utf8' }).matchAll(/bytes_(?:sent|received):(\d+)/g);
+  const counts = second.run('ss', '-tinH', `dport = :${brokerPort}`).matchAll(/bytes_(?:sent|received):(\d+)/g);
   const onBus = [...counts].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
   expect(onBus > 2 * fileBytes ? 'fallback' : onBus < fileBytes ? 'direct' : 'both').toBe(way);
 }
 
 /** Sends a request in clear text from the second machine to each open port of the first one. A reply may only require TLS. */
 async function expectOnlyTls(): Promise<void> {
-  const listening = execFileSync('ip', ['netns', 'exec', first, 'ss', '-ltnH'], { encoding: 'utf8' });
+  const listening = first.run('ss', '-ltnH');
   const ports = Array.from(listening.matchAll(/ (?!127\.)\S+:(\d+) /g), ([, port]) => port!);
   // These are REST, NATS, gossip and objects.
   expect(ports).toHaveLength(4);
   const ask = 'exec 3<>/dev/tcp/$0/$1; printf "GET /v1/nodes HTTP/1.0\\r\\n\\r\\n" >&3; timeout 3 cat <&3; true';
-  const words = ['netns', 'exec', second, 'bash', '-c', ask, machines.firstAddress];
-  const replies = await Promise.all(ports.map((port) => promisify(execFile)('ip', [...words, port])));
+  const [file = '', ...words] = second.enter(['bash', '-c', ask, machines.firstAddress]);
+  const replies = await Promise.all(ports.map((port) => promisify(execFile)(file, [...words, port])));
   const readable = replies.map(({ stdout }) => stdout).filter((text) => /^(HTTP|INFO)/.test(text));
   expect(readable.sort()).toEqual([
     expect.stringMatching(/^HTTP\/1.1 400 [^]*\r\n\r\nThis port uses TLS\.[^\n]*\n$/),
@@ -69,14 +68,14 @@ it('das join adds a second machine, which then runs parts of jobs', async () => 
   expect(counts.map(({ key }) => key)).toEqual(['far', 'node-1']);
 
   // A worker opens only its gossip port.
-  const listening = execFileSync('ip', ['netns', 'exec', second, 'ss', '-ltnH'], { encoding: 'utf8' });
+  const listening = second.run('ss', '-ltnH');
   expect(listening.trim().split('\n')).toHaveLength(1);
   await expectOnlyTls();
 
-  const brokerPort = new URL((await readState(join(machines.folder, first)))!.nats!.url).port;
+  const brokerPort = new URL((await readState(join(machines.folder, first.name)))!.nats!.url).port;
   await copyFileOnSecond('direct', brokerPort);
   // The first machine now drops its replies from the port of the objects, like a firewall.
-  ip('-n', first, 'rule', 'add', 'ipproto', 'tcp', 'sport', objectsPort, 'blackhole');
+  first.run('ip', 'rule', 'add', 'ipproto', 'tcp', 'sport', objectsPort, 'blackhole');
   await copyFileOnSecond('fallback', brokerPort);
 
   // The cluster uses the same ports after its restart. So the machine that had joined must find the cluster again.

@@ -35,7 +35,7 @@ const createCertificate =
 
 /** The tests continue each other, because each start of a cluster takes seconds. */
 describe('the installed package', () => {
-  const machines = new TwoMachines('k', 27);
+  const machines = new TwoMachines();
   let installed: InstalledPackage;
   let collector: OtlpReceiver;
   const connect = async (): Promise<Rest> => {

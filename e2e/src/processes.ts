@@ -12,7 +12,7 @@ const numbers = (folder: string): number[] =>
     .map(Number);
 
 /** Calls `read`. If `read` throws, for example because a process has exited, returns an empty list. */
-function orEmpty<T>(read: () => T[]): T[] {
+export function orEmpty<T>(read: () => T[]): T[] {
   try {
     return read();
   } catch {

@@ -1,12 +1,11 @@
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getJoinHome } from '@das/supervisor';
 import { dasProgram, until, userHome } from './harness.js';
-
-export const ip = (...args: string[]): void => void execFileSync('ip', args, { stdio: 'pipe' });
+import { Namespace } from './namespace.js';
 
 /** A command that runs on a simulated machine. */
 export interface Command {
@@ -22,10 +21,10 @@ export interface Command {
 
 /** Two simulated machines with a connection between them. Each is a network namespace, which requires root. `remove` deletes both. */
 export class TwoMachines {
-  readonly first: string;
-  readonly second: string;
-  readonly firstAddress: string;
-  readonly secondAddress: string;
+  readonly first = new Namespace('first');
+  readonly second = new Namespace('second');
+  readonly firstAddress = '10.213.1.1';
+  readonly secondAddress = '10.213.1.2';
   folder = '';
   /** The words that start `das`. */
   program: readonly string[] = [process.execPath, dasProgram];
@@ -33,20 +32,10 @@ export class TwoMachines {
   env: Readonly<Record<string, string>> = {};
   readonly #started: ChildProcess[] = [];
 
-  /** `letter` and `subnet` distinguish the machines of tests that run at the same time, so they must differ between these tests. */
-  constructor(letter: string, subnet: number) {
-    const tag = `da${letter}${process.pid % 100_000}`;
-    [this.first, this.second] = [`${tag}a`, `${tag}b`];
-    [this.firstAddress, this.secondAddress] = [`10.213.${subnet}.1`, `10.213.${subnet}.2`];
-  }
-
   async make(): Promise<void> {
     this.folder = await mkdtemp(join(tmpdir(), 'das-machines-'));
-    for (const space of [this.first, this.second]) {
-      ip('netns', 'add', space);
-      ip('-n', space, 'link', 'set', 'lo', 'up');
-    }
-    ip('-n', this.first, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', this.second);
+    for (const space of [this.first, this.second]) await space.open();
+    this.first.run('ip', 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', this.second.path);
     this.#address(this.first, this.firstAddress);
     this.#address(this.second, this.secondAddress);
   }
@@ -56,13 +45,14 @@ export class TwoMachines {
     const running = this.#started.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     for (const child of running) child.kill('SIGTERM');
     await Promise.all(running.map((child) => new Promise((done) => child.once('close', done))));
-    for (const space of [this.first, this.second]) spawnSync('ip', ['netns', 'del', space]);
+    for (const space of [this.first, this.second]) space.close();
     await rm(this.folder, { recursive: true, force: true });
   }
 
   /** Runs the command line `das` on one of the machines. By default, each machine has its own home. */
-  on(space: string, args: readonly string[], home = space): Command {
-    const child = spawn('ip', ['netns', 'exec', space, ...this.program, ...args], {
+  on(space: Namespace, args: readonly string[], home = space.name): Command {
+    const [file = '', ...words] = space.enter([...this.program, ...args]);
+    const child = spawn(file, words, {
       cwd: this.folder,
       env: { ...process.env, ...userHome, ...this.env, DAS_HOME: join(this.folder, home), DAS_SLOTS: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -71,9 +61,9 @@ export class TwoMachines {
     return watchCommand(child, join(this.folder, home));
   }
 
-  #address(space: string, address: string): void {
-    ip('-n', space, 'addr', 'add', `${address}/24`, 'dev', 'eth0');
-    ip('-n', space, 'link', 'set', 'eth0', 'up');
+  #address(space: Namespace, address: string): void {
+    space.run('ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0');
+    space.run('ip', 'link', 'set', 'eth0', 'up');
   }
 }
 

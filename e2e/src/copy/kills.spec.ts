@@ -9,7 +9,7 @@ import { saveHome } from '../workspace/differential.js';
 import { type Traffic, listProcesses, listViewProcesses, readTraffic, servesView, throttle } from './link.js';
 import { CopySite } from './site.js';
 
-const site = new CopySite('k');
+const site = new CopySite();
 const { run, machines } = site;
 
 /** The throttled link needs 16 s for the large file. The fault happens after an eighth of it. */

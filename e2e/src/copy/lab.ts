@@ -5,10 +5,10 @@ import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
 import { dasProgram, patientDetectors, repository } from '../harness.js';
+import type { Namespace } from '../namespace.js';
 
 export interface LabOptions {
-  /** The words that enter the network namespace of the machine. */
-  readonly network: readonly string[];
+  readonly network: Namespace;
   /** @default the user `daemon` */
   readonly uid?: number;
   /** @default true */
@@ -53,7 +53,7 @@ export class Lab {
     chmodSync(this.home, 0o711);
     chownSync(this.home, uid, uid);
     this.#enter = [
-      ...[...network, 'unshare', '--mount', 'sh', '-c', createDevice, devices],
+      ...network.enter(['unshare', '--mount', 'sh', '-c', createDevice, devices]),
       ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--perms', '1777', '--tmpfs', '/dev/shm'],
       ...(hasFuse ? ['--dev-bind', join(devices, 'fuse'), '/dev/fuse'] : []),
       ...hiddenPaths.flatMap(hide),

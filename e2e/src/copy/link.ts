@@ -1,16 +1,14 @@
 // Observes the traffic and the processes of the second machine, and slows its link down or cuts it.
-import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
+import type { Namespace } from '../namespace.js';
 import { listDescendants, readLines } from '../processes.js';
 import type { TwoMachines } from '../two-machines.js';
-
-const run = (program: string, ...words: string[]): string => execFileSync(program, words, { encoding: 'utf8' });
 
 /** Bytes that the second machine has received and sent. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;
 
 export function readTraffic({ second }: TwoMachines): Traffic {
-  const [{ stats64 }] = JSON.parse(run('ip', '-n', second, '-json', '-stats', 'link', 'show', 'eth0')) as [
+  const [{ stats64 }] = JSON.parse(second.run('ip', '-json', '-stats', 'link', 'show', 'eth0')) as [
     { stats64: Record<'rx' | 'tx', { bytes: number }> },
   ];
   return { received: stats64.rx.bytes, sent: stats64.tx.bytes };
@@ -19,7 +17,7 @@ export function readTraffic({ second }: TwoMachines): Traffic {
 /** Limits both directions to 1 MB/s until the result is disposed. So a transfer cannot end before the test has caused its fault. */
 export function throttle({ first, second }: TwoMachines): Disposable {
   const change = (verb: string, ...words: string[]): void => {
-    for (const space of [first, second]) run('tc', '-n', space, 'qdisc', verb, 'dev', 'eth0', 'root', ...words);
+    for (const space of [first, second]) space.run('tc', 'qdisc', verb, 'dev', 'eth0', 'root', ...words);
   };
   change('add', 'tbf', 'rate', '8mbit', 'burst', '128kb', 'latency', '200ms');
   return { [Symbol.dispose]: () => change('del') };
@@ -27,15 +25,14 @@ export function throttle({ first, second }: TwoMachines): Disposable {
 
 /** Lets no packet pass until the result is disposed. Neither machine closes its connections. */
 export function cutLink({ second }: TwoMachines): Disposable {
-  const set = (state: string): void => void run('ip', '-n', second, 'link', 'set', 'eth0', state);
+  const set = (state: string): void => void second.run('ip', 'link', 'set', 'eth0', state);
   set('down');
   return { [Symbol.dispose]: () => set('up') };
 }
 
 /** Returns the processes of a machine, including descendants that have left its network namespace. */
-export function listProcesses(space: string): number[] {
-  const inside = run('ip', 'netns', 'pids', space).match(/\d+/g) ?? [];
-  return listDescendants(...inside.map(Number));
+export function listProcesses(space: Namespace): number[] {
+  return listDescendants(...space.listProcesses());
 }
 
 /** Returns whether a process has /dev/fuse open, as the daemon of a view has. */

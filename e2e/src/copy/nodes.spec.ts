@@ -10,7 +10,7 @@ import { writeTasks } from './tasks/writes.js';
 
 needs('locales');
 
-const site = new CopySite('n');
+const site = new CopySite();
 const { run } = site;
 const megabyte = 1_000_000;
 const runOnLab = 'cd ~/project; das run --node lab-2';

@@ -8,7 +8,7 @@ import { onceTasks } from './tasks/once.js';
 
 needs('ffmpeg', 'fonts', 'gcc', 'imagemagick', 'java', 'r', 'tesseract');
 
-const site = new CopySite('p');
+const site = new CopySite();
 
 describe('a command equals the serial loop', () => compareOnCopies(site, programTasks));
 

@@ -10,7 +10,7 @@ import { refusedTasks, repeat } from './tasks/refused.js';
 
 needs('venv', 'wget');
 
-const site = new CopySite('r');
+const site = new CopySite();
 
 describe('work that a copy cannot do', () => expectRefusals(site, refusedTasks));
 

@@ -7,7 +7,7 @@ import { importInHome, pythonTasks } from './tasks/python.js';
 
 needs('numpy', 'python-build', 'python-newest', 'venv');
 
-const site = new CopySite('y');
+const site = new CopySite();
 
 describe('a script equals the serial loop', () => compareOnCopies(site, [...scriptTasks, importInHome]));
 

@@ -15,9 +15,6 @@ import { TwoMachines } from '../two-machines.js';
 import { Lab, type LabOptions } from './lab.js';
 import { listViewProcesses } from './link.js';
 
-/** Unlike `ip netns exec`, this keeps the mounts of /sys. */
-const enter = (space: string): string[] => ['nsenter', `--net=/run/netns/${space}`];
-
 interface SiteOptions extends Pick<LabOptions, 'detectors'> {
   /** Number of nodes on the submitter's machine. @default 1 */
   readonly nodes?: number;
@@ -27,7 +24,7 @@ interface SiteOptions extends Pick<LabOptions, 'detectors'> {
 
 /** The constructor adds the hooks that start the cluster before the tests of a file, and stop it after them. */
 export class CopySite {
-  readonly machines: TwoMachines;
+  readonly machines = new TwoMachines();
   lab!: Lab;
   /** Each test gets a new terminal of the submitter. */
   terminal!: Terminal;
@@ -36,14 +33,13 @@ export class CopySite {
   readonly #labs: Lab[] = [];
   #user: User | undefined;
 
-  /** `letter` must differ between the files. */
-  constructor(letter: string, labSlots = 1, { nodes = 1, slots = 1, detectors }: SiteOptions = {}) {
+  constructor(labSlots = 1, { nodes = 1, slots = 1, detectors }: SiteOptions = {}) {
     needs('mount', 'iproute', 'fuse');
-    const machines = (this.machines = new TwoMachines(`c${letter}`, 44));
+    const { machines } = this;
     beforeAll(() => machines.make());
     afterAll(() => Promise.all([this.#user?.close(), ...this.#labs.map((lab) => lab.shell('das down'))]));
     // A home in /tmp would fall under the rules for temporary files.
-    const options = { network: enter(machines.first), home: '/home/ada', detectors };
+    const options = { network: machines.first, home: '/home/ada', detectors };
     const open = machineForTests(
       `DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --detach`,
       options,
@@ -80,7 +76,7 @@ export class CopySite {
 
   /** Joins a further machine with the line that `das node invite` prints. It shares the network of `lab-2`. */
   async addLab(name: string, options: Omit<LabOptions, 'network'> = {}): Promise<{ lab: Lab; joined: Ended }> {
-    const lab = new Lab(name, { ...options, network: enter(this.machines.second) });
+    const lab = new Lab(name, { ...options, network: this.machines.second });
     this.#labs.push(lab);
     explainByLog(getJoinHome(join(lab.home, 'das')), name);
     const [line] = /echo \S+ \| das join \S+ -/.exec(await this.run('das node invite'))!;
@@ -114,7 +110,7 @@ export class CopySite {
     const home = this.clusterHome;
     explainByLog(home, 'node-1');
     const forwarder = [process.execPath, join(__dirname, '../faults/network/on-host.mjs'), 'user'];
-    const [program = '', ...words] = [...enter(this.machines.first), ...forwarder];
+    const [program = '', ...words] = this.machines.first.enter(forwarder);
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(home, 'ca.crt') };
     const child = spawn(program, words, { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
     this.#user = new User(child);

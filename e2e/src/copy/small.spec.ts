@@ -7,7 +7,7 @@ import { onCopy } from './places.js';
 
 needs('locales');
 
-const site = new CopySite('s');
+const site = new CopySite();
 
 it('the second machine has neither the account, the files nor the programs of the submitter', async () => {
   const found = `ls -d /home/ada ${site.home} /usr/lib/locale/*; sort --version; tar --version`;

@@ -5,6 +5,7 @@ import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
 import { dasProgram, needsCluster, patientDetectors, repository, writeFiles } from '../harness.js';
+import type { Namespace } from '../namespace.js';
 
 /** ID of an ordinary user who has a name, because initdb requires one. */
 const uid = 65_534;
@@ -18,8 +19,8 @@ export interface Terminal {
 }
 
 export interface MachineOptions {
-  /** The words that enter the network namespace of the machine. @default the network of the test */
-  readonly network?: readonly string[];
+  /** @default the network of the test */
+  readonly network?: Namespace;
   /** A path below /home at which the user sees the home. The test still finds it above each {@link Terminal.folder}. */
   readonly home?: string;
   /** The timeouts after which the cluster considers a node lost. @default patient ones */
@@ -27,8 +28,8 @@ export interface MachineOptions {
 }
 
 /** Returns the words that run a program as an ordinary user with two GPUs. The user can read the clone and Node.js, even in /root. */
-const enterMachine = (root: string, { network = [], home }: MachineOptions): string[] => [
-  ...network,
+const enterMachine = (root: string, { network, home }: MachineOptions): string[] => [
+  ...(network?.enter() ?? []),
   ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--bind', '/dev/shm', '/dev/shm'],
   ...['nvidia0', 'nvidia1', 'nvidiactl', 'nvidia-uvm'].flatMap((name) => ['--dev-bind', '/dev/null', `/dev/${name}`]),
   ...['--ro-bind', repository, join(root, 'clone'), '--ro-bind', process.execPath, join(root, 'bin/node')],

@@ -1,18 +1,19 @@
 // @tier slice
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { type Ended, startProcess } from '../command-line.js';
 import { dasProgram, needsCluster, repository, until } from '../harness.js';
-import { TwoMachines, ip } from '../two-machines.js';
+import type { Namespace } from '../namespace.js';
+import { TwoMachines } from '../two-machines.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
 needsCluster();
 needs('mount', 'iproute', 'fuse');
 
-const machines = new TwoMachines('t', 11);
+const machines = new TwoMachines();
 const { first, second, firstAddress } = machines;
 
 /** The address of the first machine in the pages, and the command that joins it. */
@@ -20,14 +21,14 @@ const shownAddress = '192.0.2.1';
 const joinCommand = /echo das_\S+ \| das join \S+ -/;
 let printedJoinCommand = '';
 
-const getFolder = (machine: string): string => join(machines.folder, `${machine}-work`);
-const getHome = (machine: string): string => join(machines.folder, `${machine}-home`);
+const getFolder = ({ name }: Namespace): string => join(machines.folder, `${name}-work`);
+const getHome = ({ name }: Namespace): string => join(machines.folder, `${name}-home`);
 
-function runOn(machine: string, line: string): Promise<Ended> {
+function runOn(machine: Namespace, line: string): Promise<Ended> {
   const das = `das() { "${process.execPath}" "${dasProgram}" "$@"; }`;
   // With its own HOME, the second machine runs jobs on a copy.
-  const env = { ...process.env, HOME: getHome(machine), DAS_HOME: join(machines.folder, machine), DAS_SLOTS: '2' };
-  return startProcess(['ip', 'netns', 'exec', machine, 'bash', '-c', `${das}\n${line}`], getFolder(machine), env).ended;
+  const env = { ...process.env, HOME: getHome(machine), DAS_HOME: join(machines.folder, machine.name), DAS_SLOTS: '2' };
+  return startProcess(machine.enter(['bash', '-c', `${das}\n${line}`]), getFolder(machine), env).ended;
 }
 
 /** Runs a command of a page as a reader does: on the machine that its comment names, and with the real address and invitation. */
@@ -52,8 +53,8 @@ const waitForGreen = (what: string, fits: (node: NodeView) => boolean): Promise<
 
 /** Disconnects the second machine and then kills its processes, so that not even its closed connections tell the first one. */
 function switchOffGreen(): void {
-  ip('-n', second, 'link', 'set', 'eth0', 'down');
-  const pids = execFileSync('ip', ['netns', 'pids', second], { encoding: 'utf8' }).match(/\d+/g) ?? [];
+  second.run('ip', 'link', 'set', 'eth0', 'down');
+  const pids = second.listProcesses();
   expect(pids).not.toEqual([]);
   // The exit code is ignored, because a process can exit with its parent before it gets the signal.
   spawnSync('bash', ['-c', `kill -KILL ${pids.join(' ')}`]);
@@ -84,7 +85,7 @@ describe('a new user', () => {
     await waitForGreen('is dead', ({ state }) => state === 'dead');
     await follow(page, 'Pull the plug');
 
-    ip('-n', second, 'link', 'set', 'eth0', 'up');
+    second.run('ip', 'link', 'set', 'eth0', 'up');
     await follow(page, 'Bring it back');
     await waitForGreen('is alive again', ({ state }) => state === 'alive');
     await follow(page, 'Clean up');

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { Namespace } from '../../namespace.js';
 
 const switchProgram = join(__dirname, 'switch.py');
 
@@ -13,17 +14,16 @@ export type Fault = 'cut' | { readonly delayMs?: number; readonly lossPercent?: 
 
 /**
  * A separate network with several hosts. For each pair of hosts and each direction, packets can be lost, delayed or blocked.
- * Another program (switch.py) forwards the packets, and exits together with this process. The network devices and namespaces have no names,
- * so the kernel deletes them when all programs that use them have exited.
+ * Another program (switch.py) forwards the packets, and exits together with this process.
  */
 export class Network {
   readonly #waiting: Array<(line: string) => void> = [];
-  readonly #spaces = new Map<string, string>();
   readonly #moved = new Map<string, string>();
   #moves = 0;
 
   private constructor(
     readonly hosts: readonly string[],
+    private readonly spaces: readonly Namespace[],
     private readonly child: ChildProcess,
   ) {}
 
@@ -32,15 +32,17 @@ export class Network {
    * @throws Error with the output of the forwarding program. After an error, no process and no network device is left.
    */
   static async of(hosts: readonly string[]): Promise<Network> {
-    const places = hosts.flatMap((host, index) => [host, addressAt(index)]);
+    const spaces = await Promise.all(hosts.map((host) => new Namespace(host).open()));
+    const places = spaces.flatMap(({ name, path }, index) => [name, addressAt(index), path]);
     const child = spawn('python3', ['-B', switchProgram, String(seed), ...places], { stdio: 'pipe' });
-    const network = new Network(hosts, child);
+    const network = new Network(hosts, spaces, child);
+    child.once('close', () => spaces.forEach((space) => space.close()));
     let errorOutput = '';
     child.stderr.on('data', (text) => (errorOutput = (errorOutput + String(text)).slice(-2_000)));
     const lines = createInterface({ input: child.stdout });
     await new Promise<void>((resolve, reject) => {
       child.once('close', () => reject(new Error(`the network could not be created: ${errorOutput.trim()}`)));
-      lines.on('line', (line) => (line === 'ready' ? resolve() : network.#onLine(line)));
+      lines.on('line', (line) => (line === 'ready' ? resolve() : network.#waiting.shift()?.(line)));
     });
     return network;
   }
@@ -57,17 +59,13 @@ export class Network {
     return address;
   }
 
-  /** Returns the path of the network namespace of a host. */
-  getNamespace(host: string): string {
-    return this.#spaces.get(host) ?? '';
+  getNamespace(host: string): Namespace {
+    return this.spaces[this.hosts.indexOf(host)]!;
   }
 
-  /**
-   * Returns the command line that runs a program on a host. `nsenter` replaces itself by the program, so the program receives the signals
-   * that are sent to the started process.
-   */
+  /** Returns the command line that runs a program on a host. */
   on(host: string, command: readonly string[]): string[] {
-    return ['nsenter', `--net=${this.#spaces.get(host)}`, '--', ...command];
+    return this.getNamespace(host).enter(command);
   }
 
   /** Sets a fault for all packets from a host in `from` to a host in `to`. The opposite direction does not change. */
@@ -108,13 +106,6 @@ export class Network {
       this.#waiting.push(resolve);
       this.child.stdin?.write(`${line}\n`);
     });
-  }
-
-  #onLine(line: string): void {
-    const resolve = this.#waiting.shift();
-    const [host = '', path = ''] = line.split(' ');
-    if (resolve === undefined) this.#spaces.set(host, path);
-    else resolve(line);
   }
 }
 

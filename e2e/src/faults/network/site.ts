@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readlinkSync } from 'node:fs';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -167,12 +166,9 @@ export class Site {
 
   /** Sends a signal to the processes in the network namespace of a host, and to the descendants of its commands. Returns their number. */
   signal(host: string, signal: NodeJS.Signals): number {
-    const space = readlinkSync(this.network.getNamespace(host));
-    const inside = readdirSync('/proc').filter(
-      (pid) => /^\d+$/.test(pid) && attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) === space,
-    );
+    const inside = this.network.getNamespace(host).listProcesses();
     const commands = this.#listRunning().filter((child) => this.#started.get(child) === host);
-    const all = new Set([...inside.map(Number), ...commands.flatMap(({ pid }) => (pid ? listDescendants(pid) : []))]);
+    const all = new Set([...inside, ...commands.flatMap(({ pid }) => (pid ? listDescendants(pid) : []))]);
     for (const pid of all) attempt(() => process.kill(pid, signal));
     return all.size;
   }

@@ -2,14 +2,13 @@
 kernel's own functions are not sufficient: few kernels can delay packets (netem), and a pair of veth devices cannot
 block only one direction.
 
-Each host is a network namespace without a name, and has one TUN device. This process forwards the packets and keeps the
-namespaces open. The kernel deletes them when this process and all programs in them have exited. This process exits when
+Each host is the network namespace at a PATH, and gets one TUN device. This process forwards the packets. It exits when
 its standard input closes.
 
-    switch.py SEED HOST ADDRESS [HOST ADDRESS ...]
+    switch.py SEED HOST ADDRESS PATH [HOST ADDRESS PATH ...]
 
-The program first prints a line `HOST PATH` for each host. `nsenter --net=PATH` then runs a program on that host. When
-all hosts exist, it prints `ready`. Then its standard input accepts these commands. It replies to each with one line:
+When all devices exist, the program prints `ready`. Then its standard input accepts these commands. It replies to each
+with one line:
     set FROM TO DELAY_MS LOSS_PERCENT      delays and loses packets in this direction
     cut FROM TO                            blocks all packets in this direction
     move HOST ADDRESS                      gives the host another address
@@ -45,21 +44,18 @@ def check(result):
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
-def make_host(address, home):
-    """Creates a network namespace with a loopback device, and a TUN device with this address. Returns the file
-    descriptors of the namespace and of the TUN device."""
-    check(libc.unshare(CLONE_NEWNET))
-    space = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+def make_device(address, path, home):
+    """Creates a TUN device with this address in the network namespace at `path`. Returns its file descriptor."""
+    check(libc.setns(os.open(path, os.O_RDONLY), CLONE_NEWNET))
     device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
     fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", b"das0", IFF_TUN_NO_PI))
     for words in (
-        "link set lo up",
         f"addr add {address}/24 dev das0",
         "link set das0 up mtu 1500 txqueuelen 1000",
     ):
         subprocess.run(["ip", *words.split()], check=True)
     check(libc.setns(home, CLONE_NEWNET))
-    return space, device
+    return device
 
 
 class Switch:
@@ -74,14 +70,13 @@ class Switch:
         self.names = {}
         self.spaces = {}
         home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        for name, address in places:
-            space, device = make_host(address, home)
+        for name, address, path in places:
+            device = make_device(address, path, home)
             packed = socket.inet_aton(address)
             self.names[name] = packed
             self.devices[packed] = device
             self.selector.register(device, selectors.EVENT_READ, packed)
-            self.spaces[name] = f"/proc/{os.getpid()}/fd/{space}"
-            print(name, self.spaces[name], flush=True)
+            self.spaces[name] = path
         self.pending = b""
         os.set_blocking(0, False)
         self.selector.register(0, selectors.EVENT_READ, None)
@@ -161,4 +156,4 @@ class Switch:
 
 if __name__ == "__main__":
     arguments = sys.argv[2:]
-    Switch(int(sys.argv[1]), list(zip(arguments[::2], arguments[1::2]))).run()
+    Switch(int(sys.argv[1]), list(zip(arguments[::3], arguments[1::3], arguments[2::3]))).run()

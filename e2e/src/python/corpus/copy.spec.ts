@@ -10,7 +10,7 @@ needs('numpy');
 
 jest.setTimeout(600_000);
 
-const site = new CopySite('a', slots);
+const site = new CopySite(slots);
 
 it('on a copy, das_node gives the answers of a local pool', async () => {
   const names = readdirSync(__dirname).filter((name) => /\.(py|txt)$/.test(name));
