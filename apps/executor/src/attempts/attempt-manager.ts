@@ -7,7 +7,6 @@ import {
   type RequestOf,
   type assignParts,
   type stopAttempts,
-  getMode,
   jobEnded,
   attemptFinished,
 } from '@das/contracts';
@@ -83,8 +82,7 @@ export class ExecutorShell {
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     this.#watchJob(spec.job);
     if (assignments.some(({ copy }) => copy !== undefined)) this.#copied.add(spec.job);
-    const isExclusive = getMode(spec) === 'inPlace' && spec.options.secondAttempts !== true;
-    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments, isExclusive }, spec);
+    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
     for (const assignment of assignments)
@@ -318,8 +316,7 @@ export class ExecutorShell {
     this.#runs.delete(key);
     void (kind === 'returned' ? run?.stop() : run?.journal?.close(report.outcome === 'committed'));
     this.#reporter.tell(key, assignment, { ...report, ...(report.outcome === 'abandoned' && run?.preventStart()) });
-    const isAccepted = report.outcome === 'committed' || report.outcome === 'alreadyCommitted';
-    this.#handle(kind === 'committed' ? { kind, key, isAccepted } : { kind, key });
+    this.#handle({ kind, key });
   }
 
   /**

@@ -26,16 +26,6 @@ export interface Attempt {
   readonly assignment: Assignment;
   /** Number of the slot that runs the attempt, or ran it. An attempt with several slots has one number. Undefined for a queued attempt. */
   readonly slot?: number;
-  /** The attempt stays queued while an earlier attempt of its part is open on this node. */
-  readonly isExclusive?: boolean;
 }
-
-/** Returns whether an exclusive attempt must wait for another one. */
-export const waitsFor = ({ isExclusive, assignment: later }: Attempt, { assignment: earlier }: Attempt): boolean =>
-  isExclusive === true &&
-  earlier.attempt < later.attempt &&
-  earlier.part === later.part &&
-  earlier.job === later.job &&
-  earlier.generation === later.generation;
 
 export { toAttemptKey } from '@das/contracts';

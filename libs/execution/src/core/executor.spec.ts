@@ -43,35 +43,6 @@ function run(
 const phases = (state: ExecutorState): string[] =>
   [...state.attempts.values()].map((attempt: Attempt) => `${attempt.assignment.from} ${attempt.state}`);
 
-describe('a part that returns to a node which still runs it', () => {
-  const again = (isExclusive: boolean): ExecutorEvent => ({
-    kind: 'assigned',
-    term: 1,
-    assignments: [map(0, { attempt: 2 }), map(1, { attempt: 2 })],
-    isExclusive,
-  });
-  const { state: before } = run(createExecutor(3, 1), assign(map(0)));
-  const { state: both } = run(before, again(true), { kind: 'finished', key: key(map(0)) });
-
-  it('waits for the earlier attempt, and lets other parts pass', () =>
-    expect(phases(both)).toEqual(['0 committing', '0 queued', '1 running']));
-
-  it('does not wait if the job permits two attempts at once', () =>
-    expect(phases(run(before, again(false)).state)).toEqual(['0 running', '0 running', '1 running']));
-
-  it('never starts after the store has accepted the earlier attempt', () =>
-    expect(run(both, { kind: 'committed', key: key(map(0)), isAccepted: true }).did).toEqual(['stop j 0']));
-
-  it('never starts after the earlier attempt has divided the part', () => {
-    const { state } = run(before, again(true), { kind: 'divided', key: key(map(0)), kept: map(5) });
-    expect(phases(state)).toEqual(['1 running', '5 running']);
-  });
-
-  it.each(['committed', 'returned'] as const)('starts if the earlier attempt is %s without success', (kind) =>
-    expect(run(both, { kind, key: key(map(0)) }).did).toEqual(['start j 0']),
-  );
-});
-
 describe('the executor', () => {
   const fresh = createExecutor(2, 1);
 

@@ -1,13 +1,6 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
 import { type JobId, assertNever, move } from '@das/kernel';
-import {
-  type Attempt,
-  type AttemptKey,
-  type AttemptState,
-  toAttemptKey,
-  attemptTransitions,
-  waitsFor,
-} from './attempt.js';
+import { type Attempt, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './attempt.js';
 
 /** The state of an executor. It is immutable. */
 export interface ExecutorState {
@@ -32,26 +25,15 @@ interface StopRequested {
   readonly graceMs?: number | undefined;
 }
 
-interface Assigned {
-  readonly kind: 'assigned';
-  readonly term: number;
-  readonly assignments: readonly Assignment[];
-  /**
-   * Set if the items must not repeat. A node that was considered lost can get a part again which it still runs. The earlier attempt then
-   * continues, and the new one starts only if the earlier one fails to commit.
-   */
-  readonly isExclusive?: boolean;
-}
-
 export type ExecutorEvent =
   /** A previous run of this service finished these attempts, but the store has not confirmed their commits. The output is on disk. */
   | { readonly kind: 'restored'; readonly assignments: readonly Assignment[] }
-  | Assigned
+  | { readonly kind: 'assigned'; readonly term: number; readonly assignments: readonly Assignment[] }
   | StopRequested
   /** The worker has finished, and its output is complete. */
   | { readonly kind: 'finished'; readonly key: AttemptKey }
-  /** The store has replied to the commit of the attempt, or the attempt is no longer needed. `isAccepted`: the part has ended. */
-  | { readonly kind: 'committed'; readonly key: AttemptKey; readonly isAccepted?: boolean }
+  /** The store has replied to the commit of the attempt, or the attempt is no longer needed. */
+  | { readonly kind: 'committed'; readonly key: AttemptKey }
   /** The store has replied to a commit that divides a running attempt. `kept` is the attempt that continues its worker, if one exists. */
   | { readonly kind: 'divided'; readonly key: AttemptKey; readonly kept: Assignment | undefined }
   /** This node cannot complete the attempt, and returns it to the leader. */
@@ -130,16 +112,13 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
     case 'restored':
       return toStep(restoreAttempts(state, event.assignments));
     case 'assigned':
-      return onAssigned(state, event);
+      return onAssigned(state, event.term, event.assignments);
     case 'stopRequested':
       return onStopRequested(state, event);
     case 'finished':
       return startNext(finishRun(state, event.key));
     case 'committed':
-      return stopAll(
-        endAttempt(state, event.key, 'finished'),
-        (one) => event.isAccepted === true && follows(state, one, event.key),
-      );
+      return startNext(endAttempt(state, event.key, 'finished'));
     case 'divided':
       return onDivided(state, event.key, event.kept);
     case 'returned':
@@ -174,14 +153,14 @@ function restoreAttempts(state: ExecutorState, assignments: readonly Assignment[
   return { ...state, attempts };
 }
 
-function onAssigned(before: ExecutorState, { term, assignments, isExclusive = false }: Assigned): Step {
+function onAssigned(before: ExecutorState, term: number, assignments: readonly Assignment[]): Step {
   if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
   const { state, effects } = raiseTerm(before, term);
   if (state.draining || state.attempts.size + assignments.length > attemptsMax)
     return { state, effects, verdict: 'draining' };
   const attempts = new Map(state.attempts);
   const added: ExecutorEffect[] = [];
-  for (const assignment of assignments) added.push(...addAttempt(state, attempts, assignment, isExclusive));
+  for (const assignment of assignments) added.push(...addAttempt(state, attempts, assignment));
   return prependEffects([...effects, ...added], startNext({ ...state, attempts }));
 }
 
@@ -190,17 +169,11 @@ function addAttempt(
   state: ExecutorState,
   attempts: Map<AttemptKey, Attempt>,
   assignment: Assignment,
-  isExclusive: boolean,
 ): ExecutorEffect[] {
   const key = toAttemptKey(assignment);
   if (attempts.has(key)) return [];
   if (state.ended.includes(key)) return [{ kind: 'repeatReport', key }];
-  const attempt: Attempt = {
-    key,
-    state: 'queued',
-    assignment,
-    ...(isExclusive && assignment.attempt > 1 && { isExclusive }),
-  };
+  const attempt: Attempt = { key, state: 'queued', assignment };
   attempts.set(key, attempt);
   return [{ kind: 'prepare', attempt }];
 }
@@ -250,13 +223,7 @@ function onDivided(state: ExecutorState, divided: AttemptKey, kept: Assignment |
     return stopAll(state, ({ key }) => key === divided);
   const next = endAttempt(finishRun(state, divided), divided, 'finished');
   const attempts = new Map(next.attempts).set(attempt.key, attempt);
-  const stopped = stopAll({ ...next, attempts }, (one) => follows(state, one, divided));
-  return prependEffects([{ kind: 'continue', divided, attempt }], stopped);
-}
-
-function follows({ attempts }: ExecutorState, attempt: Attempt, key: AttemptKey): boolean {
-  const earlier = attempts.get(key);
-  return earlier !== undefined && waitsFor(attempt, earlier);
+  return { ...toStep({ ...next, attempts }), effects: [{ kind: 'continue', divided, attempt }] };
 }
 
 function stopAll(state: ExecutorState, concerned: (attempt: Attempt) => boolean): Step {
@@ -295,7 +262,6 @@ function startNext(state: ExecutorState): Step {
   let free = subtract(state, running);
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
-    if (queued.isExclusive === true && [...attempts.values()].some((other) => waitsFor(queued, other))) continue;
     free = subtract(state, [queued], free);
     // An attempt in a lent slot waits for nothing, because the attempts before it may wait for its job.
     if ((free.slots < 0 || free.gpus < 0) && queued.assignment.slots !== 0) continue;

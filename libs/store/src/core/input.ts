@@ -15,7 +15,7 @@ import {
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredPart, createPart, isPartOpen, mayCommit, withAttempts } from './parts.js';
+import { type JobFacts, type StoredPart, createPart, getLastAttempt, isPartOpen, mayCommit, withAttempts } from './parts.js';
 
 export type CreateRequest = RequestOf<typeof createJob>;
 type AppendRequest = RequestOf<typeof appendBlock>;
@@ -128,16 +128,14 @@ export function isAttemptLive(
 }
 
 /**
- * Returns the node of an attempt that may use the files of its job. An attempt that was lost with its node may still do so, unless its part
- * has moved to another node since. A later attempt on the same node does not count, because that node lets it wait.
+ * Returns the node of an attempt that may use the files of its job. An attempt that was lost with its node may still do so until its part
+ * has a later attempt, because the leader adopts it when the node returns.
  */
 export function findLiveNode(...[job, part, ref]: Parameters<typeof isAttemptLive>): NodeId | undefined {
-  if (isJobEnded(job.state) || job.generation !== ref.generation || !part || !mayCommit(part, ref.attempt))
-    return undefined;
-  const { node, state } = part.attempts.find(({ attempt }) => attempt === ref.attempt)!;
-  const hasMoved =
-    state !== 'live' && part.attempts.some((other) => other.attempt > ref.attempt && other.node !== node);
-  return hasMoved ? undefined : node;
+  if (part === undefined) return undefined;
+  const isOpen = !isJobEnded(job.state) && job.generation === ref.generation && mayCommit(part, ref.attempt);
+  const mayContinue = isOpen && (hasLiveAttempt(part, ref.attempt) || getLastAttempt(part) === ref.attempt);
+  return mayContinue ? part.attempts.find(({ attempt }) => attempt === ref.attempt)?.node : undefined;
 }
 
 const isSameBlock = (a: BlockHead, b: BlockHead): boolean =>

@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import { type NewScenario, node1, node2 } from './scenario.js';
+import { type NewScenario, node1 } from './scenario.js';
 
 export function liveAttemptRules(given: NewScenario): void {
   describe('findLiveAttempt', () => {
@@ -13,7 +13,7 @@ export function liveAttemptRules(given: NewScenario): void {
       expect(await find(1)).toBeUndefined();
     });
 
-    it('returns the node of an attempt that was lost with this node, until the part moves to another one', async () => {
+    it('returns the node of an attempt that was lost with this node, until its part has a later attempt', async () => {
       const s = await given();
       const [job, part] = await s.start();
       const attempt = { job, generation: 1, part, attempt: 1 };
@@ -21,8 +21,6 @@ export function liveAttemptRules(given: NewScenario): void {
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended });
       expect(await s.store.findLiveAttempt(attempt)).toEqual({ node: node1 });
       await s.save(job, { attempts: [[part, 2]] });
-      expect(await s.store.findLiveAttempt(attempt)).toEqual({ node: node1 });
-      await s.save(job, { ended: [[part, 2]], attempts: [[part, 3]] }, 1, node2);
       expect((await s.store.findLiveAttempt(attempt)).node).toBeUndefined();
     });
   });
