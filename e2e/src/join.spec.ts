@@ -26,7 +26,7 @@ const fileBytes = 3_000_000;
 async function copyFileOnSecond(way: 'direct' | 'fallback', brokerPort: string): Promise<void> {
   const content = randomBytes(fileBytes / 2).toString('hex');
   await writeFiles(machines.folder, { [`${way}/a.txt`]: content });
-  const command = ['--command', '(cat {}; echo) > b.txt', '--node', 'far', '--output-dir', `${way}-out`];
+  const command = ['--sandbox', '--command', '(cat {}; echo) > b.txt', '--node', 'far', '--output-dir', `${way}-out`];
   expect(await machines.on(first, ['run', '--files', way, ...command]).ended).toBe(0);
   const copy = await readFile(join(machines.folder, `${way}-out`, 'b.txt'), 'utf8');
   expect(copy === `${content}\n`).toBe(true);

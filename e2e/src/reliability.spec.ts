@@ -18,7 +18,7 @@ const site = new CopySite(slots['lab-2'], { nodes: 2, slots: slots['node-1'], de
 
 /** `tools/reliability.mjs` asks for more faults, and for a longer outage. */
 const [faultCount, outageSeconds] = [Number(process.env['FAULTS'] ?? 4), Number(process.env['OUTAGE_SECONDS'] ?? 0)];
-const faultsPerJob = 15;
+const faultsPerJob = 20;
 /** The slots finish about this many items from one fault to the next. */
 const itemsPerFault = 50;
 const gapMs = { min: 200, max: 1_500 };
@@ -74,7 +74,7 @@ describe('a cut link', () => {
     const line = `das run --node lab-2 --set items-per-part=1 'sleep ${seconds}; echo x >> o{}' ::: 1 2 3 4`;
     const ended = site.terminal.shell(line);
     await until('all items run', async () => listSleeping().length === 4);
-    const sleeping = listSleeping();
+    const [sleeping, before] = [listSleeping(), await site.listAttempts()];
     {
       using _cut = cutLink(site.machines);
       await until('the leader has given the node up', async () => (await countAttempts('live')) === 0);
@@ -82,10 +82,10 @@ describe('a cut link', () => {
       await pause(outageSeconds * 1_000);
     }
     await until('two parts are committed', async () => (await countAttempts('committed')) === 2);
-    await until('the other parts are assigned again', async () => (await countAttempts('live')) === 2);
     expect(listSleeping()).toEqual(sleeping.slice(2));
     signalAll(sleeping.slice(2), 'SIGKILL');
     await waitForEnd(site.rest, 'last');
+    expect(await site.listAttempts()).toHaveLength(before.length);
     expect([(await ended).code, await site.run('cat o1 o2 o3 o4')]).toEqual([0, 'x\nx\nx\nx']);
   });
 });

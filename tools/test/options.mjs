@@ -32,6 +32,7 @@ const counts = {
     SIMULATED_SLOTS: '1000x64',
     FUZZ_PACKETS: '10000000',
     FAULT_RUNS: '15',
+    FAULTS: '200',
     FUZZ_TREES: '60',
     FUZZ_SUBMISSIONS: '10000',
     ENDING_ROUNDS: '48',

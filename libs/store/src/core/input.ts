@@ -15,7 +15,15 @@ import {
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredPart, createPart, getLastAttempt, isPartOpen, mayCommit, withAttempts } from './parts.js';
+import {
+  type JobFacts,
+  type StoredPart,
+  createPart,
+  getLastAttempt,
+  isPartOpen,
+  mayCommit,
+  withAttempts,
+} from './parts.js';
 
 export type CreateRequest = RequestOf<typeof createJob>;
 type AppendRequest = RequestOf<typeof appendBlock>;
