@@ -1,5 +1,5 @@
 import type { Functions, InputKind, JobSpec } from '@das/contracts';
-import { type NodeId, type Rng, parseJobId } from '@das/kernel';
+import { type NodeId, type Rng, parseJobId, parseNodeId } from '@das/kernel';
 
 /** For each item, the number of tries that fail. With `Infinity`, all tries fail. */
 type InjectedFailures = ReadonlyMap<number, number>;
@@ -18,6 +18,8 @@ export interface JobPlan {
   readonly crashes: InjectedFailures;
   /** In its first `unstableTries` tries, `split` returns other items and then crashes. The job must then restart with a new generation. */
   readonly unstableTries: number;
+  /** The job is a command in place whose items must not repeat. */
+  readonly hasEffects?: boolean;
   /** The output is staged before its commit. */
   readonly staged: boolean;
   /** Time at which the user submits the job (ms). */
@@ -157,8 +159,45 @@ const toBasicSpec = (name: string, contact: NodeId) =>
     contact,
   }) as const;
 
-/** Creates a random job. It depends only on `rng`, not on other events of the run. */
+/** The node on the machine of the person who submits all jobs in place. */
+export const submitterNode = parseNodeId('n1');
+const workspace = { id: codeDigest, ownNodes: [submitterNode], mayCopy: true };
+
+/** Creates a random job. It depends only on `rng`, not on other events of the run. Most jobs use the default mode of the product. */
 export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
+  const share = rng();
+  if (share < 0.3) return drawCommand(rng, name, contact, submitAtMs);
+  const plan = drawSandboxJob(rng, name, contact, submitAtMs);
+  if (share < 0.6) return plan;
+  const { options } = plan.spec;
+  const placement = options.placement && { name: [...new Set([submitterNode, contact, 'n2'])] };
+  return { ...plan, spec: { ...plan.spec, workspace, options: { ...options, ...(placement && { placement }) } } };
+}
+
+/** Creates a command in place. Its items are short or long, some fail once, and its user may cancel and retry it. */
+function drawCommand(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
+  const isLong = rng() < 0.4;
+  const items = drawBetween(rng, 1, isLong ? 24 : 160);
+  const msPerItem = isLong ? drawBetween(rng, 500, 2_500) : drawBetween(rng, 5, 200);
+  return {
+    ...createCommand(name, contact, submitAtMs, items, msPerItem),
+    raises: pickItems(rng, items, rng() < 0.2 ? 2 : 0, () => 1),
+    cancelAfterMs: rng() < 0.3 ? drawBetween(rng, 0, 6_000) : undefined,
+  };
+}
+
+/** Creates a command in place whose items all take the same time, and must not repeat. */
+export function createCommand(name: string, contact: NodeId, atMs: number, items: number, msPerItem: number): JobPlan {
+  const { spec, ...plan } = createPlainJob(contact, atMs, items, msPerItem);
+  const command = { ...onceSpec, once: false, perItem: true };
+  return {
+    ...plan,
+    hasEffects: true,
+    spec: { ...spec, ...toBasicSpec(name, contact), language: 'command', command, workspace },
+  };
+}
+
+export function drawSandboxJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
   const draw = shapes[Math.floor(rng() * shapes.length)] as (typeof shapes)[number];
   const drawn = rng() < 0.05 ? 0 : drawBetween(rng, 1, rng() < 0.3 ? 160 : 50);
   const { functions, input, options = {}, once = false, ...more } = draw(rng, drawn);

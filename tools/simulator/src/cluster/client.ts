@@ -1,11 +1,11 @@
-import { Fault, type JobState, fitsAnySlot, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
+import { Fault, type JobState, fitsAnySlot, getMode, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
 import type { NodeId } from '@das/kernel';
 import { toFirstAssignment } from '@das/scheduler';
 import type { Environment } from './environment.js';
 import { createBlocks, decodeText } from '../script.js';
 import type { StoreReply, StoreRequest, OperationName, Outcome, Reply } from './operations.js';
-import { type JobPlan, codeText, isOnce } from '../workload.js';
+import { type JobPlan, codeText, isOnce, submitterNode } from '../workload.js';
 
 /** If a node does not reply within this time, the client sends its request to another node (ms). */
 const timeoutMs = 3_000;
@@ -33,6 +33,10 @@ export class Client {
     this.#contact = cluster.names.indexOf(plan.spec.contact);
   }
 
+  get #mayNeedCopy(): boolean {
+    return getMode(this.plan.spec) === 'inPlace' && this.plan.spec.contact !== submitterNode;
+  }
+
   start(): void {
     this.cluster.say(() => `user: submits ${this.plan.spec.job} (${this.plan.items} items)`);
     this.#create();
@@ -46,7 +50,7 @@ export class Client {
   #create(): void {
     const { spec, items } = this.plan;
     const uploads = spec.input.kind === 'blocks' && spec.retry === undefined;
-    const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined;
+    const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined || this.#mayNeedCopy;
     const startOn = isOnce(spec) || isRestricted ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
@@ -89,7 +93,7 @@ export class Client {
     this.cancelling ||= sealedBy === 'nobody';
     if (next === undefined && sealedBy !== 'user') return this.#follow();
     if (next === undefined) return this.#request('sealJob', { ...open, items: this.added }, () => this.#follow());
-    const startOn = spec.options.placement === undefined ? spec.contact : undefined;
+    const startOn = spec.options.placement === undefined && !this.#mayNeedCopy ? spec.contact : undefined;
     const onReply = ({ reply }: StoreReply<Reply<'appendBlock'>>): void => {
       if (reply.outcome === 'closed') return this.#follow();
       if (reply.outcome !== 'stored' && reply.outcome !== 'same')

@@ -16,6 +16,7 @@ import { InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';
 import { shortenEffect } from './log-text.js';
 import type { SimulationOptions } from './options.js';
+import { Site } from './site/site.js';
 import { SimStore } from './store.js';
 import { Watch } from './watch.js';
 import type { CoordinatorStep, ExecutorStep, SchedulerStep } from './mutation.js';
@@ -41,6 +42,7 @@ export abstract class Environment {
   readonly store: SimStore;
   readonly checker: InvariantChecker;
   readonly watch: Watch;
+  readonly site = new Site(this);
   readonly strategy: ElectionStrategy;
   readonly names: readonly NodeId[];
   readonly controlNames: readonly NodeId[];
@@ -148,6 +150,8 @@ export abstract class Environment {
   onSchedulerEffects(process: Process, event: SchedulerEvent, effects: readonly SchedulerEffect[]): void {
     if (effects.length === 0) return;
     this.watch.checkEffects(process.machine, effects);
+    for (const effect of effects)
+      if (effect.kind === 'send') for (const one of effect.request.assignments) this.site.recordAssignment(one);
     this.say(
       () =>
         `${process.name}: on ${event.kind}: ${effects.map((effect) => JSON.stringify(shortenEffect(effect))).join(' ')}`,

@@ -32,6 +32,8 @@ import { assertNever } from '@das/kernel';
 import type { Environment } from './environment.js';
 import { AttemptRun } from './attempts/attempt-run.js';
 import type { Process } from './machine.js';
+import { CommandWork } from './attempts/command-work.js';
+import { runsOnCopy } from './attempts/copy.js';
 import { MapWork } from './attempts/map-work.js';
 import { SplitWork } from './attempts/split-work.js';
 import { StepWork } from './attempts/step-work.js';
@@ -39,8 +41,11 @@ import { nodeCapacity } from '../workload.js';
 
 const drainReport: AttemptReport = { ...emptyReport, outcome: 'abandoned', reason: 'the node stops' };
 
-const chooseWork = ({ assignment: { kind } }: Attempt) =>
-  kind === 'map' ? MapWork : kind === 'split' ? SplitWork : StepWork;
+function chooseWork(run: AttemptRun) {
+  const { kind } = run.assignment;
+  if (kind !== 'map') return kind === 'split' ? SplitWork : StepWork;
+  return run.plan.hasEffects === true && !runsOnCopy(run) ? CommandWork : MapWork;
+}
 
 /** The executor of one simulated machine. It executes the effects that the core returns, as the real executor does. */
 export class Executor {
@@ -142,9 +147,7 @@ export class Executor {
         this.runs.set(effect.attempt.key, new AttemptRun(this.cluster, this, spec, effect.attempt.assignment));
         return;
       case 'start':
-        this.cluster.watch.checkStart(this.process, effect.attempt.key);
-        this.cluster.watch.checkLoad(this.process, this.#listRunning());
-        return this.runs.get(effect.attempt.key)?.start(chooseWork(effect.attempt));
+        return this.#start(effect.attempt.key);
       case 'continue':
         return this.#continue(effect.divided, effect.attempt.key);
       case 'stop':
@@ -161,6 +164,13 @@ export class Executor {
       default:
         return assertNever(effect);
     }
+  }
+
+  #start(key: AttemptKey): void {
+    this.cluster.watch.checkStart(this.process, key);
+    this.cluster.watch.checkLoad(this.process, this.#listRunning());
+    const run = this.runs.get(key);
+    run?.start(chooseWork(run));
   }
 
   #listRunning(): AttemptRun[] {
@@ -182,7 +192,8 @@ export class Executor {
   #report(key: AttemptKey, assignment: Attempt['assignment'], report: AttemptReport): void {
     const { name } = this.process;
     const isAbandoned = report.outcome === 'abandoned';
-    if (isAbandoned && !this.state.draining && !this.#finishing.has(key))
+    const hasReason = (report.reason ?? drainReport.reason) !== drainReport.reason;
+    if (isAbandoned && !hasReason && !this.state.draining && !this.#finishing.has(key))
       this.cluster.fail(`${name} returned ${key} without a reason`);
     const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.claim(name, key);
     this.#reporter.tell(key, assignment, { ...report, ...(isUnstarted && { unstarted: true }) });

@@ -1,3 +1,4 @@
+import { getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { isPartOpen } from '@das/store';
 import type { MemoryData } from '@das/store/testing';
@@ -108,7 +109,8 @@ export class InvariantChecker {
       const part = job?.parts.get(name);
       if (job === undefined || part === undefined || !isPartOpen(part)) continue;
       const { secondAttempts, network, gpus } = job.spec.options;
-      const isPermitted = part.kind === 'map' && (secondAttempts ?? (network !== true && gpus === undefined));
+      const isConfined = getMode(job.spec) === 'sandbox' && network !== true && gpus === undefined;
+      const isPermitted = part.kind === 'map' && (secondAttempts ?? isConfined);
       const live = part.attempts.filter(({ state }) => state === 'live').length;
       if (live > (isPermitted ? 2 : 1))
         this.fail('only a job without outside effects gets a second attempt', `${id} ${name} has ${live} attempts`);

@@ -1,6 +1,6 @@
 import type { SchedulerEffect, SchedulerEvent, SchedulerState, onCoordinator } from '@das/scheduler';
 import type { MemoryData } from '@das/store/testing';
-import type { ExecutorEvent, ExecutorState, Step } from '@das/execution';
+import type { ExecutorEvent, ExecutorState, Step, planRecovery } from '@das/execution';
 import type { Operations } from './operations.js';
 
 export type SchedulerStep = (scheduler: SchedulerState, event: SchedulerEvent, now: number) => SchedulerEffect[];
@@ -17,6 +17,9 @@ export interface Mutation {
   readonly wrapScheduler?: (real: SchedulerStep) => SchedulerStep;
   readonly wrapExecutor?: (real: ExecutorStep) => ExecutorStep;
   readonly wrapCoordinator?: (real: CoordinatorStep) => CoordinatorStep;
+  readonly wrapRecovery?: (real: typeof planRecovery) => typeof planRecovery;
+  /** If true, a worker starts items although its journal is fenced. */
+  readonly ignoresFence?: boolean;
   /** Replaces the highest term that an executor reads from its disk after a restart. */
   readonly replaceKeptTerm?: (kept: number) => number;
   /** If true, an executor does not repeat a commit whose reply was lost. */

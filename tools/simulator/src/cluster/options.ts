@@ -1,6 +1,7 @@
 import type { StrategyName } from '@das/election';
 import { nodeCapacity } from '../workload.js';
 import type { Mutation } from './mutation.js';
+import type { NodeKind } from './site/site.js';
 
 /** Options of one simulated run. The seed determines everything else. */
 export interface SimulationOptions {
@@ -13,6 +14,8 @@ export interface SimulationOptions {
    * all parts of a job only now and then, because both would take hours. Its bus delivers no message twice.
    */
   readonly large?: { readonly controlNodes: number };
+  /** The kind of all nodes but that of the submitter. The seed selects them if undefined. */
+  readonly kind?: NodeKind;
   readonly strategy: StrategyName;
   /** Duration of the fault phase (ms of virtual time). */
   readonly faultPeriodMs: number;

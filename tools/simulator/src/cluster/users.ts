@@ -35,6 +35,7 @@ export class Users {
     const { job } = client.plan.spec;
     this.cluster.store.data.jobs.delete(job);
     this.cluster.checker.forgetJob(job);
+    this.cluster.site.forget(client.plan.spec.retry?.of ?? job);
     this.clients.splice(this.clients.indexOf(client), 1);
   }
 

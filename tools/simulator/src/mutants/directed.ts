@@ -12,7 +12,7 @@ import {
 } from '@das/scheduler';
 import { type PartId, createRng, parseNodeId } from '@das/kernel';
 import type { Mutation } from '../cluster/mutation.js';
-import { drawJob } from '../workload.js';
+import { drawSandboxJob } from '../workload.js';
 
 /**
  * Runs a fixed sequence of events that random runs rarely reach. Each sequence tests one safety rule of the product. It throws an error if
@@ -27,7 +27,7 @@ const node = parseNodeId('n1');
 
 /** Returns a job over ten integers. */
 export function createSpec(change: Partial<JobSpec> = {}): JobSpec {
-  const { spec } = drawJob(createRng(1), 'j1', node, 0);
+  const { spec } = drawSandboxJob(createRng(1), 'j1', node, 0);
   const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
   const options = { retries: 2, tolerate: 0, priority: 100, buckets: 4, itemsPerPart: 5 };
   return { ...spec, functions, options, input: { kind: 'range', from: 0, to: 10 }, ...change };

@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { SimNode } from '../cluster/sim-node.js';
-import { canCrashWorkers } from '../workload.js';
+import { canCrashWorkers, submitterNode } from '../workload.js';
 
 /** A fault. Each fault ends after a limited time. `node` and `other` are random and may be the same. */
 type Fault = (cluster: Cluster, node: SimNode, other: SimNode) => void;
@@ -16,6 +16,11 @@ function preferLeader(cluster: Cluster, otherwise: SimNode): SimNode {
 function crash(cluster: Cluster, node: SimNode, downMaxMs: number): void {
   node.crash();
   runLater(cluster, downMaxMs, () => node.start());
+}
+
+function pause(cluster: Cluster, node: SimNode, maxMs: number): void {
+  node.pause();
+  runLater(cluster, maxMs, () => node.resume());
 }
 
 /**
@@ -46,15 +51,8 @@ const faults: Readonly<Record<string, Fault>> = {
     const chosen = cluster.rng() < 0.5 ? preferLeader(cluster, node) : node;
     if (!chosen.stopping) chosen.startSplitter();
   },
-  pause: (cluster, node) => {
-    node.pause();
-    runLater(cluster, 6_000, () => node.resume());
-  },
-  'leader pause': (cluster, node) => {
-    const chosen = preferLeader(cluster, node);
-    chosen.pause();
-    runLater(cluster, 6_000, () => chosen.resume());
-  },
+  pause: (cluster, node) => pause(cluster, node, 6_000),
+  'leader pause': (cluster, node) => pause(cluster, preferLeader(cluster, node), 6_000),
   slow: (cluster, { machine }) => {
     machine.slowMs = 20 + cluster.rng() * 700;
     runLater(cluster, 4_000, () => (machine.slowMs = 0));
@@ -97,6 +95,17 @@ const faults: Readonly<Record<string, Fault>> = {
   'worker crash': (_, { executor }) => {
     for (const run of executor?.runs.values() ?? []) if (canCrashWorkers(run.plan)) return run.crash();
   },
+  /** The whole machine pauses, as a laptop does. */
+  'submitter pause': (cluster) => pause(cluster, cluster.getNode(submitterNode), 12_000),
+  /** The client with the file service vanishes, and `das results` starts it again. */
+  'submitter gone': (cluster) => {
+    cluster.site.isServing = false;
+    runLater(cluster, 8_000, () => (cluster.site.isServing = true));
+  },
+  'submitter power cut': (cluster) => {
+    crash(cluster, cluster.getNode(submitterNode), 5_000);
+    cluster.site.cutPower();
+  },
   'false report of a lost node': (cluster, node, other) =>
     node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', unlessHeard: false }),
 };
@@ -132,6 +141,7 @@ export function stopFaults(cluster: Cluster): void {
   const wasBusDown = cluster.bus.away;
   cluster.store.away = cluster.bus.away = false;
   cluster.store.replyLoss = 0;
+  cluster.site.isServing = true;
   for (const node of cluster.nodes) {
     node.machine.slowMs = 0;
     node.resume();

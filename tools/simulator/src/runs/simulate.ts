@@ -3,6 +3,7 @@ import { checkResults, findUnsettledState } from './agreement.js';
 import { checkBounds } from './bounds.js';
 import { Cluster } from '../cluster/cluster.js';
 import { injectFaults, stopFaults } from './faults.js';
+import { IdleWatch } from './idle-slots.js';
 import { type SimulationOptions, parseSimulationOptions } from '../cluster/options.js';
 import { drawJob } from '../workload.js';
 
@@ -48,8 +49,11 @@ export function simulate(seed: number, given: Partial<SimulationOptions> = {}): 
 /** Waits until the cluster has settled, and checks its results. */
 export function settle(cluster: Cluster): void {
   const deadline = cluster.time.now + quietMaxMs;
-  while (findUnsettledState(cluster) !== undefined && cluster.time.now < deadline)
+  const idle = new IdleWatch(cluster);
+  while (findUnsettledState(cluster) !== undefined && cluster.time.now < deadline) {
     cluster.runUntil(cluster.time.now + checkEveryMs);
+    idle.check();
+  }
   const reason = findUnsettledState(cluster);
   if (reason !== undefined) cluster.checker.fail('the cluster settles after the last fault', reason);
   checkResults(cluster);

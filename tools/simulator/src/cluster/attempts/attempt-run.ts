@@ -14,6 +14,7 @@ import type { Environment } from '../environment.js';
 import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '../operations.js';
 import { type JobPlan, isOnce } from '../../workload.js';
 import type { Process } from '../machine.js';
+import { Copy, findRefusal, runsOnCopy } from './copy.js';
 
 /** Output rows with their bytes, in the format of the real executor. */
 export interface Output {
@@ -40,6 +41,8 @@ export interface Work {
   continue?(): void;
   /** Interrupts the current item, and commits the finished ones. */
   finishEarly?(): void;
+  /** Called when the store has accepted the commit. */
+  handleCommit?(outcome: PartOutcome): void;
 }
 
 /** The executor that runs an attempt. */
@@ -63,6 +66,7 @@ export class AttemptRun {
   readonly run: string;
   #startedMs: number | undefined;
   #work: Work | undefined;
+  #copy: Copy | undefined;
   #hasFinished = false;
 
   constructor(
@@ -82,6 +86,15 @@ export class AttemptRun {
 
   start(Worker: new (run: AttemptRun) => Work): void {
     this.#startedMs = this.executor.process.readClock();
+    const refusal = findRefusal(this);
+    // The executor must first finish the step that has started the attempt.
+    if (refusal !== undefined) return this.runAfter(0, () => this.refuse(refusal));
+    if (!runsOnCopy(this)) return this.#startWorker(Worker);
+    this.#copy = new Copy(this);
+    this.#copy.fetch(() => this.#startWorker(Worker));
+  }
+
+  #startWorker(Worker: new (run: AttemptRun) => Work): void {
     if (isOnce(this.spec)) {
       if (!this.cluster.claim(this.executor.process.name, this.#key))
         return this.failPart({ code: 'COMMAND_LOST', message: 'the attempt was claimed before' });
@@ -95,7 +108,10 @@ export class AttemptRun {
     this.stopped = true;
   }
   finishEarly(): void {
-    if (!this.stopped && !this.#hasFinished) this.#work?.finishEarly?.();
+    if (this.stopped || this.#hasFinished) return;
+    // A copy cannot separate the files of the interrupted item.
+    if (this.#copy !== undefined && !isOnce(this.spec)) this.giveBack('abandoned');
+    else this.#work?.finishEarly?.();
   }
   crash(): void {
     if (!this.stopped) this.#work?.crash();
@@ -135,8 +151,14 @@ export class AttemptRun {
     });
   }
 
-  /** Handles the result of the worker. Commits the output. If `staged` is set in the plan of the job, first stages the output. */
-  handleResult({ outcome, output, sealed }: Worked): void {
+  /** Handles the result of the worker. A copy first returns its files. */
+  handleResult(worked: Worked): void {
+    if (this.#copy === undefined) this.#store(worked);
+    else this.#copy.complete(worked, () => this.#store(worked));
+  }
+
+  /** Commits the output. If `staged` is set in the plan of the job, first stages the output. */
+  #store({ outcome, output, sealed }: Worked): void {
     if (outcome.kept === undefined) this.#reportFinished();
     const request: CommitRequest = {
       attempt: this.getRef(),
@@ -149,6 +171,7 @@ export class AttemptRun {
       kept: outcome.kept,
       busyMs: this.#measureBusyMs(),
       sealed,
+      ...(this.#copy && { timing: { slot: 0, phases: [0, 0, 0, 0], fetchedBytes: 0 } }),
       ...(this.assignment.mayEndJob === true ? { mayEndJob: true } : {}),
     };
     const items = countDoneItems(outcome);
@@ -185,6 +208,14 @@ export class AttemptRun {
     this.executor.end(this.#key, this.assignment, 'returned', { ...emptyReport, outcome });
   }
 
+  /** Returns the attempt because of this node, or without `incompatible` because of a fence. */
+  refuse(incompatible?: Failure): void {
+    this.stop();
+    const reason = incompatible?.message ?? 'the attempt is fenced';
+    const report = { ...emptyReport, outcome: 'abandoned', reason, incompatible } as const;
+    this.executor.end(this.#key, this.assignment, 'returned', report);
+  }
+
   getRef(): CommitRequest['attempt'] {
     const { job, generation, part, attempt } = this.assignment;
     return { job, generation, part, attempt };
@@ -200,6 +231,7 @@ export class AttemptRun {
       const result = { commit: { request, items }, reply };
       if (request.kept !== undefined) return this.#onDivided(result);
       this.stop();
+      if (reply.outcome === 'committed' || reply.outcome === 'alreadyCommitted') this.#work?.handleCommit?.(request);
       const report = toAttemptReport(result);
       this.executor.end(this.#key, this.assignment, 'committed', report);
     };

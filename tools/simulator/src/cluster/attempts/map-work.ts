@@ -9,6 +9,7 @@ import {
   toRecallOutcome,
 } from '@das/execution';
 import type { AttemptRun, Output, Work } from './attempt-run.js';
+import { runsOnCopy } from './copy.js';
 import {
   chooseBucket,
   encodeText,
@@ -21,7 +22,11 @@ import {
   decodeText,
 } from '../../script.js';
 
-const crashed = { code: 'ITEM_CRASHED', message: 'the worker process was killed by SIGKILL', retry: 'memory' } as const;
+export const crashed = {
+  code: 'ITEM_CRASHED',
+  message: 'the worker process was killed by SIGKILL',
+  retry: 'memory',
+} as const;
 
 /** A worker that runs the items of a map part. */
 export class MapWork implements Work {
@@ -101,7 +106,7 @@ export class MapWork implements Work {
       this.#endsMs.push((ms += plan.msPerItem + this.#findDelayMs(until)));
     this.run.runAfter(ms, () => this.#end(until, mayStart()));
     const recallMs = Math.max(runMs, (this.#endsMs.at(-2) ?? 0) + blockedMs);
-    if (recallMs < ms) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
+    if (recallMs < ms && !runsOnCopy(this.run)) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
   }
 
   /** An item is slow only in its first try. An odd item is quick in a second attempt, so that each of the two attempts can win. */

@@ -1,0 +1,59 @@
+import { type Failure, getMode } from '@das/contracts';
+import type { AttemptRun, Worked } from './attempt-run.js';
+
+/** Time that a copy needs to fetch the files of a part (ms). */
+const fetchMs = 150;
+
+const refusals = {
+  unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount a view' },
+  copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
+} as const;
+
+/** Returns the reason for which the node of an attempt returns it at once. */
+export function findRefusal({ cluster, executor, spec, assignment }: AttemptRun): Failure | undefined {
+  const kind = cluster.site.findKind(executor.process.name);
+  if (getMode(spec) === 'sandbox' || kind === 'inPlace') return undefined;
+  return kind === 'copy' && assignment.copy !== undefined ? undefined : refusals[kind];
+}
+
+export const runsOnCopy = ({ cluster, executor, spec }: AttemptRun): boolean =>
+  getMode(spec) === 'inPlace' && cluster.site.findKind(executor.process.name) === 'copy';
+
+/** Connects one attempt to the file service, as `CopyPart` of the executor does. */
+export class Copy {
+  constructor(private readonly run: AttemptRun) {}
+
+  fetch(done: () => void): void {
+    this.#ask(
+      () => undefined,
+      () => this.run.runAfter(fetchMs, done),
+    );
+  }
+
+  /** Returns the changes of the finished items to the submitter, and then calls `commit`. A failure of a trial discards the part. */
+  complete({ outcome }: Worked, commit: () => void): void {
+    const { cluster, plan, assignment, executor } = this.run;
+    const workspace = cluster.site.openWorkspace(plan);
+    const [failure] = outcome.failures;
+    if (failure !== undefined && assignment.copy === 'trial') {
+      workspace.bind(assignment);
+      workspace.suspects.add(executor.process.name);
+      return this.run.refuse({ code: 'COPY_FAILED', message: `item ${failure.item} failed there: ${failure.message}` });
+    }
+    let isApplied = false;
+    this.#ask(() => {
+      if (!isApplied && plan.hasEffects === true) workspace.applyCopy(outcome.done);
+      isApplied = true;
+    }, commit);
+  }
+
+  #ask(serve: () => void, done: () => void): void {
+    const { run } = this;
+    run.cluster.site.ask(run.executor.process, run.getRef(), serve, (reply) => {
+      if (run.stopped) return;
+      if (reply === undefined) this.#ask(serve, done);
+      else if (reply === 'staleAttempt') run.giveBack(reply);
+      else done();
+    });
+  }
+}

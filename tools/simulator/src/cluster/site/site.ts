@@ -1,0 +1,95 @@
+import type { Assignment, AttemptRef } from '@das/contracts';
+import type { JobId, NodeId } from '@das/kernel';
+import { type JobPlan, submitterNode } from '../../workload.js';
+import { store } from '../bus.js';
+import type { Environment } from '../environment.js';
+import type { Process } from '../machine.js';
+import { Workspace } from './workspace.js';
+
+/** How a node can run the jobs of the submitter: with the same files, on a copy of them, or not at all. */
+export type NodeKind = 'inPlace' | 'copy' | 'unable';
+
+/** The kinds of the other nodes, in turn. Most machines that people add run a copy. */
+const otherKinds: readonly NodeKind[] = ['copy', 'copy', 'inPlace', 'copy', 'unable'];
+const callOptions = { timeoutMs: 10_000, tryMs: 1_000 };
+
+/** The machine of the submitter with its files and its file service, and what the other nodes share with it. */
+export class Site {
+  /** False while the client of the submitter is paused or gone. The file service is a part of it. */
+  isServing = true;
+  #boots = 1;
+  readonly #workspaces = new Map<string, Workspace>();
+
+  constructor(private readonly cluster: Environment) {}
+
+  /** The boot ID of the submitter's machine. */
+  get boot(): string {
+    return `boot-${this.#boots}`;
+  }
+
+  /** Call this after the machine of the submitter was killed. */
+  cutPower(): void {
+    this.#boots += 1;
+    for (const { journals } of this.#workspaces.values()) journals.cutPower(this.cluster.rng);
+  }
+
+  /** Records that the items of an assignment may start in place. The leader must assume so, unless it has asked for a copy. */
+  recordAssignment(assignment: Assignment): void {
+    const plan = this.cluster.requirePlan(assignment.job);
+    if (plan.hasEffects === true && assignment.copy === undefined) this.openWorkspace(plan).bind(assignment);
+  }
+
+  /** Asks the store whether an attempt still owns its part, until it replies. */
+  confirmAttempt(caller: Process, ref: AttemptRef, done: (isLive: boolean) => void): void {
+    const onReply = (isLive?: boolean) =>
+      isLive === undefined ? this.confirmAttempt(caller, ref, done) : done(isLive);
+    this.cluster.bus.call<boolean>(caller, store, (answer) => answer(this.#ownsPart(ref)), callOptions, onReply);
+  }
+
+  findKind(node: NodeId): NodeKind {
+    const { names, options } = this.cluster;
+    if (node === submitterNode) return 'inPlace';
+    return options.kind ?? (otherKinds[(options.seed + names.indexOf(node)) % otherKinds.length] as NodeKind);
+  }
+
+  /** Returns the files of a job. A retry works on those of the earlier job. */
+  openWorkspace({ spec }: JobPlan): Workspace {
+    const id = spec.retry?.of ?? spec.job;
+    const workspace = this.#workspaces.get(id) ?? new Workspace(id, this.cluster.checker);
+    this.#workspaces.set(id, workspace);
+    return workspace;
+  }
+
+  forget(job: JobId): void {
+    this.#workspaces.delete(job);
+  }
+
+  /**
+   * Lets the file service call `serve` for a copy, possibly more than once. `done` gets `staleAttempt` if the part has moved, and undefined
+   * if the service does not answer.
+   */
+  ask(caller: Process, ref: AttemptRef, serve: () => void, done: (reply?: 'done' | 'staleAttempt') => void): void {
+    const { bus } = this.cluster;
+    const { machine } = this.cluster.getNode(submitterNode);
+    const handle = (answer: (reply: 'done' | 'staleAttempt') => void): void => {
+      if (!this.isServing) return;
+      if (!this.#ownsPart(ref)) return answer('staleAttempt');
+      serve();
+      answer('done');
+    };
+    bus.call<'done' | 'staleAttempt'>(
+      caller,
+      machine.name,
+      (answer) => machine.hear(() => handle(answer)),
+      callOptions,
+      done,
+    );
+  }
+
+  /** An attempt that was lost with its node still owns its part, until the leader gives the part to another node. */
+  #ownsPart({ job, generation, part, attempt }: AttemptRef): boolean {
+    const stored = this.cluster.store.data.jobs.get(job);
+    const last = stored?.generation === generation ? stored.parts.get(part)?.attempts.at(-1) : undefined;
+    return last?.attempt === attempt && (last.state === 'live' || last.end === 'nodeLost');
+  }
+}

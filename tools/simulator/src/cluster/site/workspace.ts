@@ -1,0 +1,57 @@
+import type { Range } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { InvariantChecker } from '../invariant-checker.js';
+import { JournalFolder } from './journal-folder.js';
+
+export const listItems = (ranges: readonly Range[]): number[] =>
+  ranges.flatMap(({ from, to }) => Array.from({ length: to - from }, (_, offset) => from + offset));
+
+/** The files of one job and its retry. It counts the effects of the items, which must not repeat. */
+export class Workspace {
+  readonly journals = new JournalFolder();
+  /** The items that a copy must leave to the nodes in place: they may have started there, or have failed on a copy. */
+  readonly bound = new Set<number>();
+  /** The copies on which an item has failed. They may have left the job. */
+  readonly suspects = new Set<NodeId>();
+  readonly #started = new Set<number>();
+  readonly #ended = new Set<number>();
+  /** The items that may start once more. */
+  readonly #excused = new Set<number>();
+
+  constructor(
+    private readonly job: string,
+    private readonly checker: InvariantChecker,
+  ) {}
+
+  bind(range: Range): void {
+    for (const item of listItems([range])) this.bound.add(item);
+  }
+
+  /** Returns a function to call when a note has named these items. Only lost records excuse a note about items that have ended by now. */
+  prepareNote(ranges: readonly Range[]): () => void {
+    const items = listItems(ranges).filter((item) => !this.#ended.has(item) || this.journals.hasLostRecords);
+    return () => items.forEach((item) => this.#excused.add(item));
+  }
+
+  start(item: number): void {
+    if (this.#excused.delete(item) || !this.#started.has(item)) return void this.#started.add(item);
+    const promise = this.#ended.has(item) ? 'a finished item never runs again' : 'a note names each interrupted item';
+    this.checker.fail(promise, `${this.job} item ${item}`);
+  }
+
+  /** The person has asked for every further try of an item that has failed. */
+  end(item: number, hasFailed: boolean): void {
+    if (hasFailed) this.#excused.add(item);
+    else this.#ended.add(item);
+  }
+
+  /** Makes the changes of items that have finished on a copy. */
+  applyCopy(done: readonly Range[]): void {
+    for (const item of listItems(done)) {
+      this.start(item);
+      this.end(item, false);
+      // The exception for copies: no journal records that the changes have arrived. If the commit is lost, the items run again.
+      this.#excused.add(item);
+    }
+  }
+}
