@@ -102,7 +102,12 @@ export class Client {
       this.#startJob(spec.contact, reply);
       this.cluster.runAfter(this.cluster.rng() * 3 * msPerItem, () => this.#add(rest));
     };
-    this.#request('appendBlock', { ...open, block: { ...next.head, no: next.head.from }, startOn }, onReply, next.raw);
+    this.#request(
+      'appendBlock',
+      { ...open, block: { ...next.head, no: next.head.from }, startOn, workspace: spec.workspace?.id },
+      onReply,
+      next.raw,
+    );
   }
 
   /** Sets the concurrency of the job. Then resumes the job until it has ended, because a repeated request for a pause can arrive late. */

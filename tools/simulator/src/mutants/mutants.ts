@@ -1,4 +1,5 @@
 import { executorMutants } from './mutants-executor.js';
+import { journalMutants } from './mutants-journal.js';
 import { schedulerMutants } from './mutants-scheduler.js';
 import { secondAttemptMutants } from './mutants-second-attempts.js';
 import { storeMutants } from './mutants-store.js';
@@ -10,4 +11,5 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...schedulerMutants,
   ...executorMutants,
   ...secondAttemptMutants,
+  ...journalMutants,
 };

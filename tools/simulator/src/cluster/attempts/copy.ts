@@ -24,8 +24,9 @@ export class Copy {
   constructor(private readonly run: AttemptRun) {}
 
   fetch(done: () => void): void {
+    const { cluster, plan, assignment } = this.run;
     this.#ask(
-      () => undefined,
+      () => cluster.site.openWorkspace(plan).checkCopy(assignment),
       () => this.run.runAfter(fetchMs, done),
     );
   }

@@ -45,6 +45,13 @@ export class Workspace {
     else this.#ended.add(item);
   }
 
+  /** A copy reads no journal, so it must not get an item that has started in place. */
+  checkCopy(range: Range): void {
+    const item = listItems([range]).find((one) => this.#started.has(one) && !this.#excused.has(one));
+    if (item !== undefined)
+      this.checker.fail('no copy runs an item that has started in place', `${this.job} item ${item}`);
+  }
+
   /** Makes the changes of items that have finished on a copy. */
   applyCopy(done: readonly Range[]): void {
     for (const item of listItems(done)) {

@@ -1,0 +1,85 @@
+import { Cluster } from '../cluster/cluster.js';
+import { type SimulationOptions, parseSimulationOptions } from '../cluster/options.js';
+import type { SimNode } from '../cluster/sim-node.js';
+import { settle } from '../runs/simulate.js';
+import { createCommand, submitterNode } from '../workload.js';
+import { type DirectedScenario, expectThat } from './directed.js';
+
+/* Fixed sequences with a command whose items must not repeat. `settle` checks the effects, the results and the idle slots. */
+
+/** Time at which every node runs items (ms). */
+const busyAtMs = 14_300;
+
+function startCommand(
+  given: Partial<SimulationOptions>,
+  items: number,
+  msPerItem: number,
+  itemsPerPart?: number,
+): Cluster {
+  const cluster = new Cluster(parseSimulationOptions(1, { loss: 0, ...given }));
+  for (const node of cluster.nodes) node.start();
+  const { spec, ...plan } = createCommand('j1', submitterNode, 4_000, items, msPerItem);
+  cluster.users.submit({ ...plan, spec: { ...spec, options: { ...spec.options, itemsPerPart } } });
+  cluster.runUntil(busyAtMs);
+  return cluster;
+}
+
+const wait = (cluster: Cluster, ms: number): void => cluster.runUntil(cluster.time.now + ms);
+
+function pause(cluster: Cluster, node: SimNode, ms: number): void {
+  node.pause();
+  wait(cluster, ms);
+  node.resume();
+}
+
+/** A node that shares the files loses its parts during a pause, and then continues them. Parts of a fixed size have no time slice that ends them. */
+export const nodeInPlacePauses: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'inPlace', mutation }, 900, 100, 40);
+  const node = cluster.getNode('n2');
+  // Otherwise, the request to stop would wait for the node.
+  node.connect(false);
+  pause(cluster, node, 10_000);
+  wait(cluster, 1_000);
+  node.connect(true);
+  settle(cluster);
+};
+
+/** Items run on the submitter's machine, and only copies are left to take them. */
+export const submitterPauses: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 3, 30_000);
+  pause(cluster, cluster.getNode(submitterNode), 10_000);
+  settle(cluster);
+};
+
+export const submitterLosesPower: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'unable', mutation }, 300, 100);
+  const node = cluster.getNode(submitterNode);
+  node.crash();
+  cluster.site.cutPower();
+  wait(cluster, 2_000);
+  node.start();
+  settle(cluster);
+};
+
+/** The parts of all copies end, and the leader dies before it assigns them again. Its successor must not keep them in place. */
+export const leaderDiesAfterCopies: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 7, kind: 'copy', mutation }, 28, 12_000);
+  const copies = cluster.nodes.filter(({ name }) => name !== submitterNode);
+  for (const node of copies) node.crash();
+  wait(cluster, 12_000);
+  cluster.getNode(submitterNode).startSplitter();
+  wait(cluster, 5_000);
+  for (const node of copies) node.start();
+  settle(cluster);
+};
+
+/** A copy is cut off while it runs an item. */
+export function cutLink(ms: number): void {
+  const cluster = startCommand({ nodes: 3, kind: 'copy' }, 6, 20_000);
+  const copy = cluster.getNode('n2');
+  expectThat((copy.executor?.runs.size ?? 0) > 0, 'the copy runs no item');
+  copy.connect(false);
+  wait(cluster, ms);
+  copy.connect(true);
+  settle(cluster);
+}

@@ -1,0 +1,27 @@
+import type { Findings, Recovery } from '@das/execution';
+import type { Mutation } from '../cluster/mutation.js';
+import { nodeInPlacePauses, submitterLosesPower } from './directed-default-mode.js';
+import type { Mutant } from './mutant.js';
+
+const changeFindings = (change: (findings: Findings) => Partial<Findings>): Mutation => ({
+  wrapRecovery: (real) => (part, findings) => real(part, { ...findings, ...change(findings) }),
+});
+const changeRecovery = (change: Partial<Recovery>): Mutation => ({
+  wrapRecovery: (real) => (part, findings) => ({ ...real(part, findings), ...change }),
+});
+
+export const journalMutants: Readonly<Record<string, Mutant>> = {
+  'a later attempt runs the items that a journal has finished': {
+    mutation: changeRecovery({ finished: [] }),
+    directed: nodeInPlacePauses,
+  },
+  'no note names an interrupted item': { mutation: changeRecovery({ notes: [] }), directed: nodeInPlacePauses },
+  'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: nodeInPlacePauses },
+  'a journal counts as complete after a power cut': {
+    mutation: changeFindings(({ journals, boot }) => ({
+      hasRestarted: false,
+      journals: journals.map((one) => ({ ...one, isIntact: true, head: one.head && { ...one.head, boot } })),
+    })),
+    directed: submitterLosesPower,
+  },
+};
