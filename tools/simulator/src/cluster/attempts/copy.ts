@@ -39,7 +39,7 @@ export class Copy {
     if (failure !== undefined && assignment.copy === 'trial') {
       workspace.bind(assignment);
       workspace.suspects.add(executor.process.name);
-      return this.run.refuse({ code: 'COPY_FAILED', message: `item ${failure.item} failed there: ${failure.message}` });
+      return this.run.refuse({ code: 'COPY_FAILED', item: failure.item, message: failure.message });
     }
     let isApplied = false;
     this.#ask(() => {

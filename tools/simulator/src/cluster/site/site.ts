@@ -1,5 +1,6 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
+import { findLiveNode } from '@das/store';
 import { type JobPlan, submitterNode } from '../../workload.js';
 import { store } from '../bus.js';
 import type { Environment } from '../environment.js';
@@ -86,10 +87,8 @@ export class Site {
     );
   }
 
-  /** An attempt that was lost with its node still owns its part, until the leader gives the part to another node. */
-  #ownsPart({ job, generation, part, attempt }: AttemptRef): boolean {
-    const stored = this.cluster.store.data.jobs.get(job);
-    const last = stored?.generation === generation ? stored.parts.get(part)?.attempts.at(-1) : undefined;
-    return last?.attempt === attempt && (last.state === 'live' || last.end === 'nodeLost');
+  #ownsPart(ref: AttemptRef): boolean {
+    const job = this.cluster.store.data.jobs.get(ref.job);
+    return job !== undefined && findLiveNode(job, job.parts.get(ref.part), ref) !== undefined;
   }
 }
