@@ -95,6 +95,7 @@ export const projects = {
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`. `--dry-run` reads commands as `workers` does.
     das: [
+      'execution',
       'workers',
       'kernel',
       'contracts',

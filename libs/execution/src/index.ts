@@ -66,5 +66,6 @@ export {
   type FoundJournal,
   type Recovery,
   concernsPart,
+  listBegunItems,
   planRecovery,
 } from './core/journal/recovery.js';

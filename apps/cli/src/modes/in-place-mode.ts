@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
+import { type FoundJournal, listBegunItems, parseJournal } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
@@ -54,13 +55,15 @@ export class InPlaceMode implements JobMode {
     const proof = await createProof(draft, this.source, client.clock.now());
     this.#resumption = new Resumption(this.#proofs, proof, draft);
     const resumed = await this.#resumption.findSource();
-    const spec = { ...draft.spec, reuse: resumed?.job };
     const continued = draft.spec['items'] === 'all' ? undefined : (resumed ?? this.source.earlier);
-    await this.#store(proof, continued?.id, resumed !== undefined).catch(({ code }: NodeJS.ErrnoException) => {
-      throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
-        hint: 'make this folder writable, or add --sandbox',
-      });
-    });
+    const begunItems = await this.#store(proof, continued?.id, resumed !== undefined).catch(
+      ({ code }: NodeJS.ErrnoException) => {
+        throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
+          hint: 'make this folder writable, or add --sandbox',
+        });
+      },
+    );
+    const spec = { ...draft.spec, reuse: resumed?.job, begunItems };
     this.#key = proof.key;
     let isSent = false;
     const { signal } = submission;
@@ -77,12 +80,18 @@ export class InPlaceMode implements JobMode {
     return job;
   }
 
-  /** `continued` is the workspace of the job whose finished items the new one keeps. */
-  async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean): Promise<void> {
+  /** `continued` is the workspace of the job whose finished items the new one keeps. Returns the items that must run in place. */
+  async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean) {
     await this.#proofs.create(proof);
-    if (proof.code.command === undefined || proof.code.command.once === true) return;
+    if (proof.code.command === undefined || proof.code.command.once === true) return undefined;
     const earlier = continued === undefined ? undefined : { folder: this.#proofs.getJournals(continued), isRenumbered };
-    await this.#proofs.getJournals(toWorkspaceId(proof.key)).create(earlier);
+    const folder = this.#proofs.getJournals(toWorkspaceId(proof.key));
+    await folder.create(earlier);
+    if (earlier === undefined) return undefined;
+    const journals: FoundJournal[] = [];
+    for (const entry of (await folder.list()).journals)
+      journals.push({ ...entry, ...parseJournal(await folder.read(entry.name)) });
+    return listBegunItems(journals);
   }
 
   async recordEnd(job: JobView, now: number): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Assignment, CopySettings, JobSpec, SandboxMode } from '@das/contracts';
+import { type Assignment, type JobSpec, type CopySettings, type SandboxMode, hasBegunItems } from '@das/contracts';
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
 import type { ViewSource } from '@das/workspace';
@@ -50,6 +50,11 @@ export class Copies implements Environments {
       if (obstacle !== undefined)
         throw createRefusal(`${error.message}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
       if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', error.message, '');
+      if (hasBegunItems(spec.workspace, assignment))
+        throw createRefusal(
+          'the earlier job has begun its items on your files',
+          'They run on a node that shares your files',
+        );
       return this.#openCopy(spec, assignment, signal);
     }
   }

@@ -16,8 +16,6 @@ export interface WorkspacesContext extends OwnContext {
 export interface JournalPlace {
   readonly folder: JournalFolder;
   readonly boot: string;
-  /** This machine has restarted since the job was submitted on it. */
-  readonly hasRestarted: boolean;
 }
 
 /** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
@@ -35,9 +33,9 @@ export class Workspaces implements Environments {
 
   /** @throws NodeIncompatibleError if this node does not run the job in place. */
   async findJournals(spec: JobSpec): Promise<JournalPlace> {
-    const { proof, shares, boot } = await this.#check(spec);
+    const { boot } = await this.#check(spec);
     const folder = this.context.proofs.getJournals(spec.workspace?.id ?? '');
-    return { folder, boot, hasRestarted: shares === 'machine' && boot !== proof.place.boot };
+    return { folder, boot };
   }
 
   async #check(spec: JobSpec): Promise<CheckedProof> {

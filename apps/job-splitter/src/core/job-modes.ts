@@ -57,14 +57,12 @@ const refusedInPlace: readonly Refusal[] = [
   },
 ];
 
-const refusedInSandbox: readonly Refusal[] = [
-  {
-    field: 'ownNodes',
-    applies: ({ ownNodes }) => ownNodes !== undefined,
-    message: 'ownNodes: this field applies only to a job in place',
-    hint: `omit it, or send the header ${workspaceKeyHeader}`,
-  },
-];
+const refusedInSandbox = (['ownNodes', 'begunItems'] as const).map((field): Refusal => ({
+  field,
+  applies: (submission) => submission[field] !== undefined,
+  message: `${field}: this field applies only to a job in place`,
+  hint: `omit it, or send the header ${workspaceKeyHeader}`,
+}));
 
 /**
  * Checks the options and the code. The language of a bundle may be known only after its inspection, so call this function again then.

@@ -176,7 +176,8 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace, ...rest } = submission;
+  const { ownNodes: _nodes, begunItems: _items, workspace, ...others } = submission;
+  const { code, command, input: _, params: __, envFrom: _job, ...rest } = others;
   const { requiresMap, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);
   const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);

@@ -259,8 +259,10 @@ export class Submitter {
 
 const ownsCluster = ({ scopes }: SubmitOptions['caller']): boolean => hasScope(scopes, 'admin');
 
-const withWorkspace = (submission: CheckedSubmission, id: string | undefined): CheckedSubmission =>
-  id === undefined ? submission : { ...submission, workspace: { id, ownNodes: submission.ownNodes } };
+function withWorkspace(submission: CheckedSubmission, id: string | undefined): CheckedSubmission {
+  const { ownNodes, begunItems } = submission;
+  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, begunItems } };
+}
 
 /** Returns the notes within their limits. Returns undefined for an empty list. */
 function limitNotes(notes: readonly string[]): string[] | undefined {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, nodeIdSchema } from '../values/ids.js';
+import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
 
 /** The header with which a client presents the key of a workspace. Only REST has it, so the key never reaches the message bus. */
 export const workspaceKeyHeader = 'Das-Workspace-Key';
@@ -19,10 +19,28 @@ export const ownNodesSchema = z
   .optional()
   .describe('for a job with a workspace: the nodes of the submitter. While one of them is down, the job waits for it');
 
+export const begunRangesMax = 256;
+
+/** Only a node in place reads journals, so no copy may run these items (ADR 102). */
+export const begunItemsSchema = z
+  .array(z.object({ from: count('start of the range'), to: count('end of the range (exclusive)') }))
+  .max(begunRangesMax)
+  .optional()
+  .describe(
+    'for a job with a workspace: the items that an earlier job may have begun in place. They run only in place',
+  );
+
+/** Returns whether an earlier job may have begun an item of a part in place. */
+export const hasBegunItems = (
+  workspace: z.infer<typeof workspaceSchema> | undefined,
+  part: { readonly from: number; readonly to: number },
+): boolean => workspace?.begunItems?.some(({ from, to }) => from < part.to && part.from < to) === true;
+
 /** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
 export const workspaceSchema = z.object({
   id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
   ownNodes: ownNodesSchema,
+  begunItems: begunItemsSchema,
   mayCopy: z
     .boolean()
     .optional()

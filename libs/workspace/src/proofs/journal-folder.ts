@@ -1,6 +1,6 @@
 import { access, mkdir, readFile, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceFile } from '@das/durable';
+import { flushFolder, replaceFile } from '@das/durable';
 import { isNetworkFileSystem } from '../machine/read-place.js';
 
 /** A journal, as its name describes it: `FROM-TO.AGE.RUN`. `age` says how the items are numbered, see `FoundJournal` in libs/execution. */
@@ -67,6 +67,8 @@ export class JournalFolder {
   async add(name: string, text: string): Promise<void> {
     await writeFile(join(this.path, name), text, ownFile);
     await writeFile(join(this.path, name + fence), '', ownFile);
+    // Without their names, nobody would know after a power cut that items may have run.
+    await flushFolder(this.path);
   }
 
   /** Returns whether a worker must flush its records, because other machines read them. Creates a missing folder again. */

@@ -19,7 +19,6 @@ export const journalMutants: Readonly<Record<string, Mutant>> = {
   'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: nodeInPlacePauses },
   'a journal counts as complete after a power cut': {
     mutation: changeFindings(({ journals, boot }) => ({
-      hasRestarted: false,
       journals: journals.map((one) => ({ ...one, isIntact: true, head: one.head && { ...one.head, boot } })),
     })),
     directed: submitterLosesPower,

@@ -28,7 +28,7 @@ function createAttempt({ boot = 'a', findNode = (): unknown => node } = {}): Att
     logs: { noteRepeat: async (...[, , message]: string[]) => void notes.push(message!) },
   } as unknown as JournalContext;
   const assignment = { job: 'j-1', from: 0, to: 5, tries: 0, attempt: 1 } as Assignment;
-  const place = { folder, boot, hasRestarted: false };
+  const place = { folder, boot };
   return new AttemptJournal(context, assignment, async () => place, new AbortController().signal);
 }
 

@@ -70,7 +70,7 @@ export class AttemptJournal {
     return opened;
   }
 
-  async #takeOver({ folder, boot, hasRestarted }: JournalPlace): Promise<Opened> {
+  async #takeOver({ folder, boot }: JournalPlace): Promise<Opened> {
     const { job, tries } = this.assignment;
     const { isShared } = await (this.#folder = folder).prepare();
     await folder.add(this.#name, formatJournal([{ head: { job, tries, boot: isShared ? undefined : boot } }]));
@@ -80,8 +80,7 @@ export class AttemptJournal {
       const text = await folder.fenceAndRead(entry.name);
       if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
     }
-    const findings = { journals, boot, isLost, hasRestarted: hasRestarted && !isShared };
-    return { recovery: planRecovery(this.assignment, findings), isShared };
+    return { recovery: planRecovery(this.assignment, { journals, boot, isLost }), isShared };
   }
 
   /** Names the items that run again, and returns what the worker needs. `gone` resolves at its exit. @throws the errors of {@link open}. */

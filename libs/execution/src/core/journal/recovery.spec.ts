@@ -1,5 +1,5 @@
 import { type JournalHead, type JournalRecord, formatJournal, parseJournal } from './records.js';
-import { type Findings, type FoundJournal, planRecovery } from './recovery.js';
+import { type Findings, type FoundJournal, listBegunItems, planRecovery } from './recovery.js';
 
 const part = { job: 'j-1', from: 0, to: 10, tries: 0, attempt: 2, items: 500 };
 const start = (item: number) => ({ start: item, text: `file\n${item}` });
@@ -11,7 +11,7 @@ function find(records: JournalRecord[], more: Partial<FoundJournal> = {}, own?: 
 }
 
 function plan(journals: FoundJournal[], more: Partial<Findings> = {}, own: object = {}) {
-  const findings = { journals, boot: 'a', hasRestarted: false, isLost: false, ...more };
+  const findings = { journals, boot: 'a', isLost: false, ...more };
   const { finished, notes } = planRecovery({ ...part, ...own }, findings);
   return {
     finished: finished.map(({ end: item, claim }) => claim ?? item),
@@ -49,7 +49,7 @@ describe('a later attempt', () => {
 
   it('uses one topic for each interruption', () => {
     const journals = [find(killed), find([start(2)], { name: 'new' })];
-    const { notes } = planRecovery(part, { journals, boot: 'a', hasRestarted: false, isLost: false });
+    const { notes } = planRecovery(part, { journals, boot: 'a', isLost: false });
     expect(notes.map(({ topic }) => topic)).toEqual(['old-2', 'new-2']);
   });
 });
@@ -70,13 +70,7 @@ describe('the items that may have run', () => {
   it('are those without a record after a power cut, unless the journal was flushed', () => {
     expect(plan([find(killed)], { boot: 'b' }).notes).toEqual([interrupted(2), uncertain('4-10')]);
     const flushed = find(killed, {}, { boot: undefined });
-    expect(plan([flushed], { boot: 'b', hasRestarted: true }).notes).toEqual([interrupted(2)]);
-  });
-
-  it('are all items of a part whose earlier attempt has left no journal before a restart', () => {
-    expect(plan([], { hasRestarted: true }).notes).toEqual([uncertain('1-10')]);
-    expect(plan([], { hasRestarted: true }, { attempt: 1 }).notes).toEqual([]);
-    expect(plan([]).notes).toEqual([]);
+    expect(plan([flushed], { boot: 'b' }).notes).toEqual([interrupted(2)]);
   });
 
   it('are all items of the job if the folder was deleted', () => {
@@ -108,5 +102,24 @@ describe('after --resume', () => {
 
   it('a further job keeps the results, and repeats no note', () => {
     expect(plan([find(killed, { age: 2 })], {}, elsewhere)).toEqual({ finished: ['old.0'], notes: [] });
+  });
+});
+
+describe('the items that a new job must run in place', () => {
+  it('are those of its inherited journals', () => {
+    const journals = [find(killed, { from: 20, to: 30 }), find([]), find([start(2)], { age: 1, from: 2, to: 50 })];
+    expect(listBegunItems(journals)).toEqual([
+      { from: 0, to: 10 },
+      { from: 20, to: 30 },
+    ]);
+  });
+
+  it('are all items if a result has the number of another job', () => {
+    expect(listBegunItems([find(killed, { age: 1 })])).toEqual([{ from: 0, to: Number.MAX_SAFE_INTEGER }]);
+  });
+
+  it('fit into a submission, which omits none', () => {
+    const ranges = listBegunItems(Array.from({ length: 300 }, (_, at) => find([], { from: 2 * at, to: 2 * at + 1 })));
+    expect([ranges.length, ranges.at(-1)]).toEqual([256, { from: 510, to: 599 }]);
   });
 });

@@ -2,7 +2,7 @@
  * Decides which items of a part have finished in earlier attempts, and which ones run a second time (ADR 102).
  *
  * An attempt takes these steps, in this order:
- *   1. It creates its own journal.
+ *   1. It creates its own journal, whose name survives a power cut.
  *   2. It fences each other journal that can contain its items, and then reads it.
  *   3. It asks the store whether it is still live, and ends if it is not.
  *   4. It publishes the notes of `planRecovery`.
@@ -15,7 +15,7 @@
  *   items 5-40, 43 may have run before and run again, because their journal is incomplete
  * After `--resume`, the numbers are those of the earlier job, and ` of the earlier job` follows them. `items` is also used for one number.
  */
-import type { Assignment, Range } from '@das/contracts';
+import { type Assignment, type Range, begunRangesMax } from '@das/contracts';
 import type { EndRecord, Journal } from './records.js';
 
 /** The journal of another attempt, with the items that its part had. */
@@ -30,8 +30,6 @@ export interface Findings {
   readonly journals: readonly FoundJournal[];
   /** The boot ID of the reader. */
   readonly boot: string;
-  /** The submitter's machine has restarted since the submission, so whole journals can be missing. */
-  readonly hasRestarted: boolean;
   /** The folder has lost the file with which it was created, and possibly any other. */
   readonly isLost: boolean;
 }
@@ -54,7 +52,7 @@ export interface Recovery {
   readonly notes: readonly RepeatNote[];
 }
 
-type Part = Pick<Assignment, 'from' | 'to' | 'tries' | 'attempt' | 'items'> & { readonly job: string };
+type Part = Pick<Assignment, 'from' | 'to' | 'tries' | 'items'> & { readonly job: string };
 
 /** Maximum number of ranges in one note. The last one covers all further ones. */
 const rangesMax = 50;
@@ -68,6 +66,7 @@ const describeAge = (age: number): string => (age === 0 ? '' : ' of the earlier 
 
 /** Returns the results that an attempt takes over, and the notes that it must publish before it starts an item. */
 export function planRecovery(part: Part, findings: Findings): Recovery {
+  const { items = part.to } = part;
   const journals = findings.journals.filter((journal) => concernsPart(journal, part));
   const recoveries = [...new Set(journals.map(({ age }) => age))].map((age) => {
     const peers = journals.filter((journal) => journal.age === age);
@@ -75,7 +74,10 @@ export function planRecovery(part: Part, findings: Findings): Recovery {
   });
   return {
     finished: recoveries.flatMap(({ finished }) => finished),
-    notes: [...recoveries.flatMap(({ notes }) => notes), ...noteMissing(part, { ...findings, journals })],
+    notes: [
+      ...recoveries.flatMap(({ notes }) => notes),
+      ...(findings.isLost ? noteUncertain(`lost-${items}`, 0, [{ from: 0, to: items }]) : []),
+    ],
   };
 }
 
@@ -105,11 +107,14 @@ function listResults({ name, age, head, ended }: FoundJournal, part: Part): Fini
   return age === 0 ? valid : valid.map((record) => ({ ...record, claim: `${name}.${record.end}` }));
 }
 
-function noteMissing(part: Part, { journals, hasRestarted, isLost }: Findings): RepeatNote[] {
-  const { from, to, attempt, items = to } = part;
-  if (isLost) return noteUncertain(`lost-${items}`, 0, [{ from: 0, to: items }]);
-  const mayLackOne = hasRestarted && attempt > 1 && !journals.some((found) => found.from === from && found.to === to);
-  return mayLackOne ? noteUncertain(`lost-${from}-${to}`, 0, [{ from, to }]) : [];
+/** Returns the items that a new job must run in place, because only a node in place reads the journals that the job has inherited. */
+export function listBegunItems(journals: readonly FoundJournal[]): Range[] {
+  // The result of a renumbered item can belong to any part.
+  if (journals.some(({ age, ended }) => age > 0 && ended.size > 0)) return [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
+  const ranges = journals.filter(({ age }) => age === 0).map(({ from, to }) => ({ from, to }));
+  ranges.sort((one, other) => one.from - other.from);
+  const rest = ranges.splice(begunRangesMax - 1);
+  return rest.length === 0 ? ranges : [...ranges, { from: rest[0]!.from, to: Math.max(...rest.map(({ to }) => to)) }];
 }
 
 function noteInterrupted(journal: string, age: number, item: number, text: string): RepeatNote {

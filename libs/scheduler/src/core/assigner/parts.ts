@@ -5,6 +5,7 @@ import {
   type NewPart,
   type OpenPart,
   type Pin,
+  hasBegunItems,
   limits,
   mayOverlap,
 } from '@das/contracts';
@@ -55,7 +56,7 @@ export function addPart(
     live: new Map(),
     lostOn: open.lostOn,
     copy: open.copy,
-    pin: open.pin,
+    pin: open.pin ?? (hasBegunItems(job.record.spec.workspace, open) ? {} : undefined),
   };
   job.parts.set(part.part, part);
   countSuspicion(job, part, 1);

@@ -21,6 +21,7 @@ export class CommandWork implements Work {
   #item: number;
   #beganMs: number | undefined;
   #hasEnded = false;
+  #continuesOthers = false;
 
   constructor(private readonly run: AttemptRun) {
     const { cluster, plan, assignment, executor } = run;
@@ -54,7 +55,8 @@ export class CommandWork implements Work {
   }
 
   handleCommit({ done, failures }: Worked['outcome']): void {
-    this.#journal.shorten({ done, failed: failures.map(({ item }) => item) });
+    const accepted = { done, failed: failures.map(({ item }) => item) };
+    this.#workspace.journals.shorten(this.#journal, accepted, this.#continuesOthers);
   }
 
   #recover(): void {
@@ -63,15 +65,16 @@ export class CommandWork implements Work {
     const { journals } = this.#workspace;
     const rivals = journals.listRivals(this.#journal);
     for (const rival of rivals) rival.isFenced = true;
-    const findings = { journals: rivals.map(readJournal), boot: site.boot, hasRestarted: journals.hasRestarted };
+    const findings = { journals: rivals.map(readJournal), boot: site.boot, isLost: false };
     const plan = mutation.wrapRecovery?.(planRecovery) ?? planRecovery;
-    const { finished, notes } = plan(assignment, { ...findings, isLost: false });
+    const { finished, notes } = plan(assignment, findings);
     for (const { end, isFailure } of finished) this.#recovered.set(end, isFailure === true);
     const publish = this.#workspace.prepareNote(notes.flatMap(({ items }) => items));
     site.confirmAttempt(executor.process, this.run.getRef(), (isLive) => {
       if (this.run.stopped) return;
       if (!isLive) return this.run.giveBack('staleAttempt');
       publish();
+      this.#continuesOthers = finished.length + notes.length > 0;
       this.#beganMs = executor.process.readClock();
       this.#startItem();
     });

@@ -1,4 +1,4 @@
-import { type Failure, getMode } from '@das/contracts';
+import { type Failure, getMode, hasBegunItems } from '@das/contracts';
 import type { AttemptRun, Worked } from './attempt-run.js';
 
 /** Time that a copy needs to fetch the files of a part (ms). */
@@ -7,13 +7,17 @@ const fetchMs = 150;
 const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount a view' },
   copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
+  begun: { code: 'WORKSPACE_UNAVAILABLE', message: 'the earlier job has begun its items' },
 } as const;
 
 /** Returns the reason for which the node of an attempt returns it at once. */
-export function findRefusal({ cluster, executor, spec, assignment }: AttemptRun): Failure | undefined {
+export function findRefusal({ cluster, executor, spec, plan, assignment }: AttemptRun): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
   if (getMode(spec) === 'sandbox' || kind === 'inPlace') return undefined;
-  return kind === 'copy' && assignment.copy !== undefined ? undefined : refusals[kind];
+  if (kind === 'unable' || assignment.copy === undefined) return refusals[kind];
+  if (!hasBegunItems(spec.workspace, assignment)) return undefined;
+  cluster.site.openWorkspace(plan).suspects.add(executor.process.name);
+  return refusals.begun;
 }
 
 export const runsOnCopy = ({ cluster, executor, spec }: AttemptRun): boolean =>

@@ -5,6 +5,7 @@ import {
   type JournalRecord,
   concernsPart,
   formatJournal,
+  listBegunItems,
   listRemainingRecords,
   parseJournal,
 } from '@das/execution';
@@ -25,18 +26,10 @@ export class JournalFile {
   append(record: JournalRecord): void {
     this.text = this.text.slice(0, -formatJournal([]).length) + formatJournal([record]);
   }
-
-  /** Removes the records that the store has accepted. */
-  shorten(accepted: Accepted): void {
-    const remaining = listRemainingRecords(parseJournal(this.text), accepted);
-    if (remaining !== undefined) [this.text, this.isFlushed] = [formatJournal(remaining), true];
-  }
 }
 
 /** The folder with the journals of one workspace, on the disk of the submitter. */
 export class JournalFolder {
-  /** The machine of the submitter has lost its power since the submission. */
-  hasRestarted = false;
   hasLostRecords = false;
   readonly #files = new Set<JournalFile>();
 
@@ -51,14 +44,25 @@ export class JournalFolder {
     return [...this.#files].filter((file) => file !== own && concernsPart({ ...file.range, age: 0 }, own.range));
   }
 
-  /** Each journal that was not flushed can lose its end, or vanish. */
+  /** Fences all journals, as the client of a retry does. Returns the items that must run in place. */
+  inherit(): Range[] {
+    for (const file of this.#files) file.isFenced = true;
+    return listBegunItems([...this.#files].map(readJournal));
+  }
+
+  /** Removes the records that the store has accepted, and the journal if nothing else remains. */
+  shorten(file: JournalFile, accepted: Accepted, continuesOthers: boolean): void {
+    const remaining = listRemainingRecords(parseJournal(file.text), accepted);
+    if (remaining?.length === 1 && !continuesOthers) this.#files.delete(file);
+    else if (remaining !== undefined) [file.text, file.isFlushed] = [formatJournal(remaining), true];
+  }
+
+  /** Each journal that was not flushed can lose its end, or all of its text. */
   cutPower(rng: Rng): void {
-    this.hasRestarted = true;
     for (const file of this.#files) {
       if (file.isFlushed || rng() < 0.2) continue;
       this.hasLostRecords = true;
-      if (rng() < 0.3) this.#files.delete(file);
-      else file.text = file.text.slice(0, Math.floor(rng() * file.text.length));
+      file.text = file.text.slice(0, rng() < 0.3 ? 0 : Math.floor(rng() * file.text.length));
     }
   }
 }

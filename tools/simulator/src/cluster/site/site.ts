@@ -1,4 +1,4 @@
-import type { Assignment, AttemptRef } from '@das/contracts';
+import type { Assignment, AttemptRef, Range } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { findLiveNode } from '@das/store';
 import { type JobPlan, submitterNode } from '../../workload.js';
@@ -59,6 +59,11 @@ export class Site {
     const workspace = this.#workspaces.get(id) ?? new Workspace(id, this.cluster.checker);
     this.#workspaces.set(id, workspace);
     return workspace;
+  }
+
+  /** Prepares the retry of a job. Returns the items that must run in place. */
+  continueWorkspace(plan: JobPlan): Range[] {
+    return this.openWorkspace(plan).journals.inherit();
   }
 
   forget(job: JobId): void {

@@ -11,7 +11,7 @@ export class Workspace {
   readonly journals = new JournalFolder();
   /** The items that a copy must leave to the nodes in place: they may have started there, or have failed on a copy. */
   readonly bound = new Set<number>();
-  /** The copies on which an item has failed. They may have left the job. */
+  /** The copies on which an item has failed, or which have refused one. They may have left the job. */
   readonly suspects = new Set<NodeId>();
   readonly #started = new Set<number>();
   readonly #ended = new Set<number>();
