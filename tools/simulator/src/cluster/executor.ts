@@ -8,7 +8,6 @@ import {
   type stopAttempts,
   type jobEnded,
   Fault,
-  getMode,
   stopGraceMs,
 } from '@das/contracts';
 import {
@@ -76,8 +75,7 @@ export class Executor {
   }
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
-    const isExclusive = getMode(spec) === 'inPlace' && spec.options.secondAttempts !== true;
-    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments, isExclusive }, spec);
+    const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     if (mustRefuseByReport(outcome, spec)) {
       for (const assignment of assignments) this.#report(toAttemptKey(assignment), assignment, drainReport);
       return { outcome: 'accepted', highestTerm: this.state.highestTerm };
@@ -131,8 +129,7 @@ export class Executor {
   end(key: AttemptKey, assignment: Attempt['assignment'], kind: 'committed' | 'returned', report: AttemptReport): void {
     if (!this.runs.delete(key)) return;
     this.#report(key, assignment, report);
-    const isAccepted = report.outcome === 'committed' || report.outcome === 'alreadyCommitted';
-    this.#handle(kind === 'committed' ? { kind, key, isAccepted } : { kind, key });
+    this.#handle({ kind, key });
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {

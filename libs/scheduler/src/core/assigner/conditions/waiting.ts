@@ -3,7 +3,7 @@ import { type JobId, formatDuration } from '@das/kernel';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
-import { awaitsNewNodes, findAbsentOwn } from '../fit/verdict.js';
+import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
 import { type Room, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
@@ -115,7 +115,7 @@ function explainSlots(state: AssignerState, job: TrackedJob, { slots, priorities
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
     const [own, text] = [
-      findAbsentOwn(state, job, now),
+      findAbsentPlace(state, job, now),
       'Its next items must run in place, and no slot is free there.',
     ];
     return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn([own]);

@@ -66,6 +66,41 @@ function startTrial(record = createRecord()): void {
   commit('lab');
 }
 
+describe('a part that may have begun in place', () => {
+  const command = { run: 'words', words: ['x'], perItem: true, items: 'text', results: 'text' } as const;
+
+  it('stays in place if an earlier job has begun it', () => {
+    const record = createRecord(4);
+    const workspace = { ...record.spec.workspace!, begunItems: [{ from: 1, to: 3 }] };
+    start({ own: 1, lab: 3 }, { ...record, spec: { ...record.spec, workspace } });
+    expect(listSent(waitForCopies())).toEqual(['lab map:3-4 trial']);
+  });
+
+  it('waits for the node of the submitter that a new leader has only known as lost', () => {
+    const open = openPart('map', 0, 1, { lastAttempt: 1, live: [{ attempt: 1, node: parseNodeId('own') }] });
+    lose('own');
+    report('lab');
+    cluster.load({ ...createRecord(2, { command }), cut: 1 }, {}, [open]);
+    giveBack('lab', needed, { unstarted: true });
+    expect(cluster.plans.flatMap(listSent).filter((sent) => sent.endsWith('final'))).toEqual([]);
+  });
+
+  it.each([
+    ['waits', { command }, []],
+    ['of functions does not wait', {}, ['lab map:0-1 final']],
+  ])('%s for a lost node that shares the files', (_, spec, sent) => {
+    const record = createRecord(2, spec);
+    slots = { nfs: 1, lab: 1 };
+    for (const name of Object.keys(slots)) report(name);
+    cluster.load({ ...record, spec: { ...record.spec, workspace: { ...record.spec.workspace!, ownNodes: [] } } });
+    giveBack('lab', needed, { unstarted: true });
+    cluster.wait(copyDelayMs);
+    reportAs('nfs', { runningMs: 1 });
+    commit('lab');
+    expect(listSent(lose('nfs'))).toEqual(sent);
+  });
+});
+
 describe('a node that needs a copy', () => {
   it('gets parts on trial after items have waited, without a note, although it has returned several', () => {
     start({ own: 1, lab: 3 });

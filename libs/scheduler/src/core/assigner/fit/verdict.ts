@@ -94,17 +94,20 @@ export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now
 const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: number): boolean =>
   now < graceUntil - config.lostMs + firstHeartbeatsMs;
 
-const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
-  !nodes.has(node) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
+/** A new leader also tracks a node that it has never heard, because the store names its attempts. */
+const isDown = ({ nodes, lost, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
+  (!nodes.has(node) || lost.has(node)) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
 
 /**
- * Returns a node of the submitter that is down with an attempt. Its part waits for it, because a copy cannot tell which items have run.
- * The copy would also get no files while that machine is away.
+ * Returns a node in place that is down, if a part must wait for it. A copy cannot tell which items of a command have run. It would also
+ * get no files while the machine of the submitter is away.
  */
-export const findAbsentOwn = (state: AssignerState, job: TrackedJob, now: number): NodeId | undefined =>
-  listOwnNodes(job).find(
-    (node) => isDown(state, node, now) && [...job.parts.values()].some((part) => part.lostOn === node),
-  );
+export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: number): NodeId | undefined {
+  const [own, parts] = [listOwnNodes(job), [...job.parts.values()]];
+  if (job.record.spec.command !== undefined && parts.some(({ pin }) => pin !== undefined))
+    return [...own, ...job.fits.inPlace].find((node) => isDown(state, node, now));
+  return own.find((node) => isDown(state, node, now) && parts.some(({ lostOn }) => lostOn === node));
+}
 
 /** Returns whether a node possibly runs the job in place. A node that has not answered yet counts, until it returns its first part. */
 export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: number): boolean {
@@ -113,7 +116,7 @@ export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: numbe
   if (record.spec.command?.once === true) return false;
   for (const node of state.nodes.values())
     if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
-  if (findAbsentOwn(state, job, now) !== undefined) return true;
+  if (findAbsentPlace(state, job, now) !== undefined) return true;
   const isUnheard = (node: NodeId): boolean =>
     (state.nodes.get(node)?.epoch === '' || isDown(state, node, now)) && !state.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
