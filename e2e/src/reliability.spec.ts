@@ -58,7 +58,8 @@ describe('items that must not repeat, under random faults', () => {
     }
     await waitUntilSlotsWork(job);
     const { violations, excused } = await job.finish();
-    process.stdout.write(`job ${run}: ${names.join('; ')}; ${excused.length} items repeated after a copy\n`);
+    const figures = `${violations.length} violations, ${excused.length} excused items`;
+    process.stdout.write(`job ${run}, ${names.length} faults: ${figures} (${names.join('; ')})\n`);
     expect(violations).toEqual([]);
   });
 });
