@@ -45,7 +45,7 @@ it('a machine that joins uses encrypted gossip, and is alive again after its net
 
   const whole = { 'node-1': ['alive', firstAddress], far: ['alive', secondAddress] };
   for (const space of [first, second]) {
-    const members = await until(`${space} reports both nodes as alive`, async () => {
+    const members = await until(`${space.name} reports both nodes as alive`, async () => {
       const now = await readMembers(space);
       return now['far']?.[0] === 'alive' && now['node-1']?.[0] === 'alive' ? now : undefined;
     });
