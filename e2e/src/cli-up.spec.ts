@@ -40,7 +40,9 @@ describe('das up --detach', () => {
       await own(['down']);
       const second = await own(['up', '--detach'], { ...loaded, DAS_SANDBOX: '' });
       expect(second.stderr).toMatch(/^note: as at the last start: .*DAS_PYTHON=/m);
-      expect((await own(['exec', '--', 'sh', '-c', 'cat "$LD_LIBRARY_PATH/lib.so"'])).stdout).toBe('found\n');
+      expect((await own(['exec', '--sandbox', '--', 'sh', '-c', 'cat "$LD_LIBRARY_PATH/lib.so"'])).stdout).toBe(
+        'found\n',
+      );
       const { postgres } = (await readState(join(place, 'home')))!;
       expect(await readFile(`/proc/${postgres?.process?.pid}/environ`, 'utf8')).toContain('LD_LIBRARY_PATH=');
     } finally {

@@ -15,7 +15,7 @@ import { clusterForTests, parseLines, until, writeFiles } from './harness.js';
 const folder = createTestFolder();
 const home = join(folder, 'far-home');
 const secret = `sk-${createId()}`;
-const running = clusterForTests({ nodes: 1, env: { DAS_TLS: 'on' } });
+const running = clusterForTests({ sandbox: true, nodes: 1, env: { DAS_TLS: 'on' } });
 const run = (line: string) => runDasLine(running, folder, line, { API_KEY: secret });
 
 let joined: ReturnType<typeof startLine>;

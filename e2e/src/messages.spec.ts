@@ -94,7 +94,7 @@ print(shown.decode(errors='replace'), 'exit', os.waitstatus_to_exitcode(os.waitp
 it('leaves the job running if the terminal closes, and das results completes the downloads', async () => {
   using gate = new Gate();
   const command = `echo begun >&2; while [ -e ${gate.file} ]; do sleep 0.05; done; echo {} | tee {}.txt`;
-  const flags = ['--range', '7:8', '--read', gate.folder, '--output-dir', 'out', '--output', 'all.txt'];
+  const flags = ['--sandbox', '--range', '7:8', '--read', gate.folder, '--output-dir', 'out', '--output', 'all.txt'];
   const words = ['python3', '-c', closeTerminal, process.execPath, dasProgram, 'run', '--command', command, ...flags];
   const closed = await startProgram(running, folder, words).ended;
   expect(closed.stderr).toContain('exit 129');

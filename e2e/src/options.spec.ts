@@ -34,6 +34,8 @@ beforeAll(() => {
 });
 const running = clusterForTests({
   nodes: 1,
+  // Only a sandbox job accepts every option.
+  sandbox: true,
   env: { DAS_LABELS: 'zone=a', DAS_GPUS: '0', DAS_SCRIPT_READ_PATHS: venv },
 });
 

@@ -124,7 +124,9 @@ describe('the installed package', () => {
   it('uses the Python of the user, hides the home from scripts, and reads a file of variables', async () => {
     await writeFiles(installed.home, { 'job.env': `FILE=${installed.home}/square.py\n` });
     const version = await installed.run('"${DAS_PYTHON:-python3}" -c "import sys; print(sys.hexversion)"');
-    expect(await installed.run('das run peek.py --range 0:1 --env @job.env')).toBe(`[false,${version.trim()}]\n`);
+    expect(await installed.run('das run --sandbox peek.py --range 0:1 --env @job.env')).toBe(
+      `[false,${version.trim()}]\n`,
+    );
   });
 
   it('serves the page', async () => {

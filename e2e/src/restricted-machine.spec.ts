@@ -64,7 +64,7 @@ describe('a machine with `ulimit -v`, a quota of one core and a home on a noexec
       join(folder, 'job.cjs'),
       'exports.map = () => new WebAssembly.Memory({ initial: 1 }).buffer.byteLength;',
     );
-    expect(run('./das run job.cjs --range 0:1')).toContain('65536');
+    expect(run('./das run --sandbox job.cjs --range 0:1')).toContain('65536');
   });
 
   it('names the limit if das is started without its launcher', () =>
@@ -73,7 +73,7 @@ describe('a machine with `ulimit -v`, a quota of one core and a home on a noexec
   it('names the disk at the start, in das doctor, and if a program of a job cannot run', () => {
     writeFileSync(join(folder, 'tool.sh'), '#!/bin/sh\ncat\n', { mode: 0o755 });
     const jobs = ['tool.sh', '--command ./tool.sh --include tool.sh'].map((code) =>
-      run(`./das run ${code} --range 0:1 --retries 1`),
+      run(`./das run --sandbox ${code} --range 0:1 --retries 1`),
     );
     expect([started, run('./das doctor'), ...jobs]).toEqual(
       Array(4).fill(expect.stringMatching(/noexec.*DAS_SCRATCH/)),

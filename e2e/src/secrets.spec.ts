@@ -11,11 +11,11 @@ import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
 import { runDas, runDasLine, startLine } from './command-line.js';
-import { clusterForTests, shared, lines, script, until, writeFiles } from './harness.js';
+import { clusterForTests, lines, script, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
 
 const folder = createTestFolder();
-const running = clusterForTests(shared.tls);
+const running = clusterForTests({ nodes: 2, sandbox: true, env: { DAS_TLS: 'on' } });
 const secret = `sk-${createId()}`;
 const reversed = [...secret].reverse().join('');
 const run = (line: string) => runDasLine(running, folder, line, { API_KEY: secret });

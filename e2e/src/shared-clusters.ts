@@ -14,7 +14,6 @@ export const shared = {
   twoNodes: { nodes: 2 },
   threeNodes: { nodes: 3 },
   sandbox: { nodes: 2, sandbox: true },
-  tls: { nodes: 2, env: { DAS_TLS: 'on' } },
   scriptFolders: { nodes: 3, hasScriptFolder: true },
 } as const satisfies Record<string, TestClusterOptions>;
 

@@ -17,7 +17,17 @@ describe('das run --watch', () => {
   it('runs the job again after a change, cancels the previous job, and cancels the current job after Ctrl-C', async () => {
     const endless = 'import time\ndef map(n):\n    time.sleep(1000)\n';
     await writeFiles(folder, { 'main.py': 'import v\ndef map(n): return v.V\n', 'v.py': 'V = 1\n' });
-    const command = [process.execPath, dasProgram, 'run', '--watch', folder, '--range', '0:1'];
+    const command = [
+      process.execPath,
+      dasProgram,
+      'run',
+      '--watch',
+      folder,
+      '--range',
+      '0:1',
+      '--name',
+      basename(folder),
+    ];
     const { child, ended, stdout, stderr } = startProgram(running, folder, command);
     try {
       const waitForOutput = (what: string, seen: () => boolean) => until(what, async () => seen());

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors, until, userHome, writeFiles } from '../harness.js';
 import { OtlpReceiver } from '../otlp-receiver.js';
 import { listSecrets, readFolder, tryRead } from './home-secrets.js';
 
@@ -16,10 +16,11 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
   const [receiver, password] = [await OtlpReceiver.listen(), createId()];
   await writeFiles(folder, {
     'job.py': 'def map(item): return item\n',
-    hook: `sandbox=on alert-webhook=http://u:${password}@127.0.0.1:1/`,
+    hook: `alert-webhook=http://u:${password}@127.0.0.1:1/`,
   });
   const env = {
     ...process.env,
+    ...userHome,
     ...patientDetectors,
     ...{ DAS_HOME: home, DAS_TLS: 'on', DAS_LOG_LEVEL: 'debug', DAS_TRACE_DETAILS: 'true' },
     ...{ DAS_INITIAL_CONFIG: '', DAS_INITIAL_CONFIG_FILE: 'hook', OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url },

@@ -42,7 +42,7 @@ beforeAll(async () => {
   await writeFiles(join(folder, 'code'), files);
   await das('old', 'up', '--nodes', '2', '--detach');
   const options = ['--include', 'factor.py', '--env', 'SIGN', '--read', gate.folder];
-  job = await das('old', 'run', 'job.py', '--range', '0:6', ...options, '--detach');
+  job = await das('old', 'run', '--sandbox', 'job.py', '--range', '0:6', ...options, '--detach');
 });
 afterAll(() => Promise.all(['old', 'new'].map((home) => tryDas(home, 'down'))));
 

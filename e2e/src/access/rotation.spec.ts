@@ -52,7 +52,18 @@ it('replaces every secret with one command, and a job with --env continues', asy
   using gate = new Gate();
   const text = `import os, time\ndef map(item):\n    ${gate.wait}\n    return item * int(os.environ['FACTOR'])\n`;
   await writeFiles(folder, { 'job.py': text });
-  const job = await das('run', 'job.py', '--range', '0:4', '--env', 'FACTOR=2', '--read', gate.folder, '--detach');
+  const job = await das(
+    'run',
+    '--sandbox',
+    'job.py',
+    '--range',
+    '0:4',
+    '--env',
+    'FACTOR=2',
+    '--read',
+    gate.folder,
+    '--detach',
+  );
   const [secrets, tryOld] = [listSecrets(home), await collectCredentials()];
   expect(await tryOld()).not.toContain(false);
   await das('node', 'invite');

@@ -72,7 +72,7 @@ async function listRevoked(host: string): Promise<string[]> {
 describe('a cluster with jobs, files and a joined node', () => {
   const content = randomBytes(limits.pageBytesMax + 1_000);
   const runWithVariable = (host: string, ...options: string[]) =>
-    das(host, 'run', '--command', 'echo $WORD', '--range', '0:1', '--env', 'WORD=secret', ...options);
+    das(host, 'run', '--sandbox', '--command', 'echo $WORD', '--range', '0:1', '--env', 'WORD=secret', ...options);
   let job: string;
 
   beforeAll(async () => {
@@ -82,7 +82,7 @@ describe('a cluster with jobs, files and a joined node', () => {
     const [control = []] = findJoins(await das('m1', 'node', 'invite', '--role', 'control'));
     await serve('other', ...control, '--name', 'other');
     const files = ['--files', join(folder, 'in'), '--output-dir', join(folder, 'before')];
-    job = readJobId({ stderr: await das('m1', 'run', '--command', 'cp {} copy.bin', ...files) });
+    job = readJobId({ stderr: await das('m1', 'run', '--sandbox', '--command', 'cp {} copy.bin', ...files) });
   });
   afterAll(() => site?.remove());
 

@@ -23,6 +23,8 @@ beforeAll(async () => {
 });
 const running = clusterForTests(() => ({
   nodes: 1,
+  // Its users have other homes than the node, but the same machine.
+  sandbox: true,
   env: {
     DAS_TLS: 'on',
     DAS_GRPC_PORT: String(grpcPort),

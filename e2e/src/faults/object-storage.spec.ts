@@ -42,7 +42,7 @@ describe('a cluster with its objects in S3 storage', () => {
     using gate = new Gate();
     await writeFiles(folder, { 'copy.py': createCopyScript(gate) });
     const options = `--set items-per-part=1 --output-dir copies --read ${gate.folder}`;
-    const copying = startLine(running, folder, `das run copy.py --files notes ${options}`);
+    const copying = startLine(running, folder, `das run --sandbox copy.py --files notes ${options}`);
     const id = await until('das run prints the job', async () => /^job (j-\w+)$/m.exec(copying.stderr())?.[1]);
     const rest = running.node(2);
     await until('some items are done', async () => (await rest.view(id)).items.committed > 0);

@@ -15,7 +15,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     expect(printed).toMatch(/ok +python:/);
     expect(printed).not.toMatch(/sandbox|bubblewrap|landlock|copies:|limits:/i);
     await run('python3 -m venv --without-pip shared/venv');
-    expect(await run('das run gated.py --range 0:1 --set venv=shared/venv --detach 2>&1; true')).toContain(
+    expect(await run('das run --sandbox gated.py --range 0:1 --set venv=shared/venv --detach 2>&1; true')).toContain(
       'no sandbox',
     );
   });
@@ -45,7 +45,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
 
   it('lets a job in place wait for a node, which shares the home and so runs it', async () => {
     const id = await addAllocator('--max 1');
-    const line = `WORD=kept das run --no-sandbox --range 0:1 --command 'echo $WORD {} $DAS_NODE > written'`;
+    const line = `WORD=kept das run --range 0:1 --command 'echo $WORD {} $DAS_NODE > written'`;
     expect(await run(`${line} > /dev/null; cat written`)).toMatch(/^kept 0 slurm-/);
     await run(`das alloc remove ${id}`);
     await expectNothingLeft();

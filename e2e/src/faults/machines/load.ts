@@ -104,7 +104,7 @@ export async function startFileJob(servers: Servers, contact: string, gate: Gate
   await writeFiles(folder, { 'count.py': createCountScript(gate), ...Object.fromEntries(inputs) });
   const [code, input, output] = [join(folder, 'count.py'), join(folder, 'in'), join(folder, 'out')];
   const options = ['--set', 'items-per-part=2', '--read', gate.folder, '--set', 'second-attempts=off'];
-  const das = servers.das(contact, 'run', code, '--files', input, '--output-dir', output, ...options);
+  const das = servers.das(contact, 'run', '--sandbox', code, '--files', input, '--output-dir', output, ...options);
   const [, job = ''] = await das.printed(/^job (j-\w+)$/m);
   await das.printed(/^[1-9]\d*\/\d+ items/m);
   await waitForHeldParts(servers.rest(contact), job, contact, freeFiles);

@@ -41,7 +41,7 @@ export function machineForTests(): PowerMachine {
       'requirements.txt': 'tiny-das',
     });
     writeFileSync(join(folder, 'input.txt'), 'x'.repeat(2_000_000));
-    machine.job = ['run', join(folder, 'app'), '--files', join(folder, 'input.txt')];
+    machine.job = ['run', '--sandbox', join(folder, 'app'), '--files', join(folder, 'input.txt')];
     machine.site = await Site.of([root, 'worker'], { DAS_PIP_SOURCE: wheels }, [root]);
   });
   afterEach(() => machine.site.remove(), 120_000);

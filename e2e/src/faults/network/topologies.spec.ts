@@ -47,7 +47,9 @@ describe('a node whose firewall drops all incoming connections', () => {
       const { id } = await site.rest.submit(job.submission);
       await waitForEnd(site.rest, id);
       await expectCompleteResult(site.rest, id, job);
-      expect(await site.das('exec', '--node', 'far', '--', 'echo', 'behind', 'the wall')).toContain('behind the wall');
+      expect(await site.das('exec', '--sandbox', '--node', 'far', '--', 'echo', 'behind', 'the wall')).toContain(
+        'behind the wall',
+      );
       await probing;
       expect(await site.das('nodes', '--wide')).toMatch(/^far +(alive|suspect) .* bus /m);
       expect(await site.listLogTimes(root, 'far is dead')).toEqual([]);
@@ -181,7 +183,9 @@ describe('das-quality returns the same bytes as without relays', () => {
       expect(await readResult(id)).toBe(expected);
 
       const farthest = listLayers(left).flat().at(-1) ?? '';
-      expect(await site.das('exec', '--node', farthest, '--', 'echo', 'far', 'away')).toContain('far away');
+      expect(await site.das('exec', '--sandbox', '--node', farthest, '--', 'echo', 'far', 'away')).toContain(
+        'far away',
+      );
     },
     timeoutMs,
   );

@@ -105,7 +105,8 @@ class Connection:
         failed_at, has_asked = None, False
         refused: NotReachable | None = None
         while True:
-            urls, first, reason = self.endpoint.urls, self._current, None
+            # Another thread can see the end of the break before this one has noticed the failure of its round.
+            urls, first, reason, unwarned = self.endpoint.urls, self._current, None, self._unwarned
             for index in range(first, first + len(urls)):
                 try:
                     return attempt(urls[index % len(urls)])
@@ -119,17 +120,19 @@ class Connection:
             self.breaks += 1
             if may_start and not has_asked and self.endpoint.home is not None and refused is None:
                 self.endpoint, has_asked = start_cluster(self.endpoint), True
-            elif not self._pause(reason, time.monotonic() - (failed_at or 0), patience):
+            elif not self._pause(reason, time.monotonic() - (failed_at or 0), patience, unwarned):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
                 raise refused or NotReachable(self._describe_break(reason), hint=hint)
 
-    def _pause(self, reason: Exception | None, failed_for: float, patience: float | None) -> bool:
+    def _pause(
+        self, reason: Exception | None, failed_for: float, patience: float | None, unwarned: threading.Lock
+    ) -> bool:
         """Waits before the next round of a request. Returns false instead if the request must fail."""
         is_stopped = self.endpoint.home is not None and isinstance(reason, ConnectionRefusedError)
         retries = should_retry(failed_for, is_stopped=is_stopped) if patience is None else failed_for < patience
         if not (retries and self._has_responded):
             return False
-        if patience is None and failed_for >= WARN_AFTER and self._unwarned.acquire(blocking=False):
+        if patience is None and failed_for >= WARN_AFTER and unwarned.acquire(blocking=False):
             message = f'{self._describe_break(reason)}. The client keeps trying; Ctrl-C stops it'
             warnings.warn_explicit(message, DasWarning, 'das_node', 0)
         time.sleep(min(max(ROUND_PAUSE, failed_for / 50), ROUND_PAUSE_MAX))
@@ -143,12 +146,14 @@ class Connection:
         self, url: str, method: str, path: str, body: Sequence[Any] = (), headers: Mapping[str, str] = {}
     ) -> Iterator[tuple[HTTPResponse, socket.socket]]:
         """Yields a successful response of one node, and the socket with which another thread can interrupt it."""
+        # The response to an older request does not show that the break has ended.
+        was_warned = self._unwarned.locked()
         http, sock, response = self._begin(url, method, path, body, headers)
         try:
             self._has_responded = True
             if response.status >= 300:
                 raise _parse_problem(response.status, response.read())
-            if self._unwarned.locked():
+            if was_warned:
                 self._unwarned = threading.Lock()
             yield response, sock
         finally:
