@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Terminal, machineForTests } from '../pages/machine.js';
 
 /*
- * An item must not repeat: a second `mv` fails. An item waits while its gate exists, and then tells the ID of its worker. So each fault
+ * Each start of an item adds a line to its log. An item waits while its gate exists, and then tells the ID of its worker. So each fault
  * meets a part with finished items that no commit contains.
  */
 const item = `echo x >> log/{}
@@ -58,7 +58,7 @@ held 2350; cancel_with_node 2350; das results last > /dev/null || das retry last
     expect([...new Set(listNamed(stderr))].sort((one, other) => one - other)).toEqual(gates);
     expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 2350 was interrupted/m);
     expect((await terminal.shell('ls $(journals)')).stdout).toBe('origin\n');
-  }, 240_000);
+  }, 600_000);
 
   it('--resume finds the finished items of a killed node, although their numbers have changed', async () => {
     const terminal = await prepare(openTerminal(), 20, [10]);

@@ -103,7 +103,7 @@ describe('the journal of a worker', () => {
   });
 
   it('has no end for an item that a stop has ended', async () => {
-    await run('trap "exit 0" TERM; kill -TERM $PPID; while :; do sleep 0.01; done', {
+    await run('trap "exit 0" TERM; while kill -TERM $PPID; do sleep 0.01; done', {
       range: { from: 0, to: 1 },
     });
     expect(listSteps()).toEqual(['start 0']);
