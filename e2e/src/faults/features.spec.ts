@@ -88,7 +88,17 @@ def map(n):
         ${gate.wait}
 `;
     await writeFiles(folder, { 'held.py': text });
-    const words = ['--sandbox', '--range', '0:60', '--set', 'items-per-part=5', '--read', gate.folder, '--output-dir', 'held'];
+    const words = [
+      '--sandbox',
+      '--range',
+      '0:60',
+      '--set',
+      'items-per-part=5',
+      '--read',
+      gate.folder,
+      '--output-dir',
+      'held',
+    ];
     const begun = runDas(running, folder, 'run', 'held.py', ...words);
     await until('node-3 has written files', async () => {
       const { jobs } = await running.node(1).call(api.listJobs, { state: 'running' });

@@ -1,18 +1,29 @@
 import type { Assignment, AttemptRef, Range } from '@das/contracts';
-import type { JobId, NodeId } from '@das/kernel';
+import type { JobId, NodeId, Rng } from '@das/kernel';
 import { findLiveNode } from '@das/store';
 import { type JobPlan, submitterNode } from '../../workload.js';
-import { store } from '../bus.js';
-import type { Environment } from '../environment.js';
-import type { Process } from '../machine.js';
+import { type Bus, store } from '../bus.js';
+import type { InvariantChecker } from '../invariant-checker.js';
+import type { Machine, Process } from '../machine.js';
+import type { NodeKind, SimulationOptions } from '../options.js';
+import type { SimStore } from '../store.js';
 import { Workspace } from './workspace.js';
-
-/** How a node can run the jobs of the submitter: with the same files, on a copy of them, or not at all. */
-export type NodeKind = 'inPlace' | 'copy' | 'unable';
 
 /** The kinds of the other nodes, in turn. Most machines that people add run a copy. */
 const otherKinds: readonly NodeKind[] = ['copy', 'copy', 'inPlace', 'copy', 'unable'];
 const callOptions = { timeoutMs: 10_000, tryMs: 1_000 };
+
+/** The parts of the cluster that the site uses. */
+interface Surroundings {
+  readonly options: SimulationOptions;
+  readonly names: readonly NodeId[];
+  readonly rng: Rng;
+  readonly bus: Bus;
+  readonly store: Pick<SimStore, 'data'>;
+  readonly checker: InvariantChecker;
+  getNode(name: string): { readonly machine: Machine };
+  requirePlan(job: string): JobPlan;
+}
 
 /** The machine of the submitter with its files and its file service, and what the other nodes share with it. */
 export class Site {
@@ -21,7 +32,7 @@ export class Site {
   #boots = 1;
   readonly #workspaces = new Map<string, Workspace>();
 
-  constructor(private readonly cluster: Environment) {}
+  constructor(private readonly cluster: Surroundings) {}
 
   /** The boot ID of the submitter's machine. */
   get boot(): string {
