@@ -154,7 +154,7 @@ export class AttemptRun {
   /** Handles the result of the worker. A copy first returns its files. */
   handleResult(worked: Worked): void {
     if (this.#copy === undefined) this.#store(worked);
-    else this.#copy.complete(worked, () => this.#store(worked));
+    else this.#copy.complete(worked.outcome, () => this.#store(worked));
   }
 
   /** Commits the output. If `staged` is set in the plan of the job, first stages the output. */

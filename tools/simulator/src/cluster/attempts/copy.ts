@@ -1,5 +1,22 @@
-import { type Failure, getMode, hasBegunItems } from '@das/contracts';
-import type { AttemptRun, Worked } from './attempt-run.js';
+import { type Assignment, type AttemptRef, type Failure, type JobSpec, getMode, hasBegunItems } from '@das/contracts';
+import type { PartOutcome } from '@das/execution';
+import type { JobPlan } from '../../workload.js';
+import type { Environment } from '../environment.js';
+import type { Process } from '../machine.js';
+
+/** The parts of an attempt that a copy uses. */
+interface CopyAttempt {
+  readonly cluster: Environment;
+  readonly executor: { readonly process: Process };
+  readonly spec: JobSpec;
+  readonly plan: JobPlan;
+  readonly assignment: Assignment;
+  readonly stopped: boolean;
+  getRef(): AttemptRef;
+  runAfter(ms: number, run: () => void): void;
+  refuse(incompatible: Failure): void;
+  giveBack(outcome: 'staleAttempt'): void;
+}
 
 /** Time that a copy needs to fetch the files of a part (ms). */
 const fetchMs = 150;
@@ -11,7 +28,7 @@ const refusals = {
 } as const;
 
 /** Returns the reason for which the node of an attempt returns it at once. */
-export function findRefusal({ cluster, executor, spec, plan, assignment }: AttemptRun): Failure | undefined {
+export function findRefusal({ cluster, executor, spec, plan, assignment }: CopyAttempt): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
   if (getMode(spec) === 'sandbox' || kind === 'inPlace') return undefined;
   if (kind === 'unable' || assignment.copy === undefined) return refusals[kind];
@@ -20,12 +37,12 @@ export function findRefusal({ cluster, executor, spec, plan, assignment }: Attem
   return refusals.begun;
 }
 
-export const runsOnCopy = ({ cluster, executor, spec }: AttemptRun): boolean =>
+export const runsOnCopy = ({ cluster, executor, spec }: CopyAttempt): boolean =>
   getMode(spec) === 'inPlace' && cluster.site.findKind(executor.process.name) === 'copy';
 
 /** Connects one attempt to the file service, as `CopyPart` of the executor does. */
 export class Copy {
-  constructor(private readonly run: AttemptRun) {}
+  constructor(private readonly run: CopyAttempt) {}
 
   fetch(done: () => void): void {
     const { cluster, plan, assignment } = this.run;
@@ -36,7 +53,7 @@ export class Copy {
   }
 
   /** Returns the changes of the finished items to the submitter, and then calls `commit`. A failure of a trial discards the part. */
-  complete({ outcome }: Worked, commit: () => void): void {
+  complete(outcome: PartOutcome, commit: () => void): void {
     const { cluster, plan, assignment, executor } = this.run;
     const workspace = cluster.site.openWorkspace(plan);
     const [failure] = outcome.failures;
