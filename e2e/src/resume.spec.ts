@@ -78,7 +78,9 @@ describe('--resume in place', () => {
     const job = await resume('b', 'resumed 2 of 3');
     await change('echo two > include/config.h');
     await trace(`das retry ${job}`);
-    const last = await resume('a b c', 'was not saved');
+    const refused = await trace(`${run} --resume`);
+    expect(refused).toMatchObject({ code: 2, ran: '', stderr: expect.stringContaining('was not saved') });
+    const last = readJobId(await trace(run));
     await change('touch notes');
     await resume('a b c', `notes is new. To finish the earlier job instead, run das retry ${last}\n`);
   });

@@ -49,7 +49,8 @@ describe('a command in place', () => {
     const { code, stdout, stderr } = await terminal.shell(`set -em
 ${run} --resume :::: ~/items > /dev/null & held 100; kill -INT $!; wait $! || open 100
 ${run} --resume :::: ~/items > /dev/null & held 550; das cancel last >&2; wait $! || open 550
-das retry last > /dev/null & held 1000; kill -KILL $!; kill_worker 1000; open 1000
+das retry last > /dev/null & held 1000; kill -KILL $!; ${run} --resume :::: ~/items || [ $? = 2 ]
+kill_worker 1000; open 1000
 held 1450; kill_node 1450; open 1450
 held 1900; das down >&2; open 1900; das up --nodes 1 --detach >&2
 held 2350; cancel_with_node 2350; das results last > /dev/null || das retry last`);

@@ -20,6 +20,7 @@ import {
   toWorkspaceId,
 } from '@das/workspace';
 import { formatCount } from '../core/format.js';
+import { UsageError } from '../core/parse.js';
 import { type Draft, formatResumed } from './mode.js';
 
 /** Connects one job in place with the job before it and the job after it. Its methods throw file system errors. */
@@ -38,7 +39,10 @@ export class Resumption {
     private readonly draft: Draft,
   ) {}
 
-  /** Returns the job whose results `--resume` can keep, with the ID of its workspace. Must be called before the submission, also for a retry. */
+  /**
+   * Returns the job whose results `--resume` can keep, with the ID of its workspace. Must be called before the submission, also for a retry.
+   * @throws UsageError if a command would run again only because nothing is known about the files.
+   */
   async findSource(): Promise<{ readonly job: string; readonly id: string } | undefined> {
     const { retryOf, spec } = this.draft;
     if (retryOf !== undefined) await this.#followRetry(retryOf, spec['items'] === 'all');
@@ -46,7 +50,13 @@ export class Resumption {
     this.#lineage = 'continued';
     const earlier = findEarlierJob(await this.proofs.readNotes(), this.proof);
     if (typeof earlier === 'string') return void (this.#obstacle = earlier);
-    this.#obstacle = await this.#findObstacle(earlier.job, await this.proofs.readSnapshot(earlier.id));
+    const snapshot = await this.proofs.readSnapshot(earlier.id);
+    // A client that was killed has saved nothing, but its job has finished items, which must not run again.
+    if (snapshot === undefined && this.proof.code.command !== undefined)
+      throw new UsageError(`--resume would repeat finished items, because ${describeUnsaved(earlier.job)}`, {
+        hint: `follow that job with das results ${earlier.job}, or finish it with das retry ${earlier.job}. To run all items again, omit --resume`,
+      });
+    this.#obstacle = await this.#findObstacle(earlier.job, snapshot);
     return this.#obstacle === undefined ? earlier : undefined;
   }
 
@@ -90,8 +100,7 @@ export class Resumption {
     this.#project = project;
     const stamps = readStamps(scope);
     if (stamps === undefined) return `the project has more than ${formatCount(projectFilesMax, 'file')} to compare`;
-    if (snapshot === undefined)
-      return `the state of the files after job ${job} was not saved. A job saves it if it has --resume, fails or runs for 5 s`;
+    if (snapshot === undefined) return describeUnsaved(job);
     const change = findChange(snapshot.stamps, stamps);
     if (change === undefined) return undefined;
     const isInProject = project !== undefined && !isOutside(relative(project, change.path));
@@ -116,6 +125,9 @@ export class Resumption {
     return isOutside(short) ? path : `~/${short}`;
   }
 }
+
+const describeUnsaved = (job: string): string =>
+  `the state of the files after job ${job} was not saved. Its client saves it at the end, if the job has --resume, fails or runs for 5 s`;
 
 /** Returns the files to which the shell has connected the standard streams of this process. */
 const listStandardFiles = (): string[] => [0, 1, 2].map((descriptor) => readlinkSync(`/proc/self/fd/${descriptor}`));
