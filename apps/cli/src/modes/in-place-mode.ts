@@ -17,6 +17,7 @@ import { type ProofSource, createProof } from './create-proof.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
+import { checkRetry } from './check-retry.js';
 import { Resumption } from './resumption.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
@@ -55,7 +56,9 @@ export class InPlaceMode implements JobMode {
     const proof = await createProof(draft, this.source, client.clock.now());
     this.#resumption = new Resumption(this.#proofs, proof, draft);
     const resumed = await this.#resumption.findSource();
-    const continued = draft.spec['items'] === 'all' ? undefined : (resumed ?? this.source.earlier);
+    const [{ retryOf }, runsAll] = [draft, draft.spec['items'] === 'all'];
+    if (hasJournals(proof) && retryOf !== undefined && !runsAll) await checkRetry(client, this.#proofs, retryOf);
+    const continued = runsAll ? undefined : (resumed ?? this.source.earlier);
     const begunItems = await this.#store(proof, continued?.id, resumed !== undefined).catch(
       ({ code }: NodeJS.ErrnoException) => {
         throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
@@ -74,7 +77,8 @@ export class InPlaceMode implements JobMode {
     });
     // The job runs already, so an error must not end the command. The next command continues this work.
     const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
-    this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), tidying]);
+    const accepted = { ...proof, job: job.id, continues: retryOf ?? resumed?.job };
+    this.#housework = Promise.allSettled([this.#proofs.replace(accepted), tidying]);
     this.#service = new ForegroundService({ client, job: job.id, proof, proofs: this.#proofs, note: this.note });
     for (const note of this.#resumption.listNotes(job)) this.note(note);
     return job;
@@ -83,7 +87,7 @@ export class InPlaceMode implements JobMode {
   /** `continued` is the workspace of the job whose finished items the new one keeps. Returns the items that must run in place. */
   async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean) {
     await this.#proofs.create(proof);
-    if (proof.code.command === undefined || proof.code.command.once === true) return undefined;
+    if (!hasJournals(proof)) return undefined;
     const earlier = continued === undefined ? undefined : { folder: this.#proofs.getJournals(continued), isRenumbered };
     const folder = this.#proofs.getJournals(toWorkspaceId(proof.key));
     await folder.create(earlier);
@@ -144,6 +148,8 @@ export class InPlaceMode implements JobMode {
     return submitJob(client, all, `das-${createId()}`, submission);
   }
 }
+
+const hasJournals = ({ code }: Proof): boolean => code.command !== undefined && code.command.once !== true;
 
 /** Returns whether the job of a complete submission can exist although the client got this error. */
 const mayBeAccepted = (thrown: unknown, signal: AbortSignal): boolean =>

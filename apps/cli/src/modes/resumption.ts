@@ -1,8 +1,9 @@
 /* `--resume` for a job in place: compares the files with those after an earlier job, and saves them for the next one. */
-import { readlinkSync } from 'node:fs';
+import { readlinkSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { isOutside } from '@das/bundles';
 import type { JobView, Origin } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { getUserFolder } from '@das/platform/basics';
 import {
   type Proof,
@@ -32,6 +33,8 @@ export class Resumption {
   /** The reason why all items run despite `--resume`. */
   #obstacle: string | undefined;
   #project: string | undefined;
+  /** Whether the job that this one retries has changed its files of `--files`. */
+  #hasEditedItems = false;
 
   constructor(
     private readonly proofs: ProofFolder,
@@ -41,7 +44,7 @@ export class Resumption {
 
   /**
    * Returns the job whose results `--resume` can keep, with the ID of its workspace. Must be called before the submission, also for a retry.
-   * @throws UsageError if a command would run again only because nothing is known about the files.
+   * @throws UsageError if a command would run again only because nothing is known about the files, or because it has edited them.
    */
   async findSource(): Promise<{ readonly job: string; readonly id: string } | undefined> {
     const { retryOf, spec } = this.draft;
@@ -56,6 +59,13 @@ export class Resumption {
       throw new UsageError(`--resume would repeat finished items, because ${describeUnsaved(earlier.job)}`, {
         hint: `follow that job with das results ${earlier.job}, or finish it with das retry ${earlier.job}. To run all items again, omit --resume`,
       });
+    if (snapshot?.hasEditedItems === true && this.proof.code.command !== undefined)
+      throw new UsageError(
+        `--resume would repeat finished items, because their files have changed while job ${earlier.job} ran`,
+        {
+          hint: `finish that job with das retry ${earlier.job}. To run all items again, omit --resume`,
+        },
+      );
     this.#obstacle = await this.#findObstacle(earlier.job, snapshot);
     return this.#obstacle === undefined ? earlier : undefined;
   }
@@ -81,13 +91,23 @@ export class Resumption {
     };
     if (this.#lineage === 'mixed' || !needsSnapshot(job)) return;
     const stamps = readStamps(await this.#findScope());
-    if (stamps !== undefined) await this.proofs.saveSnapshot(toWorkspaceId(this.proof.key), { stamps, isUnfinished });
+    if (stamps === undefined) return;
+    const hasEditedItems = isUnfinished && (this.#hasEditedItems || this.#findEditedItem());
+    await this.proofs.saveSnapshot(toWorkspaceId(this.proof.key), { stamps, isUnfinished, hasEditedItems });
+  }
+
+  #findEditedItem(): boolean {
+    const { folder, resumable } = this.proof;
+    const readChangeTime = (path: string): number => tryOr(() => statSync(resolve(folder, path)).ctimeMs, 0);
+    const files = this.draft.list?.files ?? [];
+    return files.some(({ path }) => readChangeTime(path.toString()) > (resumable?.submittedAt ?? 0));
   }
 
   async #followRetry(job: string, runsAll: boolean): Promise<void> {
     const old = (await this.proofs.readNotes()).find((note) => note.job === job);
     const snapshot = old && (await this.proofs.readSnapshot(old.id));
     this.#oldInputs = Object.entries(snapshot?.stamps ?? {}).flatMap(([path, stamp]) => (stamp === null ? path : []));
+    this.#hasEditedItems = snapshot?.hasEditedItems === true;
     const isSame = old !== undefined && isSameWork(old, this.proof);
     const isPure = runsAll || (isSame && (await this.#findObstacle(job, snapshot)) === undefined);
     this.#lineage = isPure ? 'continued' : 'mixed';

@@ -51,6 +51,8 @@ export interface JobNote {
   readonly params: Readonly<Record<string, unknown>>;
   /** The Python client omits this field. */
   readonly resumable?: Resumable | undefined;
+  /** The job that this one retries or resumes. */
+  readonly continues?: string | undefined;
   readonly grants: Grants;
 }
 

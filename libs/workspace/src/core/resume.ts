@@ -10,6 +10,8 @@ export interface Snapshot {
   readonly stamps: Stamps;
   /** Whether `das retry` has items to run. */
   readonly isUnfinished: boolean;
+  /** Whether a file of `--files` has changed while an unfinished job ran. Its item then looks new, although it may have ended. */
+  readonly hasEditedItems?: boolean | undefined;
 }
 
 /** A file that is not as it was. */

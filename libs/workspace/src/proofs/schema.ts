@@ -25,6 +25,7 @@ export const jobNoteSchema = z.object({
   }),
   params: z.record(z.string(), z.unknown()),
   resumable: z.object({ variables: z.string(), submittedAt: z.number(), shellText: z.string().optional() }).optional(),
+  continues: z.string().optional(),
   grants: z.object({ include: z.array(path), files: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<JobNote>;
 
@@ -41,4 +42,5 @@ export const proofSchema = jobNoteSchema.extend({
 export const snapshotSchema = z.object({
   stamps: z.record(z.string(), z.string().nullable()),
   isUnfinished: z.boolean(),
+  hasEditedItems: z.boolean().optional(),
 }) satisfies z.ZodType<Snapshot>;
