@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
+import { limits } from '../values/limits.js';
 
 /** The header with which a client presents the key of a workspace. Only REST has it, so the key never reaches the message bus. */
 export const workspaceKeyHeader = 'Das-Workspace-Key';
@@ -19,12 +20,10 @@ export const ownNodesSchema = z
   .optional()
   .describe('for a job with a workspace: the nodes of the submitter. While one of them is down, the job waits for it');
 
-export const begunRangesMax = 256;
-
 /** Only a node in place reads journals, so no copy may run these items (ADR 102). */
 export const begunItemsSchema = z
   .array(z.object({ from: count('start of the range'), to: count('end of the range (exclusive)') }))
-  .max(begunRangesMax)
+  .max(limits.begunRangesMax)
   .optional()
   .describe(
     'for a job with a workspace: the items that an earlier job may have begun in place. They run only in place',

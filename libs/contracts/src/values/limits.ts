@@ -109,6 +109,8 @@ export const limits = {
    */
   hookCooldownMs: 4_000,
   messageChars: 4_000,
+  /** Maximum number of ranges with which a submission names the items that have begun in place. */
+  begunRangesMax: 256,
   /** Maximum length of the error that a part keeps from a failure on a copy. */
   suspicionChars: 1_000,
   tracebackChars: 8_000,

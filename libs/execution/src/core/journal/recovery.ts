@@ -15,7 +15,7 @@
  *   items 5-40, 43 may have run before and run again, because their journal is incomplete
  * After `--resume`, the numbers are those of the earlier job, and ` of the earlier job` follows them. `items` is also used for one number.
  */
-import { type Assignment, type Range, begunRangesMax } from '@das/contracts';
+import { type Assignment, type Range, limits } from '@das/contracts';
 import type { EndRecord, Journal } from './records.js';
 
 /** The journal of another attempt, with the items that its part had. */
@@ -113,7 +113,7 @@ export function listBegunItems(journals: readonly FoundJournal[]): Range[] {
   if (journals.some(({ age, ended }) => age > 0 && ended.size > 0)) return [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
   const ranges = journals.filter(({ age }) => age === 0).map(({ from, to }) => ({ from, to }));
   ranges.sort((one, other) => one.from - other.from);
-  const rest = ranges.splice(begunRangesMax - 1);
+  const rest = ranges.splice(limits.begunRangesMax - 1);
   return rest.length === 0 ? ranges : [...ranges, { from: rest[0]!.from, to: Math.max(...rest.map(({ to }) => to)) }];
 }
 

@@ -5,7 +5,6 @@ import {
   type NewPart,
   type OpenPart,
   type Pin,
-  hasBegunItems,
   limits,
   mayOverlap,
 } from '@das/contracts';
@@ -27,7 +26,7 @@ import { selectLines } from './conditions/added-items.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { noteFailures } from './failed-items.js';
-import { mayHaveRunInPlace } from './fit/reports.js';
+import { findPin, mayHaveRunInPlace } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
@@ -56,7 +55,7 @@ export function addPart(
     live: new Map(),
     lostOn: open.lostOn,
     copy: open.copy,
-    pin: open.pin ?? (hasBegunItems(job.record.spec.workspace, open) ? {} : undefined),
+    pin: findPin(job, open),
   };
   job.parts.set(part.part, part);
   countSuspicion(job, part, 1);

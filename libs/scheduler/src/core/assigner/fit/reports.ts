@@ -3,7 +3,10 @@ import {
   type Failure,
   type NodeAttempt,
   type NodeFit,
+  type OpenPart,
+  type Pin,
   getMode,
+  hasBegunItems,
   namesNodes,
   limits,
   temporaryLabel,
@@ -122,6 +125,10 @@ export function recordRefusal(state: AssignerState, job: TrackedJob, node: NodeI
 
 const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>
   spec.workspace?.mayCopy === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
+
+/** A part also stays in place if an earlier job has begun its items there. */
+export const findPin = ({ record }: TrackedJob, part: Pick<OpenPart, 'from' | 'to' | 'pin'>): Pin | undefined =>
+  part.pin ?? (hasBegunItems(record.spec.workspace, part) ? {} : undefined);
 
 /** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
 export const mayHaveRunInPlace = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>
