@@ -85,6 +85,12 @@ describe('--resume in place', () => {
     await resume('a b c', `notes is new. To finish the earlier job instead, run das retry ${last}\n`);
   });
 
+  it('runs a short command again that has succeeded without --resume', async () => {
+    await trace('das run sh convert ::: in/a');
+    const again = await trace('das run --resume sh convert ::: in/a');
+    expect(again).toMatchObject({ code: 0, ran: 'a', stderr: expect.stringContaining('all items run, because') });
+  });
+
   it('ignores the list of items, .git and its own output, and runs an item again that {#} sees at another position', async () => {
     const line = "das run --command 'sh convert {} && echo {#}' --input list --resume";
     await trace(`mkdir .git; printf 'in/a\\nin/c\\n' > list; ${line} --output first.txt 2> first.log`);

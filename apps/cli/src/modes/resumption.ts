@@ -55,7 +55,8 @@ export class Resumption {
     if (typeof earlier === 'string') return void (this.#obstacle = earlier);
     const snapshot = await this.proofs.readSnapshot(earlier.id);
     // A client that was killed has saved nothing, but its job has finished items, which must not run again.
-    if (snapshot === undefined && this.proof.code.command !== undefined)
+    const mayBeUnfinished = snapshot?.stamps === undefined && snapshot?.isUnfinished !== false;
+    if (mayBeUnfinished && this.proof.code.command !== undefined)
       throw new UsageError(`--resume would repeat finished items, because ${describeUnsaved(earlier.job)}`, {
         hint: `follow that job with das results ${earlier.job}, or finish it with das retry ${earlier.job}. To run all items again, omit --resume`,
       });
@@ -89,9 +90,9 @@ export class Resumption {
       isUnfinished,
       elapsedMs: now - (this.proof.resumable?.submittedAt ?? now),
     };
-    if (this.#lineage === 'mixed' || !needsSnapshot(job)) return;
-    const stamps = readStamps(await this.#findScope());
-    if (stamps === undefined) return;
+    const stamps = this.#lineage === 'mixed' || !needsSnapshot(job) ? undefined : readStamps(await this.#findScope());
+    const { command } = this.proof.code;
+    if (stamps === undefined && (command === undefined || command.once === true)) return;
     const hasEditedItems = isUnfinished && (this.#hasEditedItems || this.#findEditedItem());
     await this.proofs.saveSnapshot(toWorkspaceId(this.proof.key), { stamps, isUnfinished, hasEditedItems });
   }
@@ -120,7 +121,7 @@ export class Resumption {
     this.#project = project;
     const stamps = readStamps(scope);
     if (stamps === undefined) return `the project has more than ${formatCount(projectFilesMax, 'file')} to compare`;
-    if (snapshot === undefined) return describeUnsaved(job);
+    if (snapshot?.stamps === undefined) return describeUnsaved(job);
     const change = findChange(snapshot.stamps, stamps);
     if (change === undefined) return undefined;
     const isInProject = project !== undefined && !isOutside(relative(project, change.path));

@@ -7,7 +7,8 @@ export type Stamps = Readonly<Record<string, string | null>>;
 
 /** The files as they were when a job ended. */
 export interface Snapshot {
-  readonly stamps: Stamps;
+  /** Omitted if the client has only seen the end of a command. */
+  readonly stamps?: Stamps | undefined;
   /** Whether `das retry` has items to run. */
   readonly isUnfinished: boolean;
   /** Whether a file of `--files` has changed while an unfinished job ran. Its item then looks new, although it may have ended. */

@@ -40,7 +40,7 @@ export const proofSchema = jobNoteSchema.extend({
 }) satisfies z.ZodType<Proof>;
 
 export const snapshotSchema = z.object({
-  stamps: z.record(z.string(), z.string().nullable()),
+  stamps: z.record(z.string(), z.string().nullable()).optional(),
   isUnfinished: z.boolean(),
   hasEditedItems: z.boolean().optional(),
 }) satisfies z.ZodType<Snapshot>;

@@ -95,8 +95,8 @@ const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: numbe
   now < graceUntil - config.lostMs + firstHeartbeatsMs;
 
 /** A new leader also tracks a node that it has never heard, because the store names its attempts. */
-const isDown = ({ nodes, lost, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
-  (!nodes.has(node) || lost.has(node)) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
+const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
+  (nodes.get(node)?.epoch ?? '') === '' && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
 
 /**
  * Returns a node in place that is down, if a part must wait for it. A copy cannot tell which items of a command have run. It would also
@@ -117,8 +117,7 @@ export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: numbe
   for (const node of state.nodes.values())
     if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
   if (findAbsentPlace(state, job, now) !== undefined) return true;
-  const isUnheard = (node: NodeId): boolean =>
-    (state.nodes.get(node)?.epoch === '' || isDown(state, node, now)) && !state.lost.has(node);
+  const isUnheard = (node: NodeId): boolean => isDown(state, node, now) && !state.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
 }
 
