@@ -104,6 +104,12 @@ export const advanceOfALowerTerm: DirectedScenario = (mutation) => {
   store.claimTerm();
   expectThat(store.advance('failed').outcome === 'staleTerm', 'a leader of an earlier term advances a job');
 };
+export const commitAfterTheEnd: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
+  store.start();
+  store.advance('failed');
+  expectThat(store.commit().outcome === 'jobEnded', 'a part of an ended job is committed');
+};
 export const commitEndedAttempt: DirectedScenario = (mutation) => {
   const store = new StoreHarness(mutation);
   store.start();

@@ -101,10 +101,14 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     mutation: replaceOperation('commitPart', (real, context, request, raw) => {
       const [job, part] = findPart(context, request);
       if (!hasEnded(job) || part?.state !== 'cancelled') return real(context, request, raw);
-      job?.parts.set(part.part, { ...part, state: 'assigned' });
+      job?.parts.set(part.part, {
+        ...part,
+        state: 'assigned',
+        attempts: part.attempts.map((one) => ({ ...one, state: 'live' })),
+      });
       return withFacts(job, { state: 'running' }, () => real(context, request, raw));
     }),
-    seedsMax: 100,
+    directed: directed.commitAfterTheEnd,
   },
   'a commit of an earlier generation is accepted': {
     mutation: replaceOperation('commitPart', (real, context, request, raw) => {
