@@ -114,7 +114,7 @@ it('does not ask for a library that a listing of software lacks', async () => {
   machines.asked.length = 0;
   expect([await stat('bin/libm.so.6'), machines.asked]).toEqual([{ zone: 'software', error: 'ENOENT' }, []]);
   await part.source.list(machines.folder);
-  expect(await stat('bin/__pycache__')).toMatchObject({ zone: 'throwaway' });
+  expect(await stat('bin/__pycache__')).toMatchObject({ zone: 'cache' });
   expect(await stat('project/new.so')).toMatchObject({ zone: 'work' });
 });
 

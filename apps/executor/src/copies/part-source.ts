@@ -17,7 +17,7 @@ import type { ServiceLine } from './service-line.js';
 /** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
 const listingBytesMax = 128 * 1024 * 1024;
 
-const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'throwaway';
+const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'cache';
 
 /** The files of the submitter, as one part sees them. Asks the file service for all that the job and the cache of the node lack. */
 export class PartSource implements ViewSource {
@@ -133,7 +133,7 @@ export class PartSource implements ViewSource {
         planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one))),
       );
       // Items in place rewrite these files at any time, and programs do without them.
-      if (refusal?.kind === 'changed' && zone === 'throwaway') return { error: 'ESTALE' };
+      if (refusal?.kind === 'changed' && zone === 'cache') return { error: 'ESTALE' };
       if (refusal !== undefined) throw this.line.refuse(refusal);
       if (error !== undefined) return { error };
     }

@@ -33,12 +33,14 @@ const path = z
  * The rights of a node for a path.
  * - `hidden`: nothing.
  * - `private`: `stat` and `readlink`.
- * - `software`: also read. The answers hold for the whole job.
+ * - `software`: also read. The answers hold for the whole job, and the content stays in the cache of the node.
+ * - `readable`: also read. The answers hold for the whole job.
  * - `work`: read and write. The answers hold for one part, and the changes return.
- * - `throwaway`: read what exists, and write. Nothing returns.
+ * - `state`: read and write. Nothing returns, and a note says so.
+ * - `cache`: read and write. Nothing returns.
  * - `temporary`: the path is a folder for temporary files, or a free name below one. Items must delete their files there.
  */
-export const zoneSchema = z.enum(['hidden', 'private', 'software', 'work', 'throwaway', 'temporary']);
+export const zoneSchema = z.enum(['hidden', 'private', 'software', 'readable', 'work', 'state', 'cache', 'temporary']);
 export type Zone = z.infer<typeof zoneSchema>;
 
 export const fileEntrySchema = z.object({

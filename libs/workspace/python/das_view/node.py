@@ -73,4 +73,4 @@ class Node:
 
 
 def is_lasting_zone(zone: str) -> bool:
-    return zone in ('software', 'throwaway')
+    return zone in ('software', 'cache')

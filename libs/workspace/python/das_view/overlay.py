@@ -31,7 +31,7 @@ class Overlay:
         self.has_ended = False
 
     def begin_part(self) -> list[Node]:
-        """Forgets the changes, except in throwaway folders. Returns the folders whose attributes have expired."""
+        """Forgets the changes, except in cache folders. Returns the folders whose attributes have expired."""
         for path in self.before:
             parent, name = os.path.split(path)
             folder, node = self.tree.resolve(parent), self.tree.resolve(path)
@@ -157,7 +157,7 @@ class Overlay:
     def _claim_path(self, path: str, is_temporary: bool) -> JsonObject:
         """Returns the facts of a path whose name an item may add or remove. A new temporary folder needs no question."""
         facts = {'zone': 'temporary'} if is_temporary else self.before.get(path) or self.tree.source.stat(path)
-        if facts['zone'] not in ('work', 'throwaway') and (facts['zone'] != 'temporary' or 'entry' in facts):
+        if facts['zone'] not in ('work', 'cache') and (facts['zone'] != 'temporary' or 'entry' in facts):
             raise Refusal('write', path)
         self._check_time(path, facts['zone'])
         return facts
@@ -188,7 +188,7 @@ class Overlay:
         self._check_change(node)
 
     def _remember(self, path: str, facts: JsonObject) -> None:
-        if facts['zone'] != 'throwaway':
+        if facts['zone'] != 'cache':
             self.before.setdefault(path, facts)
 
     def _note(self, node: Node) -> None:

@@ -19,7 +19,7 @@ type Reply<Answer> = Extract<FileReply, { answer: Answer }>;
 
 /** Number of listings whose later pages have not been requested yet. */
 const openListingsMax = 64;
-const readableZones: ReadonlySet<Zone> = new Set(['software', 'work', 'throwaway']);
+const readableZones: ReadonlySet<Zone> = new Set(['software', 'work', 'cache']);
 
 /** Returns the names in a folder. @throws file system errors. */
 export const listNames = (walker: Walker, folder: string): string[] =>
@@ -96,7 +96,7 @@ export class Reader {
     if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
     if (stats === undefined || this.inspector.toVersion(stats) !== version) {
       // Items in place renew caches at any time, and a program computes a missing cache again.
-      if (zone === 'throwaway') return 'ENOENT';
+      if (zone === 'cache') return 'ENOENT';
       throw new RefusalError({ kind: 'changed', path });
     }
     if (!stats.isFile())

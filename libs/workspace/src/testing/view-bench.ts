@@ -114,7 +114,7 @@ export class ViewBench {
   }
 
   #findZone(path: string): Zone {
-    if (path.includes('/__pycache__')) return 'throwaway';
+    if (path.includes('/__pycache__')) return 'cache';
     if (!isInsideFolder(path, this.root)) return 'software';
     if (path.includes('/project/.')) return 'private';
     return Object.entries(zones).find(([name]) => isInsideFolder(path, join(this.home, name)))?.[1] ?? 'private';

@@ -76,7 +76,7 @@ describe('the zones of a view', () => {
     expect(await run('stat -c %s ../notes/diary; cat ../tools/lib')).toBe('4\ntext');
   });
 
-  it('keeps throwaway files for later parts, and returns none', async () => {
+  it('keeps cache files for later parts, and returns none', async () => {
     await run('mkdir ../tools/__pycache__ && echo x > ../tools/__pycache__/a');
     expect(await endPart()).toEqual([]);
     await shell.view.beginPart();

@@ -94,7 +94,7 @@ function correctAccess({ programs }: PathRules, path: string, access: Access): A
   if (isPrivate && programs.has(path)) return { zone: 'software' };
   // Python writes bytecode wherever it imports, also in an environment.
   if (`${path}/`.includes('/__pycache__/'))
-    return { ...access, zone: 'throwaway', ...(isPrivate && { isAbsent: true }) };
+    return { ...access, zone: 'cache', ...(isPrivate && { isAbsent: true }) };
   return access.zone === 'work' && isNeverWritable(path) ? { zone: 'software' } : access;
 }
 
@@ -118,8 +118,8 @@ const decideSoftware = (names: readonly string[]): Access => ({
 
 function decideCache({ caches, emptyFolders }: PathRules, path: string, { kind }: PathTraits): Access | undefined {
   // These files contain the command lines of all Java programs that run on this machine.
-  if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'throwaway', isAbsent: true };
-  return findRoot(caches, path) || (kind === undefined && emptyFolders.has(path)) ? { zone: 'throwaway' } : undefined;
+  if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
+  return findRoot(caches, path) || (kind === undefined && emptyFolders.has(path)) ? { zone: 'cache' } : undefined;
 }
 
 /** A withheld file stays private if the project lies in a system folder. */
