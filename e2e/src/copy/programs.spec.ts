@@ -15,10 +15,10 @@ describe('a command equals the serial loop', () => compareOnCopies(site, program
 describe('a single command equals the shell', () => compareWithShell(() => site.terminal, onceTasks, onCopy(site)));
 
 it.each([
-  ['while it runs', 'cat ~/.reportrc', /an item reads ~\/\.reportrc[^]*--include/],
+  ['while it runs', 'cd; cat notes/a', /an item reads ~\/notes\/a[^]*--include/],
   ['after its end', 'ln -s made link', /an item creates a link/],
 ])('das exec fails and returns no file if its command is refused %s', async (_, command, reason) => {
-  await saveHome(site.terminal, { files: { '.reportrc': 'landscape\n' } });
+  await saveHome(site.terminal, { files: { 'notes/a': 'landscape\n' } });
   const line = `das exec --node lab-2 -- sh -c 'touch made; ${command}; true' 2>&1`;
   const { code, stdout, tree } = await runOnFreshCopy(site.terminal, {}, line);
   expect([code, stdout]).toEqual([125, expect.stringMatching(reason)]);

@@ -46,7 +46,7 @@ describe('an item that fails on a copy runs again in place', () => {
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
   const secret = createId();
   const home = {
-    files: { '.ssh/id_rsa': secret, 'project/.env': secret, 'project/.git/hooks/sample': '' },
+    files: { '.ssh/id_rsa': secret, 'project/.env': `TOKEN=${secret}`, 'project/.git/hooks/sample': '' },
     setup: 'ln -s ../.ssh/id_rsa to-key; ln -s .env to-env; python3 -m venv --without-pip venv',
     profile: '. venv/bin/activate',
   };

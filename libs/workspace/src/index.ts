@@ -1,6 +1,6 @@
 export { toStamp, toTypedPath } from './core/paths.js';
 export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/copies/packs.js';
-export { shortenPath } from './core/path-names.js';
+export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits } from './core/process-limits.js';
@@ -21,6 +21,7 @@ export { type StampScope, projectFilesMax, readStamps } from './machine/read-sta
 export type { Block, Listing, View, ViewChange, ViewSource } from './view/ports.js';
 export { JournalFolder } from './proofs/journal-folder.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';
-export { listFileGrants } from './machine/file-grants.js';
+export { ItemPaths } from './proofs/item-paths.js';
+export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
 export { FileService } from './service/file-service.js';
 export { createSettingsKey } from './service/sealing.js';

@@ -14,7 +14,8 @@ export interface UploadSource {
   readonly getUpload?: () => Upload | undefined;
 }
 
-type PipeContext = Context<FormatFlags & ResultsOptions> & UploadSource & { readonly mode: Pick<JobMode, 'headers'> };
+type PipeContext = Context<FormatFlags & ResultsOptions> &
+  UploadSource & { readonly mode: Pick<JobMode, 'headers' | 'grantItem'> };
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -125,6 +126,7 @@ class Pipe {
   async #addAll(): Promise<void> {
     for await (const item of this.#readItems()) {
       if (this.hasItemResults) this.#window.add(item);
+      this.context.mode.grantItem?.(item);
       await this.#feeder.add(item);
       if (!this.#window.hasRoom) await this.#changes.waitUntil(() => this.#window.hasRoom);
     }

@@ -80,7 +80,7 @@ export async function openInput(
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
   const list = await listFiles(given, io, '--input');
-  if (list.hasFolder && format === undefined) return toFileItems(list);
+  if (list.folders.length > 0 && format === undefined) return toFileItems(list);
   await checkSentList(list, io);
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });

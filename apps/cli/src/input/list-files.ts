@@ -16,7 +16,8 @@ export interface FileList extends Pick<FoundFiles, 'skipped'> {
   readonly files: readonly TypedFile[];
   /** The absolute paths of the files and folders that the user has named. */
   readonly named: readonly string[];
-  readonly hasFolder: boolean;
+  /** The folders among them. */
+  readonly folders: readonly string[];
 }
 
 /**
@@ -33,14 +34,14 @@ export async function listFiles(
   const files = new Map<string, TypedFile>();
   const skipped: string[] = [];
   const roots: string[] = [];
-  let hasFolder = false;
+  const folders: string[] = [];
   for (const argument of given) {
     const found = await findFiles(argument, cwd, option);
     roots.push(resolve(cwd, found.kind === 'file' ? argument : found.base));
     const prefix = isSingle && found.kind !== 'file' ? '.' : found.base || '.';
     // The arguments for files whose names are not UTF-8 can have the same text. Each of them then matches all these files.
     const isAmbiguous = found.kind === 'file' && found.files.length > 1;
-    hasFolder ||= found.kind === 'folder';
+    if (found.kind === 'folder') folders.push(resolve(cwd, found.base));
     for (const note of found.skipped) skipped.push(isSingle ? note : `${posix.join(prefix, '/')}${note}`);
     for (const { path, name } of found.files) {
       const below = typeof path === 'string' ? name : relative(resolve(cwd, found.base), path.toString());
@@ -56,7 +57,7 @@ export async function listFiles(
   const found = [...files.values()];
   const named = new Set(found.map(({ name }) => `${name} (hidden)`));
   const unnamed = skipped.filter((note) => !named.has(toName(note)));
-  return { option, files: withDistinctNames(found), named: roots, skipped: unnamed, hasFolder };
+  return { option, files: withDistinctNames(found), named: roots, skipped: unnamed, folders };
 }
 
 /** @throws UsageError if the content of a file may not be sent to the cluster. */

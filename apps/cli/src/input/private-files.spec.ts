@@ -47,16 +47,16 @@ it.each(Object.entries(ways))('%s follows links, but not to keys', async (_, sen
 
 describe('a hidden entry of the home', () => {
   it.each(['a package', '--files', '--input'])('is not sent through a link that %s finds', (way) =>
-    expect(ways[way]!(createProject('.mozilla/profile'))).rejects.toThrow('is hidden in your home folder'),
+    expect(ways[way]!(createProject('.notes/profile'))).rejects.toThrow('is hidden in your home folder'),
   );
 
   it('is not sent through a link to a file', async () => {
     const io = createProject('notes');
-    writeFileSync(join(io.env['HOME']!, '.bash_history'), '');
-    symlinkSync('../.bash_history', join(io.cwd, 'data/photo.jpg'));
+    writeFileSync(join(io.env['HOME']!, '.notes_old'), '');
+    symlinkSync('../.notes_old', join(io.cwd, 'data/photo.jpg'));
     await expect(sendFiles(['data'], io)).rejects.toThrow('is hidden in your home folder');
     await expect(resolveProgram(['data'], {}, io)).rejects.toThrow(/photo\.jpg/);
-    await sendFiles([join(io.env['HOME']!, '.bash*')], io);
+    await sendFiles([join(io.env['HOME']!, '.notes*')], io);
   });
 
   it.each(['a script', 'a folder', '--include of a script', '--include of a command'])(
@@ -74,6 +74,14 @@ describe('a hidden entry of the home', () => {
     cpSync(io.cwd, cwd, { recursive: true });
     await expect(send({ ...io, cwd })).resolves.toBeDefined();
   });
+});
+
+it('a file of settings with a secret is sent with code only if --include names it', async () => {
+  const io = createProject('notes');
+  writeFileSync(join(io.cwd, 'data/app.yml'), 'password: sesame');
+  writeFileSync(join(io.cwd, 'app.yml'), 'password: sesame');
+  await expect(resolveProgram(['job.py'], { include: ['data'] }, io)).rejects.toThrow('can contain credentials');
+  await resolveProgram(['job.py'], { include: ['app.yml'] }, io);
 });
 
 it('the home folder is no package', () =>

@@ -1,25 +1,9 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join, sep } from 'node:path';
-import { getUserFolder, listPrivatePlaces } from '@das/platform/basics';
+import { join, resolve, sep } from 'node:path';
+import { getUserFolder } from '@das/platform/basics';
+import { findCredentials, isCredentialFile, listAncestors } from '@das/workspace';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
-
-/** The places in the home folder in which common programs keep credentials. */
-const credentials = [
-  '.aws',
-  '.azure',
-  '.config/gcloud',
-  '.config/gh',
-  '.docker',
-  '.git-credentials',
-  '.gnupg',
-  '.kube',
-  '.netrc',
-  '.npmrc',
-  '.pgpass',
-  '.pypirc',
-];
 
 /** Matches the home of a cluster, and the variables of a process, such as DAS_TOKEN. */
 const privatePattern = /\/\.das\/|^\/proc\/.+\/environ$/;
@@ -28,7 +12,7 @@ const privatePattern = /\/\.das\/|^\/proc\/.+\/environ$/;
 interface Search {
   /** The current folder, and the absolute paths that the user has named. */
   readonly named: readonly string[];
-  /** The sent files that belong to npm packages. Their links are already resolved. */
+  /** Set for code: the sent files that belong to npm packages. Their links are already resolved. */
   readonly packages?: ReadonlySet<string>;
 }
 
@@ -43,15 +27,22 @@ export async function checkSentFiles(
   field: string,
   search?: Search,
 ): Promise<void> {
-  const isPrivate = await createPrivateTest(env);
+  const places = new Set(Object.values(await findCredentials(env)).flat());
+  const hidden = `${followLinks(getUserFolder(env))}/.`;
   const isStray = search && createStrayTest(getUserFolder(env), search);
   for (const path of paths) {
     const real = followLinks(path);
-    const hasKeys = isPrivate(real);
+    // Data is not searched, because a false match would stop the job.
+    const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
+    const isNamed = (search?.named.includes(real) ?? real === path) || search?.packages?.has(String(path));
+    const hasKeys =
+      privatePattern.test(real) ||
+      listAncestors(resolve(real)).some((place) => places.has(place)) ||
+      (isSearched && !isNamed && isCredentialFile(real));
     if (!hasKeys && !isStray?.(String(path), real)) continue;
     const subject = real === String(path) ? real : `${String(path)} leads to ${real}, which`;
     const reason = hasKeys
-      ? 'is never sent, because that place can contain keys'
+      ? 'is never sent, because it can contain credentials'
       : 'is hidden in your home folder, so it is not sent through a link that you have not named';
     throw new UsageError(`${subject} ${reason}`, {
       field,
@@ -76,18 +67,6 @@ function createStrayTest(home: string, { named, packages }: Search): (path: stri
     chosen ??= new Set(named.map((place) => findEntry(followLinks(place))));
     return !chosen.has(entry);
   };
-}
-
-/** Returns a test for paths without links. */
-async function createPrivateTest(env: ProcessIo['env']): Promise<(real: string) => boolean> {
-  const known = [...(await listPrivatePlaces(env)), ...credentials.map((name) => join(getUserFolder(env), name))];
-  const places = [...known, env['DAS_TOKEN_FILE']].flatMap((place) => (place ? followLinks(place) + sep : []));
-  // A key can be a link itself, for example to a folder of dotfiles.
-  const keys = new Set<string>();
-  for (const place of places)
-    for (const name of await readdir(place).catch(() => [])) keys.add(followLinks(place + name));
-  return (real) =>
-    privatePattern.test(real) || keys.has(real) || places.some((place) => (real + sep).startsWith(place));
 }
 
 /**

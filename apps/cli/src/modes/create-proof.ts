@@ -10,10 +10,10 @@ import {
   type ProvenCode,
   createWorkspaceKey,
   describeVariables,
-  listFileGrants,
   readPlace,
   readProcessSettings,
 } from '@das/workspace';
+import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';
 import type { Program } from '../input/program.js';
@@ -32,14 +32,14 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
 
 /** Describes a job and the environment of this process, under a new key. @throws UsageError. */
-export async function createProof({ spec, program, list }: Draft, source: ProofSource, now: number): Promise<Proof> {
+export async function createProof({ spec, program }: Draft, source: ProofSource, now: number): Promise<Proof> {
   const { io, earlier, cluster, user } = source;
   const folder = earlier?.folder ?? io.cwd;
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
   const { code, codeFolder, shellText } = describeProgram(program, earlier);
-  const include = [...(earlier?.grants.include ?? []), ...source.include.map((path) => toGrantedPath(path, io))];
-  const files = [...(earlier?.grants.files ?? []), ...(list ? listFileGrants(list, { folder, variables }) : [])];
+  const included = await Promise.all(source.include.map((path) => expandInclude(path, io)));
+  const include = [...(earlier?.grants.include ?? []), ...included.flat()];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
   checkRecalledVariables(names, variables);
   return {
@@ -55,7 +55,7 @@ export async function createProof({ spec, program, list }: Draft, source: ProofS
       submittedAt: now,
       shellText,
     },
-    grants: { include: [...new Set(include)], files: [...new Set(files)], variables: [...new Set(names)] },
+    grants: { include: [...new Set(include)], variables: [...new Set(names)] },
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
@@ -103,10 +103,15 @@ function describeCommand(given: unknown, old: ProvenCode['command']): ProvenCode
   return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin, values };
 }
 
-function toGrantedPath(given: string, io: ProcessIo): string {
-  const path = resolveNodePath(given, io);
-  if (existsSync(path) || /[*?[{]/.test(given)) return path;
-  throw new UsageError(`there is no ${given}`, { field: '--include' });
+/** A pattern stands for its current matches, as in a shell. Any other path need not exist yet. */
+async function expandInclude(given: string, io: ProcessIo): Promise<string[]> {
+  const [, typed = '', ending = ''] = /^(.*?)(:rw)?$/s.exec(given)!;
+  if (typed === '') throw new UsageError('--include needs a path', { field: '--include' });
+  const path = resolveNodePath(typed, io);
+  const isPattern = /[*?[{]/.test(typed) && !existsSync(path);
+  const options = { cwd: io.cwd, absolute: true, onlyFiles: false, expandDirectories: false };
+  const matches = isPattern ? await glob(typed.startsWith('~') ? path : typed, options) : [];
+  return (matches.length > 0 ? matches : [path]).map((one) => resolveNodePath(one, io) + ending);
 }
 
 /** The values of the old job were erased when it ended. */

@@ -4,7 +4,7 @@ import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@
 import { type FoundJournal, listBegunItems, parseJournal } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
+import { ItemPaths, type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { listOwnNodes } from '../client/own-nodes.js';
@@ -14,6 +14,7 @@ import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import type { CommandOptions, Program } from '../input/program.js';
 import { type ProofSource, createProof } from './create-proof.js';
+import { grantItems, listItemTexts } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
@@ -27,6 +28,7 @@ import { tidyJobs } from './tidy.js';
 export class InPlaceMode implements JobMode {
   readonly #proofs: ProofFolder;
   #key = '';
+  #itemPaths: ItemPaths | undefined;
   #resumption: Resumption | undefined;
   #service: ForegroundService | undefined;
   #housework: Promise<unknown> = Promise.resolve();
@@ -41,6 +43,10 @@ export class InPlaceMode implements JobMode {
 
   get headers(): Readonly<Record<string, string>> {
     return { [workspaceKeyHeader]: this.#key };
+  }
+
+  grantItem(json: string): void {
+    this.#itemPaths?.add(listItemTexts(json));
   }
 
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
@@ -87,6 +93,9 @@ export class InPlaceMode implements JobMode {
   /** `continued` is the workspace of the job whose finished items the new one keeps. Returns the items that must run in place. */
   async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean) {
     await this.#proofs.create(proof);
+    const grants = this.#proofs.getGrants(toWorkspaceId(proof.key));
+    if (this.source.earlier !== undefined) grants.inherit(this.#proofs.getGrants(this.source.earlier.id));
+    this.#itemPaths = new ItemPaths(proof, grants);
     if (!hasJournals(proof)) return undefined;
     const earlier = continued === undefined ? undefined : { folder: this.#proofs.getJournals(continued), isRenumbered };
     const folder = this.#proofs.getJournals(toWorkspaceId(proof.key));
@@ -131,11 +140,13 @@ export class InPlaceMode implements JobMode {
     removeListener();
   }
 
-  async #send(client: ClusterClient, { spec, program, list, ...parts }: Draft, submission: Submission) {
+  async #send(client: ClusterClient, draft: Draft, submission: Submission) {
+    const { spec, program, list, ...parts } = draft;
+    const watched = grantItems(draft, this.#itemPaths!);
     const { env: _, ...shared } = spec;
     for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
     const sent = program && (await createCodeParts(client, program.code, submission.signal));
-    const input = list === undefined ? parts.input : toFileInput(list, () => readPathItems(list));
+    const input = list === undefined ? watched : toFileInput(list, () => readPathItems(list));
     const ownNodes =
       client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
     const all = {

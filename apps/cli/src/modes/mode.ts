@@ -32,6 +32,8 @@ export interface JobMode {
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */
   readonly headers: Readonly<Record<string, string>>;
+  /** Must be called with the JSON text of each item that the client adds, before it is sent. @throws file system errors. */
+  grantItem?(json: string): void;
   /** Is called as soon as the job has ended, before its result is written. `now` is in ms since 1970. Never throws. */
   recordEnd(job: JobView, now: number): Promise<void>;
   /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */

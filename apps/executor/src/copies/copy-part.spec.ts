@@ -28,7 +28,7 @@ async function createMachines() {
     folder,
     code: { language: 'command', filename: 'command', digest: 'd' },
     params: {},
-    grants: { include: [], files: [], variables: [] },
+    grants: { include: [], variables: [] },
     place: await readPlace(folder),
     variables: { HOME: home, PATH: join(home, 'bin') },
     umask: 0o022,

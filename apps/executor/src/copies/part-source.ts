@@ -59,8 +59,12 @@ export class PartSource implements ViewSource {
     return file === undefined ? this.job.takeTurn(`read ${topic}`, () => this.#fetchMissing(wanted)) : { file };
   }
 
+  /** Adds what the hint needs to know about the path. */
   refuse(refusal: CopyRefusal): void {
-    this.line.refuse(refusal);
+    const isAccess = refusal.kind === 'read' || refusal.kind === 'write';
+    const facts = isAccess ? this.#find(refusal.path ?? '') : undefined;
+    const isListing = refusal.kind === 'read' && facts?.entry?.kind === 'folder';
+    this.line.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...facts?.secret });
   }
 
   #find(path: string): PathFacts | undefined {

@@ -23,7 +23,7 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
     ...{ key: 'k', cluster: 'c', folder: '/', place, params: {}, umask: 0o27, limits: {}, interpreter: '/bin/py' },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
     variables: { PATH: '/home/ann/bin', TOKEN: 'open sesame', TMPDIR: '/a' },
-    grants: { include: [], files: [], variables: ['TOKEN'] },
+    grants: { include: [], variables: ['TOKEN'] },
     ...changes,
   });
   const [clock, notes] = [new FakeClock(), [] as string[]];

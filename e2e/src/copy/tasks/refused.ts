@@ -15,11 +15,11 @@ export function repeat(count: number, command: string, finish = 'true'): Pick<Ta
 }
 
 const readSettings: RefusedTask = {
-  title: 'only item 40 reads ~/.reportrc, and ignores errors',
-  files: { '.reportrc': 'landscape\n' },
-  ...repeat(44, '[ {} != 40 ] || cat ~/.reportrc 2> /dev/null; echo {}'),
+  title: 'only item 40 reads a document in the home, and ignores errors',
+  files: { 'styles/report': 'landscape\n' },
+  ...repeat(44, '[ {} != 40 ] || (cd; cat styles/report) 2> /dev/null; echo {}'),
   prints: /^39\nlandscape\n40$/m,
-  reason: /an item reads ~\/\.reportrc.*[^]*--include ~\/\.reportrc/,
+  reason: /an item reads ~\/styles\/report.*[^]*--include ~\/styles(?![/:])/,
 };
 
 const runInHome: RefusedTask = {
@@ -45,9 +45,9 @@ def map(item):
 const writeOutside: RefusedTask = {
   title: 'the items write to ~/reports',
   setup: 'mkdir ~/reports',
-  ...repeat(6, 'echo {} | tee ~/reports/{}.txt'),
+  ...repeat(6, 'echo {} | (cd; tee reports/{}.txt)'),
   prints: /^0\n1\n/,
-  reason: /an item writes ~\/reports\/\d\.txt[^]*--include ~\/reports/,
+  reason: /an item writes ~\/reports\/\d\.txt[^]*--include ~\/reports:rw/,
 };
 
 const appendToLog: RefusedTask = {

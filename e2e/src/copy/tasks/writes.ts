@@ -24,7 +24,7 @@ export const writeTasks: Task[] = [
     files: { '.reportrc': 'landscape\n', 'reports/old.txt': 'old\n' },
     profile: 'export API_KEY=sesame',
     serial: 'for n in 0 1; do (cat ~/.reportrc; echo $API_KEY) > ~/reports/$n.txt; done; cat ~/reports/1.txt',
-    das: `das run --range 0:2 --include ~/.reportrc --include ~/reports --env API_KEY \\
+    das: `das run --range 0:2 --include ~/reports:rw --env API_KEY \\
   --command '(cat ~/.reportrc; echo $API_KEY) > ~/reports/{}.txt' && cat ~/reports/1.txt`,
     prints: /^landscape\nsesame\n$/,
   },

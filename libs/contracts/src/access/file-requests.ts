@@ -59,6 +59,8 @@ export const pathFactsSchema = z.object({
   zone: zoneSchema,
   entry: fileEntrySchema.optional(),
   error: errorName.optional(),
+  /** For a private path: the place with credentials that contains it. No option opens a `hidden` one. */
+  secret: z.object({ path, detail: z.enum(['credential', 'hidden']) }).optional(),
 });
 export type PathFacts = z.infer<typeof pathFactsSchema>;
 

@@ -51,7 +51,7 @@ class Node:
 
     @property
     def is_writable(self) -> bool:
-        return not self.is_private and self.zone != 'software'
+        return not self.is_private and self.zone not in ('software', 'readable')
 
     def adopt(self, facts: JsonObject) -> None:
         """Takes the attributes that the submitter has reported."""
@@ -73,4 +73,4 @@ class Node:
 
 
 def is_lasting_zone(zone: str) -> bool:
-    return zone in ('software', 'cache')
+    return zone in ('software', 'state', 'cache')

@@ -157,7 +157,7 @@ class Overlay:
     def _claim_path(self, path: str, is_temporary: bool) -> JsonObject:
         """Returns the facts of a path whose name an item may add or remove. A new temporary folder needs no question."""
         facts = {'zone': 'temporary'} if is_temporary else self.before.get(path) or self.tree.source.stat(path)
-        if facts['zone'] not in ('work', 'cache') and (facts['zone'] != 'temporary' or 'entry' in facts):
+        if facts['zone'] not in ('work', 'state', 'cache') and (facts['zone'] != 'temporary' or 'entry' in facts):
             raise Refusal('write', path)
         self._check_time(path, facts['zone'])
         return facts
@@ -188,7 +188,7 @@ class Overlay:
         self._check_change(node)
 
     def _remember(self, path: str, facts: JsonObject) -> None:
-        if facts['zone'] != 'cache':
+        if facts['zone'] not in ('state', 'cache'):
             self.before.setdefault(path, facts)
 
     def _note(self, node: Node) -> None:

@@ -1,4 +1,4 @@
-import { listCommandWords } from './command-words.js';
+import { listCommandWords, listPathTexts, splitShellWords } from './command-words.js';
 
 it.each([
   ['grep -c x v/bin/python3', ['grep']],
@@ -10,3 +10,16 @@ it.each([
   ['files=(./tool)', []],
   ['a; cd /opt && ./tool', ['a']],
 ])('the commands of %j begin with %j', (text, words) => expect(listCommandWords(text)).toEqual(words));
+
+it.each([
+  [`cat "a b" c\\ d>'e' # f`, ['cat', 'a b', 'c d', 'e']],
+  ['ls $(pwd)/data', ['ls', '$', 'pwd', '?/data']],
+  ['', []],
+])('splits %s into words', (text, words) => expect(splitShellWords(text)).toEqual(words));
+
+it.each([
+  ['--out=~/a', '/h/a'],
+  ['-I${HOME}/a', '-I/h/a'],
+  ['-I/a', '/a'],
+  ['cat $HOME/$B', '/h/$B'],
+])('finds a path in %s', (word, path) => expect(listPathTexts(word, { HOME: '/h' })).toContain(path));

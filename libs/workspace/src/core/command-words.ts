@@ -13,3 +13,23 @@ export function listCommandWords(text: string): string[] {
     .split(/[;(\n]|(?<![<>])[&|]/)
     .flatMap((command) => /^\s*(?:\w+=\S*\s+)*([^\s"=<>)]+)(?![^\s<>)])/.exec(command)?.[1] ?? []);
 }
+
+const shellWord = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;&|()<>'"\\`])+/gs;
+const quoting = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
+
+/** Returns the words of shell text without their quotes. Comments are omitted. */
+export function splitShellWords(text: string): string[] {
+  const code = text.replace(literal, (found) => (found.startsWith('#') ? '' : found));
+  // In `$(pwd)/data`, the rest of the word is no absolute path.
+  return (code.replace(/[)`](?=["']?\/)/g, ' ?').match(shellWord) ?? []).map((word) => word.replace(quoting, '$1$2$3'));
+}
+
+/** Returns the texts in a word that can be paths: `--out=x` and `sh -c 'cat x'` name `x`. Replaces `~` and the known variables. */
+export function listPathTexts(word: string, variables: Readonly<Record<string, string>>): string[] {
+  const expand = (text: string): string =>
+    text
+      .replace(/^~(?=\/)/, '$HOME')
+      .replace(/\$(?:(\w+)|\{(\w+)\})/g, (all, bare?: string, braced?: string) => variables[bare ?? braced!] ?? all);
+  const inner = /^[\w-]+\s/.test(word) ? splitShellWords(word) : [];
+  return [word, ...inner].flatMap((text) => [text, text.replace(/^-?-?[\w-]+=|^-[A-Za-z](?=[/.~])/, '')]).map(expand);
+}

@@ -8,7 +8,7 @@ const note: JobNote = {
   folder: '/',
   code,
   params: { a: '1' },
-  grants: { include: [], files: [], variables: [] },
+  grants: { include: [], variables: [] },
 };
 const job = { ...code, job: 'j-1', code: code.digest, params: { a: 1 } } as unknown as ProvenJob;
 

@@ -26,10 +26,8 @@ export interface Resumable {
 
 /** The data that may leave this machine besides the project and the software. All paths are absolute. */
 interface Grants {
-  /** The paths and patterns of `--include`. */
+  /** The paths of `--include`, each with its ending `:rw` if it has one. The paths that items name are in the `GrantFolder`. */
   readonly include: readonly string[];
-  /** The files and folders of `--files` that the project does not contain. */
-  readonly files: readonly string[];
   /** The names of `--env`. */
   readonly variables: readonly string[];
 }

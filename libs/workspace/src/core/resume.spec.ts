@@ -32,7 +32,7 @@ describe('the earlier job', () => {
   const next: JobNote = {
     cluster: 'c',
     folder: '/p',
-    grants: { include: [], files: [], variables: [] },
+    grants: { include: [], variables: [] },
     code,
     params: { a: 1, b: 2 },
     resumable: { variables: 'v', submittedAt: 9 },

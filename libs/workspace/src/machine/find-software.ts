@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { closeSync, existsSync, lstatSync, openSync, readSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
@@ -56,11 +56,8 @@ const isOnPath = (path: string, { variables: { PATH = '' } }: Job): boolean =>
   path.startsWith('/usr/bin/') ||
   PATH.split(':').some((entry) => isAbsolute(entry) && resolveLinks(entry) === dirname(path));
 
-/** A node on a copy can write a `#!` line into a data file, and a program for it. But it can create no link and no environment. */
-const isInstalled = (path: string, job: Job): boolean =>
-  isOnPath(path, job) ||
-  isEnvironment(dirname(dirname(path))) ||
-  tryRead(() => lstatSync(path))?.isSymbolicLink() === true;
+/** A node on a copy can write a `#!` line into a data file, and a program or a link for it. */
+const isInstalled = (path: string, job: Job): boolean => isOnPath(path, job) || isEnvironment(dirname(dirname(path)));
 
 /** Returns the files that a job names, and their interpreters. */
 function findPrograms(job: Job): string[] {

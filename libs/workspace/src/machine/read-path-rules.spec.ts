@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync } from 'node:fs';
+import { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ServedHome } from '../testing/served-home.js';
-import { listFileGrants } from './file-grants.js';
+import type { Proof } from '../core/proof.js';
+import { ItemPaths } from '../proofs/item-paths.js';
 
 let home: ServedHome;
 beforeEach(() => void (home = new ServedHome()));
@@ -26,12 +27,32 @@ describe('the environments of a job', () => {
       'R/a',
       'node_modules/a',
       'modules/a',
+      'texmf/tex/a.sty',
+      'go/pkg/mod/a',
+      'tool/share/a',
+      'p/web/node_modules/a',
     ];
-    const others = ['.local/share/a', 'library/a', 'a', 'relative/a'];
-    create(...software, ...others, '.pyenv/shims/a', '.local/shims/a', 'bin/a', 'p/a', 'p/src/a');
-    const PATH = `${join('.local/bin', '.pyenv/shims', '.local/shims', 'bin', '.', 'p')}:../relative:${dirname(home.path)}`;
+    const others = ['library/a', 'a', 'relative/a'];
+    create(
+      ...software,
+      ...others,
+      '.pyenv/shims/a',
+      '.local/shims/a',
+      'bin/a',
+      'p/a',
+      'p/src/a',
+      'p/build/bin/a',
+      '.local/share/a',
+    );
+    chmodSync(home.at('tool'), 0o700);
+    const PATH = `${join('.local/bin', '.pyenv/shims', '.local/shims', 'bin', '.', 'p', 'p/build/bin', 'tool/bin', 'library/scripts')}:../relative:${dirname(home.path)}`;
     await home.open({ variables: { PATH, LD_LIBRARY_PATH: join('cuda/lib64'), PYTHONPATH: join('modules', 'p/src') } });
-    await expectZones({ software, private: others, work: ['p/a', 'p/src/a'] });
+    await expectZones({
+      software,
+      private: others,
+      state: ['.local/share/a'],
+      work: ['p/a', 'p/src/a', 'p/build/bin/a'],
+    });
   });
 
   it('include each venv and conda environment with its base', async () => {
@@ -84,32 +105,102 @@ describe('the environments of a job', () => {
   });
 });
 
-describe('the grants of a job', () => {
-  it('in the home are only its script and its files', async () => {
-    create('a.py', 'b.py', 'film.mp4', 'film.srt', 'data/a');
-    const files = ['film.mp4', 'data', '.'].map((path) => home.at(path));
-    await home.open({ folder: home.path, codeFolder: home.path, grants: { include: [], files, variables: [] } });
+const withText = (shellText: string): Partial<Proof> => ({
+  code: { language: 'command', filename: 'command', digest: 'd', command: { run: 'shell', words: [], values: {} } },
+  resumable: { variables: '', submittedAt: 0, shellText },
+});
+
+describe('the words of a command', () => {
+  it.each<[string, Record<string, string[]>]>([
+    ['convert {} ../out/{/}', { work: ['out/new', 'out/a'], private: ['ref/a'] }],
+    ['tool --to="$HOME/my out/x-{#}.txt"', { work: ['my out/a'] }],
+    [`sh -c 'cat ~/ref/a > \${OUT}/{}'`, { readable: ['ref/a'], work: ['out/a'], private: ['ref/b'] }],
+    ['samtools view -T../ref/a {} # ~/out', { readable: ['ref/a'], private: ['out/a'] }],
+    ['grep -r x ~/ref', { readable: ['ref/a'], private: ['ref/own'] }],
+    ['cat ~/ref/own', { readable: ['ref/own'] }],
+    ['cut -d / -f 1 .. ~/ > ~/{}.txt', { private: ['ref/a', 'new.txt', '.'] }],
+    ['echo > ~/.notes/{}', { readable: ['.notes/a'] }],
+    ['cat ~/.ssh/id ~/.netrc', { private: ['.ssh/id', '.netrc'] }],
+  ])('%s', async (text, zones) => {
+    create('out/a', 'my out/a', 'ref/a', 'ref/b', 'ref/own', '.notes/a', '.ssh/id', '.netrc');
+    chmodSync(home.at('ref/own'), 0o600);
+    await home.open({ ...withText(text), variables: { OUT: home.at('out') } });
+    await expectZones(zones);
+  });
+
+  it('in the home grant only the script', async () => {
+    create('a.py', 'b.py');
+    await home.open({ folder: home.path, codeFolder: home.path });
+    await expectZones({ readable: ['a.py'], private: ['.', 'b.py'] });
+  });
+});
+
+it('--include applies to the targets of links, and only :rw permits changes', async () => {
+  create('dotfiles/rc', 'dotfiles/other', 'disk/a.txt', '.notes/a');
+  home.write({ '.rc': '-> dotfiles/rc', data: '-> disk' });
+  const include = ['.rc', 'data:rw', 'later/out:rw', '.notes:rw'].map((path) => home.at(path));
+  await home.open({ grants: { include, variables: [] } });
+  await expectZones({
+    readable: ['dotfiles/rc'],
+    work: ['disk/a.txt', 'later/out/a', '.notes/a'],
+    private: ['dotfiles/other'],
+  });
+});
+
+it('the own $TMPDIR of the person is work, but a shared one grants only new names', async () => {
+  create('scratch/a');
+  await home.open({ variables: { TMPDIR: home.at('scratch') } });
+  await expectZones({ work: ['scratch/a'] });
+  await home.open({ variables: { TMPDIR: '/tmp' } });
+  expect(await home.ask({ ask: 'stat', paths: ['/tmp', '/tmp/das-free'] })).toMatchObject({
+    facts: [{ zone: 'readable' }, { zone: 'work' }],
+  });
+});
+
+describe('the items of a job', () => {
+  const createPaths = (folder = 'p'): ItemPaths =>
+    new ItemPaths({ folder: home.at(folder), variables: { HOME: home.path } }, home.grants);
+
+  it('grant a file with its siblings and new neighbours, a folder with its content, and an output', async () => {
+    create('films/a.b.mp4', 'films/a.b.en.srt', 'films/c.mp4', 'data/sub/a', 'out/old', 'disk/f', 'disk/g', 'far/x');
+    home.write({ 'p/link': '-> disk', 'p/x': '-> far/x' });
+    createPaths().add(['../films/a.b.mp4', home.at('data'), '../out/new', 'link/f', 'x', '..', '/', 'a\0b']);
+    await home.open();
     await expectZones({
-      software: ['a.py'],
-      work: ['film.mp4', 'film.srt', 'new.txt', 'data/a'],
-      private: ['.', 'b.py'],
+      work: ['films/a.b.mp4', 'films/a.b.en.srt', 'films/new.txt', 'data/sub/a', 'out/new', 'disk/f', 'far/x'],
+      private: ['films/c.mp4', 'films', 'out/old', 'out/other', 'disk/g', '.'],
     });
   });
 
-  it('apply to the targets of links, and to new matches of a pattern', async () => {
-    create('dotfiles/rc', 'dotfiles/other', 'disk/a.txt');
-    home.write({ '.rc': '-> dotfiles/rc', data: '-> disk' });
-    await home.open({ grants: { include: [home.at('.rc'), home.at('data/*.csv')], files: [], variables: [] } });
-    await expectZones({ work: ['dotfiles/rc', 'disk/new.csv'], private: ['dotfiles/other', 'disk/a.txt'] });
+  it('in the home grant no hidden entry and no folder for programs', async () => {
+    create('film.mp4', '.notes');
+    createPaths('.').add(['film.mp4', '.notes', 'word']);
+    await home.open({ folder: home.path });
+    await expectZones({ work: ['film.mp4', 'new.txt'], readable: ['.notes'], state: ['.newrc'], software: ['bin/ls'] });
   });
 
-  it('omit the plain files of the project, and replace the home with the matches in it', () => {
-    create('p/a', 'disk/a', 'b.txt');
-    home.write({ 'p/data': '-> disk' });
-    const named = ['p/a', 'p/data', 'p/data/a', '.'].map((path) => home.at(path));
-    const job = { folder: home.at('p'), variables: { HOME: home.path } };
-    expect(listFileGrants({ named, files: [{ path: home.at('b.txt') }] }, job)).toEqual(
-      ['p/data', 'p/data/a', 'b.txt'].map((path) => home.at(path)),
-    );
+  it('also count if they are appended, and keep their grants after their file is gone', async () => {
+    create('data/a.txt');
+    await home.open();
+    await expectZones({ private: ['data/a.txt'] });
+    createPaths().add(['../data/a.txt']);
+    await expectZones({ work: ['data/a.txt'] });
+    rmSync(home.at('data/a.txt'));
+    await home.open();
+    await expectZones({ work: ['data/a.txt.gz'] });
+  });
+
+  it('need no space for the plain files of the project and of a named folder', () => {
+    create('p/in/a', 'data/a', 'disk/a');
+    for (const link of ['p/in/link', 'p/link', 'data/link']) symlinkSync(home.at('disk/a'), home.at(link));
+    const paths = createPaths();
+    paths.addFolders([home.at('data')]);
+    paths.add(Array.from({ length: 256 }, () => 'first'));
+    const { end } = home.grants.read('items');
+    for (const folder of ['', 'in/', '../data/', 'https://host/'])
+      paths.add(Array.from({ length: 50_000 }, (_, at) => `${folder}${at}`));
+    const leaving = ['in/link', 'link', '../data/link', '../disk/a'];
+    paths.add(leaving);
+    expect(home.grants.read('items', end).values).toEqual(leaving);
   });
 });

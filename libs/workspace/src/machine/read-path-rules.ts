@@ -1,92 +1,103 @@
-import { type BigIntStats, existsSync, lstatSync, readdirSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
-import { getUserFolder, listPrivatePlaces } from '@das/platform/basics';
+/* Finds the places of a job on this machine, for the table of paths (ADR 105). All functions throw file system errors. */
+import { readFileSync } from 'node:fs';
+import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
+import { findPlaceholders } from '@das/contracts';
+import { getUserFolder } from '@das/platform/basics';
+import { listPathTexts, splitShellWords } from '../core/command-words.js';
+import { type Role, findSystemFolder, sharedInHome, temporaryFolders } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
-import { toPathPattern } from '../core/copies/path-patterns.js';
 import type { Proof } from '../core/proof.js';
-import { type PathRules, isSystemPath } from '../core/copies/zones.js';
+import { findCredentials } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
 import { readProject } from './find-software.js';
 import { tryRead } from './read-stamps.js';
-import { isFolder, resolveLinks } from './resolve-links.js';
 import { readUser } from './read-user.js';
+import { type LinkResolver, resolveLinks } from './resolve-links.js';
 
-/** The rules of a job on this machine. */
-export interface MachineRules extends PathRules {
-  /** The files in hidden places that have several hard links, each as {@link toInodeKey} names it. */
-  readonly hiddenInodes: ReadonlySet<string>;
+/** Some places of a job, by their roles. */
+export type Places = Partial<Record<Role, readonly string[]>>;
+
+/** Only `--include` grants a home, a folder above it, or a folder that all programs share. */
+function createNarrowTest(homes: readonly string[]): (path: string) => boolean {
+  const inHomes = homes.flatMap((home) => sharedInHome.map((name) => join(home, name)));
+  const shared = new Set([...temporaryFolders, '/usr/local', '/var', ...inHomes].map(resolveLinks));
+  return (path) => !shared.has(path) && findSystemFolder(path) !== path && !homes.some((home) => contains(path, home));
 }
 
-/** Returns a text that is equal for all hard links of a file. */
-export const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
-
-/** Finds the places of a job. `ownHome` belongs to this process, so `--env` cannot change it. @throws file system errors. */
-export async function readPathRules(proof: Proof, ownHome: string): Promise<MachineRules> {
-  const homes = [...new Set([getUserFolder(proof.variables), ownHome].map(resolveLinks))];
-  // /etc has its own rule, which hides more than the rule for work folders.
-  const mayBeWork = (folder: string): boolean => folder !== '/etc' && !homes.some((home) => contains(folder, home));
-  const project = [readProject(proof)].find((folder) => folder !== undefined && mayBeWork(folder));
-  const { include, files } = proof.grants;
-  const folders = new Set(files.filter(isFolder));
+/** Returns the places that do not depend on items. `ownHome` belongs to this process, so `--env` cannot change it. */
+export async function findPlaces(proof: Proof, ownHome: string, links: LinkResolver): Promise<Places> {
+  const { variables, grants } = proof;
+  const home = [...new Set([getUserFolder(variables), ownHome].map(resolveLinks))];
+  const isNarrow = createNarrowTest(home);
+  const resolveAll = (paths: readonly string[]): string[] => paths.flatMap((path) => links.resolve(path)?.path ?? []);
+  const resolveVariable = (name: string): string[] => resolveAll([variables[name] ?? ''].filter(isAbsolute));
+  const resolveInHomes = (name: string): string[] => home.map((folder) => resolveLinks(join(folder, name)));
+  const project = [readProject(proof) ?? '/'].filter(isNarrow);
+  const secrets = await Promise.all([...home, readUser().home].map((HOME) => findCredentials({ ...variables, HOME })));
+  const { words, outputs } = listCommandPaths(proof);
   return {
-    homes,
-    ...(await findHidden(proof, homes)),
-    included: new Set(include.map(resolveLinks)),
-    includedPatterns: include
-      .filter((path) => !existsSync(path))
-      .flatMap((pattern) => toPathPattern(pattern, resolveLinks) ?? []),
-    environments: new Set(await findEnvironments(proof, project, homes)),
-    ...findCaches(proof),
+    home,
+    foreign: listHomes(),
+    open: [...home, ...sharedInHome.flatMap(resolveInHomes)],
+    sealed: secrets.flatMap(({ sealed }) => sealed),
+    credential: secrets.flatMap(({ credential }) => credential),
+    software: (await findEnvironments(proof, project[0])).filter(isNarrow),
+    cache: [
+      ...resolveInHomes('.cache'),
+      ...resolveVariable('XDG_CACHE_HOME').filter(isNarrow),
+      '/var/cache/fontconfig',
+    ],
+    included: resolveAll(grants.include.map((path) => path.replace(/:rw$/, ''))),
+    writable: resolveAll(grants.include.flatMap((path) => /^(.*):rw$/s.exec(path)?.[1] ?? [])),
     project,
-    workFolders: new Set([
-      ...(project === undefined ? [] : [project]),
-      ...[...folders].map(resolveLinks).filter(mayBeWork),
-    ]),
-    ...describeSingleFiles(files.filter((path) => !folders.has(path))),
-    programs: new Set(listNamedPrograms(proof).map(resolveLinks)),
+    work: [...resolveAll(outputs), ...resolveVariable('TMPDIR')].filter(isNarrow),
+    fresh: temporaryFolders.map(resolveLinks),
+    named: resolveAll(words).filter(isNarrow),
   };
 }
 
-/** A key can be a link itself, for example into a folder of dotfiles. */
-async function findHidden(
-  { variables }: Proof,
-  homes: readonly string[],
-): Promise<Pick<MachineRules, 'hidden' | 'hiddenInodes'>> {
-  const lists = [...homes, readUser().home].map((HOME) => listPrivatePlaces({ ...variables, HOME }));
-  const places = [...new Set((await Promise.all(lists)).flat()), variables['DAS_TOKEN_FILE'] ?? ''].filter(isAbsolute);
-  const entries = places
-    .flatMap((place) => (tryRead(() => readdirSync(place)) ?? []).map((name) => resolveLinks(join(place, name))))
-    .filter((target) => !isSystemPath(target) && !homes.some((home) => contains(target, home)));
-  // A node must not replace the link `~/.ssh` with a folder of its own.
-  const hidden = new Set([...places, ...places.map(resolveLinks), ...entries]);
-  const linked = [...hidden]
-    .flatMap((path) => tryRead(() => lstatSync(path, { bigint: true })) ?? [])
-    .filter((stats) => stats.isFile() && stats.nlink > 1);
-  return { hidden, hiddenInodes: new Set(linked.map(toInodeKey)) };
+/** Returns the homes of all persons. Accounts from a directory service are not in /etc/passwd, but their homes share a folder. */
+function listHomes(): string[] {
+  const accounts = tryRead(() => readFileSync('/etc/passwd', 'utf8')) ?? '';
+  const listed = [...accounts.matchAll(/^[^:]*:[^:]*:\d{4,}:[^:]*:[^:]*:(\/[^:]+)/gm)].map(([, home]) => home!);
+  const { home } = readUser();
+  const neighbours = /\/(home|user)s?\d*$/i.test(dirname(home)) ? dirname(home) : home;
+  return ['/home', '/root', '/mnt/c/Users', neighbours, ...listed].map(resolveLinks).filter((path) => path !== '/');
 }
 
-function findCaches({ variables }: Proof): Pick<PathRules, 'caches' | 'emptyFolders'> {
-  const locate = (variable: string, name: string): string =>
-    [variables[variable] ?? ''].find(isAbsolute) ?? join(getUserFolder(variables), name);
-  const [cache, config] = [locate('XDG_CACHE_HOME', '.cache'), locate('XDG_CONFIG_HOME', '.config')];
-  return {
-    caches: new Set([join(cache, 'fontconfig'), join(cache, 'matplotlib'), '/var/cache/fontconfig'].map(resolveLinks)),
-    emptyFolders: new Set([cache, join(config, 'matplotlib')].map(resolveLinks)),
-  };
-}
-
-/** An item derives the names of siblings from the typed path, so a link has its own stem. */
-function describeSingleFiles(paths: readonly string[]): Pick<PathRules, 'files' | 'stems'> {
-  const stems = new Map<string, Set<string>>();
-  for (const path of paths) {
-    const folder = resolveLinks(dirname(path));
-    stems.set(folder, (stems.get(folder) ?? new Set<string>()).add(parse(basename(path)).name));
+/** Returns the paths that the command and its parameters name, and the fixed folders of its words with a placeholder. */
+function listCommandPaths({ folder, codeFolder, code, resumable, params, variables }: Proof) {
+  const { words: given = [], values } = code.command ?? {};
+  const named = Object.values(params).filter((value) => typeof value === 'string');
+  const texts = [...given, ...splitShellWords(resumable?.shellText ?? ''), ...named];
+  const words = codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)];
+  const outputs: string[] = [];
+  for (const text of texts.flatMap((word) => listPathTexts(word, variables))) {
+    // The proof lacks the names of the columns. The excepted names are actions of awk and sed, as in `/data/{print}`.
+    const fields = values?.fields && (text.match(/(?<=\{)(?!(print|next|exit|[dpq])\})\w+/g) ?? []);
+    const at = findPlaceholders(text, { values, fields }, 'word')[0]?.index;
+    if (at === undefined) words.push(resolve(folder, text.replace(/[^/]*[*?].*/s, '')));
+    else outputs.push(resolve(folder, text.slice(0, text.lastIndexOf('/', at) + 1)));
   }
-  return { files: new Set(paths.map(resolveLinks)), stems };
+  return { words, outputs };
 }
 
-function listNamedPrograms({ folder, codeFolder, code }: Proof): string[] {
-  if (codeFolder !== undefined) return [resolve(codeFolder, code.filename)];
-  const program = code.command?.run === 'words' ? code.command.words[0] : undefined;
-  return program?.includes('/') ? [resolve(folder, program)].filter((path) => !isFolder(path)) : [];
+/** Returns the places that the texts of items grant beyond the project. */
+export function findItemPlaces(texts: readonly string[], folder: string, known: Places, links: LinkResolver): Places {
+  const isNarrow = createNarrowTest(known.home ?? []);
+  const isNeeded = (path: string): boolean => isNarrow(path) && !known.project?.some((root) => contains(root, path));
+  const [work, files] = [new Set<string>(), new Set<string>()];
+  for (const text of texts) {
+    const found = links.resolve(resolve(folder, text));
+    // An item derives the names of siblings from the typed path, so a link to a file has its own stem.
+    if (found?.kind === 'file') files.add(found.path).add(found.typed);
+    // A missing path is an output if its text has a folder. Other texts are only words.
+    else if (found?.kind === 'folder' || (found?.kind === 'free' && text.includes('/'))) work.add(found.path);
+  }
+  const outside = [...files].filter(isNeeded).map((path) => parse(path));
+  return {
+    work: [...work].filter(isNeeded),
+    stem: outside.map(({ dir, name }) => join(dir, name)),
+    fresh: [...new Set(outside.map(({ dir }) => dir))],
+  };
 }

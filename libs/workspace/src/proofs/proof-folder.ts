@@ -9,6 +9,7 @@ import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
+import { GrantFolder } from './grant-folder.js';
 import { JournalFolder } from './journal-folder.js';
 import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
 
@@ -102,9 +103,14 @@ export class ProofFolder {
     return new JournalFolder(this.#getFile('ended', id, '.journals'));
   }
 
+  /** The grants also stay as long as the note. */
+  getGrants(id: string): GrantFolder {
+    return new GrantFolder(this.#getFile('ended', id, '.grants'));
+  }
+
   /** Deletes all that is stored about a workspace. */
   async remove(id: string): Promise<void> {
-    await this.getJournals(id).remove();
+    await Promise.all([this.getJournals(id).remove(), this.getGrants(id).remove()]);
     await Promise.all([this.#delete('open', id), this.#delete('ended', id), this.#delete('ended', id, snapshotSuffix)]);
   }
 

@@ -26,7 +26,7 @@ export const jobNoteSchema = z.object({
   params: z.record(z.string(), z.unknown()),
   resumable: z.object({ variables: z.string(), submittedAt: z.number(), shellText: z.string().optional() }).optional(),
   continues: z.string().optional(),
-  grants: z.object({ include: z.array(path), files: z.array(path), variables: z.array(z.string()) }),
+  grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<JobNote>;
 
 export const proofSchema = jobNoteSchema.extend({

@@ -11,7 +11,7 @@ const request = { ask: 'describe', publicKey: key.publicKey, arch: process.arch 
 const variables = { LANG: 'de_DE', API_KEY: 'stays', TOKEN: 'travels' };
 
 it('encrypts the settings for the node that asks, and reports each node once', async () => {
-  await home.open({ variables, grants: { include: [], files: [], variables: ['TOKEN'] } });
+  await home.open({ variables, grants: { include: [], variables: ['TOKEN'] } });
   await home.ask(request);
   const reply = await home.ask(request);
   if (reply.answer !== 'describe') throw new Error(JSON.stringify(reply));

@@ -3,12 +3,12 @@ import type { FileReply, FileRequest } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
-import { readPathRules } from '../machine/read-path-rules.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
 import { readSalt } from '../proofs/salt.js';
 import { StagingJournal, removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { type JobDescription, describeJob } from './describe-job.js';
 import { Inspector } from './inspector.js';
+import { JobRules } from './job-rules.js';
 import { Reader } from './reader.js';
 import { RefusalError, toRefusal } from './refusal.js';
 import { sealSettings } from './sealing.js';
@@ -17,7 +17,7 @@ import { Writer } from './writer.js';
 /** A node has received the settings of the job for the first time. */
 export interface FileServiceEvent {
   readonly node: string;
-  /** The places that the node can read and write: the project, the folders of `--files`, and the paths of `--include`. */
+  /** The places that the node can read and write: the project, and the folders that the job names. */
   readonly workFolders: readonly string[];
   /** The names of the withheld variables that look secret. */
   readonly secretVariables: readonly string[];
@@ -41,7 +41,7 @@ export interface FileCall {
 
 interface Handlers {
   readonly job: JobDescription;
-  readonly workFolders: readonly string[];
+  readonly rules: JobRules;
   readonly reader: Reader;
   readonly writer: Writer;
 }
@@ -94,11 +94,11 @@ export class FileService {
 
   async #prepare(): Promise<Handlers> {
     const { proofs, clock = new SystemClock() } = this.options;
-    const rules = await readPathRules(this.proof, proofs.home);
+    const rules = await JobRules.open(this.proof, proofs);
     const inspector = new Inspector(rules, readSalt(proofs));
     return {
       job: describeJob(this.proof),
-      workFolders: [...new Set([...rules.workFolders, ...this.proof.grants.include])],
+      rules,
       reader: new Reader(inspector),
       writer: new Writer(inspector, new StagingJournal(proofs), clock),
     };
@@ -106,6 +106,7 @@ export class FileService {
 
   #dispatch(handlers: Handlers, { node, attempt, part, request }: FileCall): FileReply | Promise<FileReply> {
     const caller = `${node} ${attempt}`;
+    handlers.rules.grantNewItems();
     switch (request.ask) {
       case 'describe':
         return this.#describe(handlers, node, request);
@@ -125,7 +126,7 @@ export class FileService {
   }
 
   #describe(
-    { job, workFolders }: Handlers,
+    { job, rules: { workFolders } }: Handlers,
     node: string,
     { arch, publicKey }: Extract<FileRequest, { ask: 'describe' }>,
   ): FileReply {

@@ -1,22 +1,19 @@
 import { createHash } from 'node:crypto';
-import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
+import { type BigIntStats, accessSync, constants, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import type { FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { FileEntry, PathFacts } from '@das/contracts';
 import { decideAccess } from '../core/copies/zones.js';
-import { type MachineRules, toInodeKey } from '../machine/read-path-rules.js';
+import { readHead } from '../machine/find-credentials.js';
 import { readUser } from '../machine/read-user.js';
+import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
 import { type Finding, type Walker, pathErrors } from './walker.js';
 
-/** Only this much of a file is searched for secrets (bytes). */
-const headBytesMax = 128 * 1024;
 /** A walk keeps one descriptor open for each name of a path. */
 const namesMax = 128;
 
 /** The state and the zone of a path. A hidden path has only its zone. */
-export interface Inspection extends Omit<Finding, 'isPublic'> {
-  readonly zone: Zone;
-}
+export type Inspection = Omit<Finding, 'barriers'> & Pick<PathFacts, 'zone' | 'secret'>;
 
 /** Returns the kind of a directory entry. */
 export function getKind(stats: BigIntStats): FileEntry['kind'] {
@@ -33,38 +30,45 @@ function isCanonical(path: string): boolean {
   return decodeExactly(encodeExactly(path)) === path;
 }
 
-/** Applies the rules to the disk. Every path of a request passes through {@link inspect}. Its methods throw file system errors. */
+/** Applies the rules to the disk. Every path of a request passes through {@link look}. Its methods throw file system errors. */
 export class Inspector {
   readonly #uid = BigInt(readUser().uid);
 
   constructor(
-    readonly rules: MachineRules,
+    private readonly rules: JobRules,
     private readonly salt: string,
   ) {}
 
-  /** `isContentUsed`: the caller will read or replace the content. */
+  /** Inspects a path that a node wants to change. A free name, such as one in /tmp, then stays work after its creation. */
   inspect(walker: Walker, path: string, isContentUsed = false): Inspection {
+    const found = this.look(walker, path, isContentUsed);
+    const isUsable = found.zone !== 'work' || found.freeIn === undefined || this.rules.claim(path, found.freeIn);
+    return isUsable ? found : { ...found, zone: 'readable' };
+  }
+
+  /** `isContentUsed`: the caller will read or replace the content. A listing would be slow if it searched each file for keys. */
+  look(walker: Walker, path: string, isContentUsed = false): Inspection {
     if (!isCanonical(path)) return { zone: 'hidden' };
-    const { isPublic, ...found } = walker.find(path);
+    const { barriers, ...found } = walker.find(path);
     const { stats, freeIn } = found;
     const bytes = Number(stats?.size ?? 0);
-    const { zone, isAbsent } = decideAccess(this.rules, path, {
+    const { isAbsent, ...access } = decideAccess(this.rules.places, path, {
+      ...barriers,
       kind: stats && getKind(stats),
       bytes,
       freeIn,
-      isPublic,
-      isHiddenFile: stats !== undefined && stats.nlink > 1 && this.rules.hiddenInodes.has(toInodeKey(stats)),
-      isContentUsed,
-      readHead: () => readHead(walker, path, bytes),
+      isLinkedCredential: stats !== undefined && this.rules.isLinkedCredential(stats),
+      readHead: isContentUsed ? () => tryReadHead(walker, path, bytes) : undefined,
     });
-    if (zone === 'hidden') return { zone };
-    return isAbsent ? { zone, error: 'ENOENT' } : { zone, ...found };
+    if (access.zone === 'hidden') return access;
+    return isAbsent ? { ...access, error: 'ENOENT' } : { ...access, ...found };
   }
 
   /** Returns the answer to `stat`. */
   describe(walker: Walker, path: string): PathFacts {
-    const { zone, stats, error } = this.inspect(walker, path);
-    if (stats === undefined) return error === undefined ? { zone } : { zone, error };
+    const { zone, secret, stats, error } = this.look(walker, path);
+    const access = { zone, ...(secret && { secret }) };
+    if (stats === undefined) return error === undefined ? access : { ...access, error };
     const entry: FileEntry = {
       kind: getKind(stats),
       bytes: Math.min(Number(stats.size), Number.MAX_SAFE_INTEGER),
@@ -73,9 +77,9 @@ export class Inspector {
       links: Number(stats.nlink),
       version: this.toVersion(stats),
     };
-    if (entry.kind !== 'link') return { zone, entry };
+    if (entry.kind !== 'link') return { ...access, entry };
     try {
-      return { zone, entry: { ...entry, target: decodeExactly(readlinkSync(walker.locate(path), 'buffer')) } };
+      return { ...access, entry: { ...entry, target: decodeExactly(readlinkSync(walker.locate(path), 'buffer')) } };
     } catch (thrown) {
       // The link was deleted or replaced in the meantime.
       if (!['ENOENT', 'EINVAL'].includes(getCode(thrown))) throw thrown;
@@ -115,10 +119,9 @@ function hasRight(address: Buffer, right: number): boolean {
 }
 
 /** A file that the submitter cannot read has no secret that the service could send. */
-function readHead(walker: Walker, path: string, bytes: number): string {
-  const head = Buffer.allocUnsafe(Math.min(bytes, headBytesMax));
+function tryReadHead(walker: Walker, path: string, bytes: number): string {
   try {
-    return walker.open(path, constants.O_RDONLY, (file) => head.toString('latin1', 0, readSync(file, head)));
+    return walker.open(path, constants.O_RDONLY, (file) => readHead(file, bytes));
   } catch (error) {
     if (!pathErrors.has(getCode(error))) throw error;
     return '';

@@ -6,7 +6,7 @@ import { ServedHome } from '../testing/served-home.js';
 let home: ServedHome;
 beforeEach(async () => {
   home = new ServedHome();
-  home.write({ 'p/a.txt': 'hello', 'p/.env': 'secret', '.ssh/id': 'secret', 'diary/a.txt': 'secret' });
+  home.write({ 'p/a.txt': 'hello', 'p/.env': 'TOKEN=secret', '.ssh/id': 'secret', 'diary/a.txt': 'secret' });
   await home.open();
 });
 afterEach(() => (jest.restoreAllMocks(), home.service.close()));
@@ -43,27 +43,27 @@ describe('a node', () => {
 
   it('learns the truth about private paths, but not their content', async () => {
     expect(await home.stat('diary/a.txt')).toMatchObject({ zone: 'private', entry: { bytes: 6 } });
-    expect(await home.stat('.reportrc')).toEqual({ zone: 'private', error: 'ENOENT' });
+    expect(await home.stat('.netrc')).toMatchObject({ zone: 'private', error: 'ENOENT' });
     expect(await list('missing')).toEqual({ answer: 'list', names: [], error: 'ENOENT' });
-    expect(await list('diary')).toEqual({ answer: 'refused', refusal: { kind: 'read', path: home.at('diary') } });
+    expect(await list('diary')).toMatchObject({ answer: 'refused', refusal: { kind: 'read', path: home.at('diary') } });
   });
 
-  it('reads the system, in which the accounts do not exist', async () =>
+  it('reads the system, and can use new names in /tmp', async () =>
     expect(
-      await home.ask({ ask: 'stat', paths: ['/', '/usr/bin/env', '/etc/passwd', '/tmp/das-free/a'] }),
+      await home.ask({ ask: 'stat', paths: ['/', '/usr/bin/env', '/usr/das-free', '/tmp/das-free/a'] }),
     ).toMatchObject({
       facts: [
-        { zone: 'private', entry: { kind: 'folder' } },
+        { zone: 'readable', entry: { kind: 'folder' } },
         { zone: 'software', entry: {} },
         { zone: 'software', error: 'ENOENT' },
-        { zone: 'temporary', error: 'ENOENT' },
+        { zone: 'work', error: 'ENOENT' },
       ],
     }));
 
   it('lists all names of a work folder, also those that are not UTF-8', async () => {
     fs.writeFileSync(Buffer.concat([Buffer.from(home.at('p/')), Buffer.of(0xe9)]), 'latin');
     expect(await list('p')).toMatchObject({
-      names: [{ name: '.env', facts: { zone: 'private' } }, { name: 'a.txt' }, { name: '\udce9' }],
+      names: [{ name: '.env' }, { name: 'a.txt' }, { name: '\udce9' }],
     });
     expect(await home.read('p/\udce9')).toBe('latin');
   });
@@ -77,13 +77,13 @@ describe('a node', () => {
 });
 
 describe('a hostile node', () => {
-  it('learns nothing about keys and proofs, also if the home is included', async () => {
+  it('reads no keys and proofs, also if the home is included', async () => {
     home.write({ 'p/dotfiles/config': 'secret', '.ssh/config': '-> p/dotfiles/config', '.config/das': '-> diary' });
     fs.linkSync(home.at('.ssh/id'), home.at('p/hard'));
-    await home.open({ grants: { include: [home.path], files: [], variables: [] } });
+    await home.open({ grants: { include: [`${home.path}:rw`], variables: [] } });
     const paths = ['.ssh', '.ssh/id', '.ssh/missing', 'p/hard', 'p/dotfiles/config', '.config/das', 'diary/a.txt'];
     for (const path of [...paths, '.local/state/das/workspaces/salt', '\udc2essh/id'])
-      expect([path, await home.stat(path), await home.read(path)]).toEqual([path, { zone: 'hidden' }, 'refused: read']);
+      expect([path, await home.read(path)]).toEqual([path, 'refused: read']);
     expect(await list('.ssh')).toMatchObject({ answer: 'refused' });
   });
 
@@ -97,7 +97,7 @@ describe('a hostile node', () => {
 
   it('reads no secret of the project, and nothing through a link', async () => {
     home.write({
-      'p/id': '-----BEGIN RSA PRIVATE KEY-----'.padEnd(2 * fileBlockBytes),
+      'p/id': `-----BEGIN RSA PRIVATE KEY-----\n`.padEnd(2 * fileBlockBytes, 'A'),
       'p/link': '-> p/.env',
       'p/out': '-> diary',
     });

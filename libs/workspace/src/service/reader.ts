@@ -19,7 +19,7 @@ type Reply<Answer> = Extract<FileReply, { answer: Answer }>;
 
 /** Number of listings whose later pages have not been requested yet. */
 const openListingsMax = 64;
-const readableZones: ReadonlySet<Zone> = new Set(['software', 'work', 'cache']);
+const closedZones: ReadonlySet<Zone> = new Set(['hidden', 'private']);
 
 /** Returns the names in a folder. @throws file system errors. */
 export const listNames = (walker: Walker, folder: string): string[] =>
@@ -43,9 +43,9 @@ export class Reader {
   /** `caller` identifies who will ask for the next page. @throws file system errors and RefusalError. */
   list({ path, from }: Request<'list'>, caller: string): Reply<'list'> {
     return withWalker((walker) => {
-      const { zone, error } = this.inspector.inspect(walker, path);
+      const { zone, secret, error } = this.inspector.look(walker, path);
       if (error !== undefined) return { answer: 'list', names: [], error };
-      if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
+      if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, detail: 'folder', ...secret });
       try {
         return this.#listPage(walker, path, from, `${caller}\0${path}`);
       } catch (thrown) {
@@ -92,8 +92,8 @@ export class Reader {
     { path, version, block }: Request<'read'>['blocks'][number],
     bytesMax: number,
   ): Buffer | string {
-    const { zone, stats } = this.inspector.inspect(walker, path, true);
-    if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
+    const { zone, secret, stats } = this.inspector.look(walker, path, true);
+    if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
     if (stats === undefined || this.inspector.toVersion(stats) !== version) {
       // Items in place renew caches at any time, and a program computes a missing cache again.
       if (zone === 'cache') return 'ENOENT';

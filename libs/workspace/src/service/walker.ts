@@ -1,5 +1,6 @@
 import { type BigIntStats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
 import { encodeExactly } from '@das/bundles';
+import type { PathTraits } from '../core/copies/zones.js';
 import { getName, getParent, listNamesBelow } from '../core/path-names.js';
 import { RefusalError, getCode } from './refusal.js';
 
@@ -11,10 +12,13 @@ export const safeFlags = constants.O_NOFOLLOW | constants.O_NONBLOCK | constants
 /** A program on this machine would get these errors too. All others are failures of the service. */
 export const pathErrors: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ENAMETOOLONG']);
 
+/** The parts of a path whose modes keep out other accounts. */
+export type Barriers = Pick<PathTraits, 'closedAt' | 'ownerOnlyAt'>;
+
 interface OpenFolder {
   readonly name: string;
   readonly descriptor: number;
-  readonly isPublic: boolean;
+  readonly barriers: Barriers;
 }
 
 /** The result of a walk. It has either `stats` or `error`. */
@@ -23,12 +27,14 @@ export interface Finding {
   readonly error?: string;
   /** For a missing path: the innermost folder above it that exists. */
   readonly freeIn?: string | undefined;
-  /** Everyone can read all that exists of the path. */
-  readonly isPublic: boolean;
+  readonly barriers: Barriers;
 }
 
-const isForAll = (stats: BigIntStats): boolean =>
-  stats.isDirectory() ? (stats.mode & 0o5n) === 0o5n : (stats.mode & 0o4n) !== 0n;
+/** `needed` are the rights that a reader needs for this part of the path, as the bits of other accounts. */
+const addBarriers = (outer: Barriers, path: string, mode: number, needed: number): Barriers =>
+  (mode & needed) === needed
+    ? outer
+    : { closedAt: path, ownerOnlyAt: ((mode >> 3) & needed) === needed ? outer.ownerOnlyAt : path };
 
 /**
  * Opens a path name by name, and follows no link. So a path always means the place for which the rules have decided, also if a folder becomes
@@ -44,8 +50,9 @@ export class Walker {
     if (firstOther >= 0) this.#leave(firstOther);
     for (const name of names.slice(this.#folders.length)) {
       const descriptor = openSync(name === '/' ? name : encodeExactly(`${this.#address}/${name}`), folderFlags);
-      const isPublic = this.#isPublic && isForAll(fstatSync(descriptor, { bigint: true }));
-      this.#folders.push({ name, descriptor, isPublic });
+      const path = `/${names.slice(1, this.#folders.length + 1).join('/')}`;
+      const barriers = addBarriers(this.#barriers, path, fstatSync(descriptor).mode, 0o1);
+      this.#folders.push({ name, descriptor, barriers });
     }
     return this.#address;
   }
@@ -61,7 +68,7 @@ export class Walker {
       const stats = lstatSync(this.locate(path), { bigint: true, throwIfNoEntry: false });
       return stats === undefined
         ? this.#describeError('ENOENT')
-        : { stats, isPublic: this.#isPublic && isForAll(stats) };
+        : { stats, barriers: addBarriers(this.#barriers, path, Number(stats.mode), stats.isDirectory() ? 0o5 : 0o4) };
     } catch (error) {
       if (!pathErrors.has(getCode(error))) throw error;
       return this.#describeError(getCode(error));
@@ -88,8 +95,8 @@ export class Walker {
     return `/proc/self/fd/${this.#folders.at(-1)?.descriptor ?? -1}`;
   }
 
-  get #isPublic(): boolean {
-    return this.#folders.at(-1)?.isPublic ?? true;
+  get #barriers(): Barriers {
+    return this.#folders.at(-1)?.barriers ?? {};
   }
 
   #describeError(error: string): Finding {
@@ -97,7 +104,7 @@ export class Walker {
       .slice(1)
       .map(({ name }) => name)
       .join('/')}`;
-    return { error, freeIn: error === 'ENOENT' ? reached : undefined, isPublic: this.#isPublic };
+    return { error, freeIn: error === 'ENOENT' ? reached : undefined, barriers: this.#barriers };
   }
 
   #leave(depth: number): void {

@@ -116,7 +116,7 @@ describe('the changes of a part', () => {
 });
 
 describe('a hostile node', () => {
-  it.each(['p/.git/hooks/x', 'x', 'p/venv/lib/x.py', 'p/pyvenv.cfg', '.ssh/authorized_keys', 'p/id'])(
+  it.each(['p/.git/hooks/x', 'x', 'p/venv/lib/x.py', '.ssh/authorized_keys', 'p/id'])(
     'cannot write %s',
     async (path) => {
       home.write({
@@ -124,7 +124,7 @@ describe('a hostile node', () => {
         'p/venv/pyvenv.cfg': '',
         'p/venv/lib/a': '',
         '.ssh/a': '',
-        'p/id': '-----BEGIN PRIVATE KEY-----',
+        'p/id': `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}`,
       });
       const before = home.listAll();
       expect(await send([file('p/fine'), file(path)])).toBe('write');

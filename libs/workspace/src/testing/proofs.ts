@@ -18,7 +18,7 @@ export const createProof = (changes: Partial<Proof> = {}): Proof => ({
   folder: '/home/ann/project',
   code: { language: 'python', filename: 'a.py', digest: 'd' },
   params: {},
-  grants: { include: [], files: [], variables: [] },
+  grants: { include: [], variables: [] },
   place,
   variables: { PASSWORD: 'open sesame' },
   umask: 0o22,

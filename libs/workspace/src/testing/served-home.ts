@@ -4,7 +4,7 @@ import { type FileReply, type FileRequest, type PathFacts, fileReplySchema } fro
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
-import { ProofFolder } from '../proofs/proof-folder.js';
+import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
 import { createProof } from './proofs.js';
 
@@ -14,7 +14,9 @@ export class ServedHome {
   readonly proofs = new ProofFolder({ HOME: this.path });
   readonly clock = new FakeClock();
   readonly events: FileServiceEvent[] = [];
+  readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
   service!: FileService;
+  #proofText: string | undefined;
 
   constructor() {
     mkdirSync(this.at('p'));
@@ -43,6 +45,10 @@ export class ServedHome {
   async open({ variables, ...changes }: Partial<Proof> = {}): Promise<void> {
     const proof = createProof({ folder: this.at('p'), variables: { HOME: this.path, ...variables }, ...changes });
     const { proofs, clock } = this;
+    // Another proof is another job, which has its own grants.
+    const text = JSON.stringify(proof);
+    if (text !== (this.#proofText ?? text)) await this.grants.remove();
+    this.#proofText = text;
     this.service = await FileService.open(proof, { proofs, clock, onEvent: (event) => this.events.push(event) });
   }
 

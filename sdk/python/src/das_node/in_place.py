@@ -50,7 +50,7 @@ class InPlace:
         self._variables: dict[str, str] = dict(self._options.pop('env', {}))
         if not all(isinstance(text, str) for pair in self._variables.items() for text in pair):
             raise TypeError('the names and values of env= must be strings')
-        self._grants = {'include': list(map(str, include)), 'files': [], 'variables': list(self._variables)}
+        self._grants = {'include': list(map(str, include)), 'variables': list(self._variables)}
         self._project = Project('auto', _arrange)
         self._known: Surroundings | None = None
 

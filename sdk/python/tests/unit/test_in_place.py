@@ -90,7 +90,7 @@ class InPlace(ClientTest):
             'code': {'language': 'python', 'filename': 'job.py', 'digest': digest},
             'codeFolder': str(self.folder),
             'folder': os.getcwd(),
-            'grants': {'include': [os.path.abspath('data')], 'files': [], 'variables': ['MORE']},
+            'grants': {'include': [os.path.abspath('data')], 'variables': ['MORE']},
             'interpreter': sys.executable,
             'params': {'n': 2},
             'umask': 0o027,

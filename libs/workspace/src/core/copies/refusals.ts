@@ -1,6 +1,7 @@
 import type { CopyRefusal, CopySettings } from '@das/contracts';
-import { getParent, shortenPath } from '../path-names.js';
-import { isNeverWritable } from './zones.js';
+import { formatShellWords } from '@das/kernel';
+import { contains, listAncestors, shortenPath } from '../path-names.js';
+import { isNeverWritable, sharedInHome, temporaryFolders } from './zones.js';
 
 /** `message` completes "The node left the job, because". */
 export interface RefusalText {
@@ -18,25 +19,38 @@ function abbreviate(path: string, { folder, home }: Folders): string {
 
 const inPlace = 'Such items need a node that shares your files';
 
-/** Advises the narrowest `--include` that helps. `shown` and `parent` are abbreviated. */
-function explainWrite(path: string, shown: string, parent: string): readonly [message: string, hint: string] {
-  if (isNeverWritable(path)) return [`an item writes ${shown}, which no copy may change`, inPlace];
-  const isInProject = !/^[~/]/.test(shown);
-  const place = isInProject ? 'which a copy may not change' : 'outside the project';
-  const granted = isInProject || ['~', '/'].includes(parent) ? shown : parent;
-  return [`an item writes ${shown}, ${place}`, `To get it, add --include ${granted}`];
+/** Returns the folder that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
+function findNeededPlace(path: string, isFolder: boolean, home: string): string | undefined {
+  const shared = [...sharedInHome.map((name) => `${home}/${name}`), ...temporaryFolders];
+  const isNarrow = (one: string): boolean => !contains(one, home) && !shared.includes(one);
+  const narrow = listAncestors(path).filter(isNarrow);
+  // A program keeps its state below one folder, and uses several folders of its installation.
+  if (path.startsWith(`${home}/.`)) return narrow.at(-1);
+  const installation = /^(.+?)\/(s?bin|lib\w*|share)\/./.exec(path)?.[1] ?? '';
+  return narrow.includes(installation) ? installation : ((isFolder ? undefined : narrow[1]) ?? narrow[0]);
+}
+
+/** Explains a read or a write beyond the table. `detail` is `folder`, or that of `PathFacts.secret`. */
+function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folders): readonly [string, string] {
+  const event = `an item ${kind}s ${abbreviate(path, folders)}`;
+  if (detail === 'hidden') return [`${event}, which never leaves this machine`, inPlace];
+  if (kind === 'write' && isNeverWritable(path)) return [`${event}, which no copy may change`, inPlace];
+  const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
+  const [, tilde = '', rest = ''] = /^(~\/)?(.*)/s.exec(abbreviate(place ?? '/', folders))!;
+  const option = `add --include ${tilde}${formatShellWords([rest])}${kind === 'write' ? ':rw' : ''}`;
+  if (detail === 'credential')
+    return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
+  const [reason, aim] = kind === 'write' ? ['a copy may not change', 'permit'] : ['stays on this machine', 'send'];
+  return [`${event}, which ${reason}`, place === undefined ? inPlace : `To ${aim} it, ${option}`];
 }
 
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
-export function explainRefusal({ kind, path = '/', detail = '' }: CopyRefusal, folders?: Folders): RefusalText {
-  const show = (one: string): string => (folders === undefined ? one : abbreviate(one, folders));
-  const [shown, parent] = [show(path), show(getParent(path))];
+export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder: '/', home: '/' }): RefusalText {
+  const { kind, path = '/', detail = '' } = refusal;
+  const shown = abbreviate(path, folders);
   const texts: Record<CopyRefusal['kind'], readonly [message: string, hint: string]> = {
-    read:
-      detail === 'hidden'
-        ? [`an item reads ${shown}, which never leaves this machine`, inPlace]
-        : [`an item reads ${shown}, which stays on this machine`, `To send it, add --include ${shown}`],
-    write: explainWrite(path, shown, parent),
+    read: explainAccess(refusal, folders),
+    write: explainAccess(refusal, folders),
     changed: [`${shown} has changed while an item used it`, 'Give each item its own file'],
     shared: [`several items change ${shown}`, 'Give each item its own file'],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],

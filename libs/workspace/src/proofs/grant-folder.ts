@@ -1,0 +1,54 @@
+import { appendFileSync, closeSync, copyFileSync, existsSync, mkdirSync, openSync, readSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { tryOr } from '@das/kernel';
+
+/**
+ * - `items`: the texts of items that can name a path outside the project. The Python client writes this file too.
+ * - `places`: the places that the first file service has found for the job.
+ * - `granted`: the places that items have added, and the new names that nodes have used.
+ * - `reads`: the folders outside the work and the software that nodes have read.
+ */
+type GrantFile = 'items' | 'places' | 'granted' | 'reads';
+
+/** The part of a proof that grows while its job runs (ADR 105). Each file has one JSON value per line. All methods throw file system errors. */
+export class GrantFolder {
+  constructor(readonly path: string) {}
+
+  /** Returns the time of the write, by the clock of the file system (ms since 1970). With `flush`, the values survive a power cut. */
+  append(file: GrantFile, values: readonly unknown[], flush = false): number {
+    const path = join(this.path, file);
+    mkdirSync(this.path, { recursive: true, mode: 0o700 });
+    // The first newline ends the line of a writer that was killed.
+    appendFileSync(path, `\n${values.map((value) => JSON.stringify(value)).join('\n')}\n`, { mode: 0o600, flush });
+    return statSync(path).ctimeMs;
+  }
+
+  /** Returns the values of the complete lines from the byte `from`, and the byte that follows them. */
+  read<T>(file: GrantFile, from = 0): { readonly values: T[]; readonly end: number } {
+    const path = join(this.path, file);
+    const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+    if (size <= from) return { values: [], end: from };
+    const [buffer, descriptor] = [Buffer.alloc(size - from), openSync(path, 'r')];
+    try {
+      readSync(descriptor, buffer, 0, buffer.length, from);
+    } finally {
+      closeSync(descriptor);
+    }
+    const bytes = buffer.lastIndexOf('\n') + 1;
+    const lines = buffer.toString('utf8', 0, bytes).split('\n').filter(Boolean);
+    return { values: lines.flatMap((line) => tryOr(() => [JSON.parse(line) as T], [])), end: from + bytes };
+  }
+
+  /** A retry has the items of an earlier job. Their paths stay resolved, because its nodes can have changed the links. */
+  inherit(earlier: GrantFolder): void {
+    for (const file of ['granted', 'items'].filter((name) => existsSync(join(earlier.path, name)))) {
+      mkdirSync(this.path, { recursive: true, mode: 0o700 });
+      copyFileSync(join(earlier.path, file), join(this.path, file));
+    }
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.path, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,104 @@
+import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { type PathRules, type Role, roles } from '../core/copies/zones.js';
+import { listAncestors, listNamesBelow } from '../core/path-names.js';
+import type { Proof } from '../core/proof.js';
+import { type Places, findItemPlaces, findPlaces } from '../machine/read-path-rules.js';
+import { tryRead } from '../machine/read-stamps.js';
+import { LinkResolver } from '../machine/resolve-links.js';
+import type { GrantFolder } from '../proofs/grant-folder.js';
+import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+
+/** A line of the file `granted`. `itemBytes`: so much of the file `items` is resolved. `since`: see {@link LinkResolver}. */
+type Granted = Places & { readonly itemBytes?: number; readonly since?: number };
+
+/** Limits the memory for the new names that nodes use outside the work folders. */
+const claimsMax = 500_000;
+
+const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
+
+/**
+ * The places of one job. They are resolved before the first node can write, and are stored. So no link, rename or marker file of a node
+ * changes them, even after a restart of the service. All methods throw file system errors.
+ */
+export class JobRules {
+  readonly #places = Object.fromEntries(roles.map((role) => [role, new Set()])) as Record<Role, Set<string>>;
+  readonly #credentialInodes: ReadonlySet<string>;
+  #itemBytes = 0;
+  #since: number | undefined;
+  #claims = 0;
+
+  private constructor(
+    private readonly folder: string,
+    readonly grants: GrantFolder,
+    private readonly fixed: Places,
+    granted: readonly Granted[],
+  ) {
+    for (const line of [fixed, ...granted]) this.#apply(line);
+    this.#credentialInodes = findLinkedFiles([...this.#places.sealed, ...this.#places.credential]);
+  }
+
+  static async open(proof: Proof, proofs: ProofFolder): Promise<JobRules> {
+    const grants = proofs.getGrants(toWorkspaceId(proof.key));
+    const granted = grants.read<Granted>('granted').values;
+    const since = granted.find((line) => line.since !== undefined)?.since;
+    const [stored] = grants.read<Places>('places').values;
+    const fixed = stored ?? (await findPlaces(proof, proofs.home, new LinkResolver(since)));
+    if (stored === undefined) grants.append('places', [fixed], true);
+    const rules = new JobRules(proof.folder, grants, fixed, granted);
+    rules.grantNewItems();
+    if (since === undefined) rules.#store({ since: grants.append('granted', []) }, true);
+    return rules;
+  }
+
+  get places(): PathRules {
+    return this.#places;
+  }
+
+  /** The places for the note to the person. */
+  get workFolders(): string[] {
+    const { project, writable, work } = this.#places;
+    return [...new Set([...project, ...writable, ...work])];
+  }
+
+  /** Returns whether a file is a hard link to a file in a place with credentials. */
+  isLinkedCredential(stats: BigIntStats): boolean {
+    return stats.nlink > 1 && this.#credentialInodes.has(toInodeKey(stats));
+  }
+
+  /** Adds the places of the items that the client has stored since the last call. */
+  grantNewItems(): void {
+    const { values, end } = this.grants.read<string>('items', this.#itemBytes);
+    if (end === this.#itemBytes) return;
+    this.#store({ ...findItemPlaces(values, this.folder, this.fixed, new LinkResolver(this.#since)), itemBytes: end });
+  }
+
+  /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Returns false at the limit. */
+  claim(path: string, freeIn: string): boolean {
+    const { fresh, work, project, writable } = this.#places;
+    const isKept = (one: string): boolean => work.has(one) || project.has(one) || writable.has(one);
+    if (!fresh.has(freeIn) || listAncestors(path).some(isKept)) return true;
+    if (++this.#claims > claimsMax) return false;
+    this.#store({ work: [join(freeIn, listNamesBelow(freeIn, path)[0]!)] });
+    return true;
+  }
+
+  #store(line: Granted, flush = false): void {
+    this.grants.append('granted', [line], flush);
+    this.#apply(line);
+  }
+
+  #apply(line: Granted): void {
+    for (const role of roles) for (const path of line[role] ?? []) this.#places[role].add(path);
+    this.#itemBytes = line.itemBytes ?? this.#itemBytes;
+    this.#since ??= line.since;
+  }
+}
+
+function findLinkedFiles(places: readonly string[]): Set<string> {
+  const linked = places
+    .flatMap((place) => [place, ...(tryRead(() => readdirSync(place)) ?? []).map((name) => join(place, name))])
+    .flatMap((path) => tryRead(() => lstatSync(path, { bigint: true, throwIfNoEntry: false })) ?? [])
+    .filter((stats) => stats.isFile() && stats.nlink > 1);
+  return new Set(linked.map(toInodeKey));
+}
