@@ -6,15 +6,19 @@ export function addAccessCommands(program: Command, bound: Bind): void {
   const loadLogin = () => import('./commands/access/login.js');
   const loadTokens = () => import('./commands/access/tokens.js');
   program
-    .command('login <url> [token]')
+    .command('login [url] [token]')
     .summary('use a cluster on other machines; `das token create` prints the complete command')
     .description(
       'Use a cluster on other machines whenever no cluster runs on this one. Without the token, read it from standard input or ask for it, which keeps it out of process lists and the history of the shell. An empty token keeps the stored one, for a cluster with a new address.',
     )
+    .option(
+      '--trust',
+      'let the machines of the cluster run your jobs on a copy of your files, with your variables; without a URL, applies to the cluster that commands use',
+    )
     .action(bound(async () => (await loadLogin()).logIn));
   program
     .command('logout')
-    .description('forget the login; its token stays valid')
+    .description('forget the login and every --trust; the token stays valid')
     .action(bound(async () => (await loadLogin()).logOut));
   const token = program.command('token').description('manage the tokens of users');
   token

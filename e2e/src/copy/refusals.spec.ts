@@ -16,11 +16,11 @@ describe('work that a copy cannot do', () => expectRefusals(site, refusedTasks))
 
 describe('an item that fails on a copy runs again in place', () => {
   const task = {
-    title: 'a program reads a withheld secret',
-    files: { 'project/call.sh': 'echo $1 ${API_KEY:?is not set}\n' },
-    profile: 'export API_KEY=sesame',
+    title: 'a program needs the desktop session',
+    files: { 'project/call.sh': 'echo $1 ${DISPLAY:?is not set}\n' },
+    profile: 'export DISPLAY=:7',
     ...repeat(6, 'sh call.sh {}'),
-    prints: /^0 sesame\n/,
+    prints: /^0 :7\n/,
   };
   const failOnCopy: Distribution = async (run) => {
     await site.waitUntilUnmounted();
@@ -37,7 +37,6 @@ describe('an item that fails on a copy runs again in place', () => {
     }
     const outcome = await ended;
     expect(readNotes()).toMatch(/lab-2 left the job, because item \d+ failed there and succeeded here/);
-    expect(readNotes()).toMatch(/look secret.*API_KEY/);
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);

@@ -20,6 +20,7 @@ export {
   getStateFile,
   getTokenFile,
   listRunningProcesses,
+  listRunningUrls,
 } from './cluster-state.js';
 export { HomeAccessError, checkHome, createHome } from './home/home-access.js';
 export { getJoinHome, identifyMachine } from './home/machine.js';
@@ -53,6 +54,7 @@ export {
   resolveOwnHome,
   resolveToken,
 } from './endpoint.js';
+export { hasStoredTrust, listProvenNames, removeTrust, storeTrust } from './home/trusted-clusters.js';
 export { getLoginFile, readLogin, removeLogin, writeLogin, writePrivateFile } from './home/login.js';
 export type { JoinedCluster } from './home/home-record.js';
 export { JoinedNode } from './joined/joined-node.js';

@@ -2,6 +2,7 @@ import { findSupervisor, readState } from '@das/supervisor';
 import { ProofFolder } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { resolveEndpoint, resolveHome } from '../client/endpoint.js';
+import { isTrusted } from '../client/trust.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { findOwnProof } from '../modes/serving/background.js';
@@ -33,7 +34,8 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
   const client = new CliClient(endpoint, clock);
   try {
     await client.learn(stop.signal);
-    await serveJob({ client, job, proof, proofs, note }, stop.signal, lockWaitMs);
+    const served = { client, job, proof, proofs, note, isTrusted: await isTrusted(context, client, proof.cluster) };
+    await serveJob(served, stop.signal, lockWaitMs);
   } finally {
     for (const cancel of cancels) cancel();
   }

@@ -10,6 +10,7 @@ import type { GlobalOptions } from '../client/endpoint.js';
 import { listOwnNodes } from '../client/own-nodes.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
+import { isTrusted } from '../client/trust.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import type { CommandOptions, Program } from '../input/program.js';
@@ -60,6 +61,7 @@ export class InPlaceMode implements JobMode {
 
   async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {
     const proof = await createProof(draft, this.source, client.clock.now());
+    const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, proof.cluster);
     this.#resumption = new Resumption(this.#proofs, proof, draft);
     const resumed = await this.#resumption.findSource();
     const [{ retryOf }, runsAll] = [draft, draft.spec['items'] === 'all'];
@@ -72,7 +74,7 @@ export class InPlaceMode implements JobMode {
         });
       },
     );
-    const spec = { ...draft.spec, reuse: resumed?.job, begunItems };
+    const spec = { ...draft.spec, reuse: resumed?.job, begunItems, isUntrusted: mayCopy ? undefined : true };
     this.#key = proof.key;
     let isSent = false;
     const { signal } = submission;
@@ -85,7 +87,8 @@ export class InPlaceMode implements JobMode {
     const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
     const accepted = { ...proof, job: job.id, continues: retryOf ?? resumed?.job };
     this.#housework = Promise.allSettled([this.#proofs.replace(accepted), tidying]);
-    this.#service = new ForegroundService({ client, job: job.id, proof, proofs: this.#proofs, note: this.note });
+    const served = { client, job: job.id, proof, proofs: this.#proofs, note: this.note };
+    if (mayCopy) this.#service = new ForegroundService({ ...served, isTrusted: true });
     for (const note of this.#resumption.listNotes(job)) this.note(note);
     return job;
   }

@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, type CopySettings, type SandboxMode, hasBegunItems } from '@das/contracts';
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
-import type { ViewSource } from '@das/workspace';
+import { type ViewSource, explainRefusal } from '@das/workspace';
 import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
@@ -42,9 +42,13 @@ export class Copies implements Environments {
     try {
       return await this.inPlace.open(spec, assignment, signal);
     } catch (error) {
-      const { mayCopy, ownNodes = [] } = spec.workspace ?? {};
+      const { mayCopy, isUntrusted, ownNodes = [] } = spec.workspace ?? {};
       // If a node of the submitter lacks the proof or the folder, no file service has them either.
       if (!(error instanceof NotSharedError) || ownNodes.includes(this.context.node)) throw error;
+      if (isUntrusted === true) {
+        const { message, hint } = explainRefusal({ kind: 'untrusted' });
+        throw createRefusal(`${error.message}, and ${message}`, hint);
+      }
       if (mayCopy !== true) throw createRefusal(`${error.message}, and your token lacks the scopes for a copy`);
       const obstacle = await (this.#obstacle ??= this.#findObstacle());
       if (obstacle !== undefined)
@@ -76,7 +80,7 @@ export class Copies implements Environments {
     const { python, folders } = this.context;
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
-    const own = await createOwnEnvironment(this.context, spec, { ...settings, otherHost: {} });
+    const own = await createOwnEnvironment(this.context, spec, settings);
     const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,

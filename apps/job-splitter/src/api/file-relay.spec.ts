@@ -72,6 +72,7 @@ describe('the relay of files', () => {
   it.each([
     [['submit'], {}, false],
     [['submit', 'network'], {}, true],
+    [['submit', 'network'], { isUntrusted: true }, false],
     [['submit', 'network'], { read: ['/data'] }, false],
     [['submit', 'network', 'folders'], { write: ['/data'] }, true],
   ] as const)('serves a job with the scopes %j and the options %j: %s', async (scopes, options, mayCopy) => {

@@ -57,7 +57,7 @@ const refusedInPlace: readonly Refusal[] = [
   },
 ];
 
-const refusedInSandbox = (['ownNodes', 'begunItems'] as const).map((field): Refusal => ({
+const refusedInSandbox = (['ownNodes', 'begunItems', 'isUntrusted'] as const).map((field): Refusal => ({
   field,
   applies: (submission) => submission[field] !== undefined,
   message: `${field}: this field applies only to a job in place`,

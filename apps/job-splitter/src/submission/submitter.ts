@@ -228,7 +228,10 @@ export class Submitter {
       ...stored,
       command,
       ...plan,
-      workspace: workspace && { ...workspace, mayCopy: mayRunOnCopy(submission, caller.scopes) },
+      workspace: workspace && {
+        ...workspace,
+        mayCopy: workspace.isUntrusted !== true && mayRunOnCopy(submission, caller.scopes),
+      },
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
       mayExceedSlots: ownsCluster(caller) || undefined,
@@ -260,8 +263,8 @@ export class Submitter {
 const ownsCluster = ({ scopes }: SubmitOptions['caller']): boolean => hasScope(scopes, 'admin');
 
 function withWorkspace(submission: CheckedSubmission, id: string | undefined): CheckedSubmission {
-  const { ownNodes, begunItems } = submission;
-  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, begunItems } };
+  const { ownNodes, begunItems, isUntrusted } = submission;
+  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, begunItems, isUntrusted } };
 }
 
 /** Returns the notes within their limits. Returns undefined for an empty list. */

@@ -76,32 +76,4 @@ with sqlite3.connect("results.db", timeout=60) as database:
   reason: /several items change \S*results\.db/,
 };
 
-const askLocalServer: RefusedTask = {
-  title: 'the command names a server on localhost',
-  files: { 'project/index.html': 'served\n' },
-  // The machine has its own network namespace, so the port is free.
-  profile: `python3 -m http.server --bind 127.0.0.1 8123 > /dev/null 2>&1 &
-trap "kill $!; wait $!" EXIT
-until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
-  ...repeat(6, 'echo {} $(wget --no-proxy -q -O - http://localhost:8123)'),
-  prints: /^0 served\n/,
-  reason: /localhost/,
-};
-
-const nameSecret: RefusedTask = {
-  title: 'the command names a withheld secret',
-  profile: 'export API_KEY=sesame',
-  ...repeat(6, 'echo {} $API_KEY'),
-  prints: /^0 sesame\n/,
-  reason: /API_KEY/,
-};
-
-export const refusedTasks = [
-  readSettings,
-  runInHome,
-  writeOutside,
-  appendToLog,
-  shareDatabase,
-  askLocalServer,
-  nameSecret,
-];
+export const refusedTasks = [readSettings, runInHome, writeOutside, appendToLog, shareDatabase];

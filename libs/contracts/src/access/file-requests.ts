@@ -79,8 +79,8 @@ export const copyRefusalSchema = z.object({
     'leftover',
     /** A change that cannot be returned exactly. `detail` completes "an item …", for example "creates a link". */
     'unsupported',
-    /** The command needs the machine of the submitter. `detail` is a withheld variable, or `localhost`. */
-    'named',
+    /** The submitter does not trust the cluster, so every request gets this refusal. */
+    'untrusted',
     /** The disk of the submitter is full, or has failed. `detail` is the name of the error. */
     'submitterDisk',
     'nodeDisk',

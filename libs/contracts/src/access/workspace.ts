@@ -29,6 +29,12 @@ export const begunItemsSchema = z
     'for a job with a workspace: the items that an earlier job may have begun in place. They run only in place',
   );
 
+/** The file service enforces the trust. This field only saves the nodes from asking it (ADR 104). */
+export const isUntrustedSchema = z
+  .boolean()
+  .optional()
+  .describe('for a job with a workspace: the submitter does not trust the cluster, so no node gets a copy');
+
 /** Returns whether an earlier job may have begun an item of a part in place. */
 export const hasBegunItems = (
   workspace: z.infer<typeof workspaceSchema> | undefined,
@@ -40,8 +46,9 @@ export const workspaceSchema = z.object({
   id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
   ownNodes: ownNodesSchema,
   begunItems: begunItemsSchema,
+  isUntrusted: isUntrustedSchema,
   mayCopy: z
     .boolean()
     .optional()
-    .describe('other machines may run the job on a copy, because its owner may use their network'),
+    .describe('other machines may run the job on a copy, because its owner trusts them and may use their network'),
 });

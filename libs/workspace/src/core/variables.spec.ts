@@ -1,4 +1,4 @@
-import { combineVariables, divideVariables, findLocalName } from './variables.js';
+import { combineVariables, selectCopyVariables } from './variables.js';
 
 const submitted = { PATH: '/home/ann/bin', OMP_NUM_THREADS: '8', SLURM_JOB_ID: '1', TMPDIR: '/scratch/1' };
 
@@ -22,22 +22,14 @@ it('takes only the variables that describe a host from another host', () => {
   });
 });
 
-describe('the variables of a copy', () => {
-  const plain = { PATH: '/bin', PWD: '/p', KEYBOARD: 'de', GIT_AUTHOR_NAME: 'Ann', SERVER: 'http://localhost:80' };
-  const secret = { API_KEY: 'a', DB: 'postgres://ann:pw@db/x', GH_PAT: 'a', HF_TOKEN: 'a', MYSQL_PWD: 'a' };
-  const session = { SSH_AUTH_SOCK: 's', DISPLAY: ':0', SLURM_JOB_ID: '1', DAS_TOKEN: 't', DAS_JOB: 'j', TMPDIR: '/t' };
-  const divided = divideVariables({ ...plain, ...secret, ...session, MY_KEY: 'k' }, ['MY_KEY']);
+describe('a copy', () => {
+  const session = { SSH_AUTH_SOCK: 's', DISPLAY: ':0', DBUS_SESSION_BUS_ADDRESS: 'b', XDG_RUNTIME_DIR: '/r' };
 
-  it('lack session variables and secrets, unless the person has named them', () => {
-    expect(divided.sent).toEqual({ ...plain, MY_KEY: 'k' });
-    expect(divided.secret).toEqual(Object.keys(secret));
+  it('gets all variables except those of das and of the desktop session', () => {
+    const others = { ...submitted, TOKENIZER: 'bert', BACKUP_PASSWORD: 'p', MAX_TOKENS: '7', DB: 'pg://a:pw@db/x' };
+    expect(selectCopyVariables({ ...others, ...session, DAS_TOKEN: 't' }, [])).toEqual(others);
   });
 
-  it.each([
-    ['curl -H "key: ${API_KEY}"', 'API_KEY'],
-    ['os.environ["SLURM_JOB_ID"]', 'SLURM_JOB_ID'],
-    ['curl 127.0.0.1:80', 'localhost'],
-    ['curl $SERVER', 'localhost'],
-    ['echo $MY_KEY $API_KEYS $TMPDIR $DAS_JOB', undefined],
-  ])('tie the text %s to this machine: %s', (text, name) => expect(findLocalName(text, divided)).toBe(name));
+  it('gets a variable of the session if --env names it', () =>
+    expect(selectCopyVariables(session, ['DISPLAY'])).toEqual({ DISPLAY: ':0' }));
 });

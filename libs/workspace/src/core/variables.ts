@@ -1,5 +1,4 @@
 import type { Variables } from '@das/contracts';
-import { containsSecret, isSecretName } from '@das/kernel';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
 const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
@@ -27,37 +26,12 @@ export function combineVariables({ submitted, defaults, otherHost }: VariableSou
   };
 }
 
-/** These variables lead to programs of the submitter's session, or describe its cluster. */
-const ofSession = /^((SSH|DBUS|SLURM|DAS)_\w*|(WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/;
-const secretWord = /(^|_)(KEY|PASS|PAT|AUTH|DSN|WEBHOOK)(_|$)|_PWD(_|$)/i;
-const localAddress = /\b(localhost|127\.0\.0\.1)\b|\[::1\]/;
+/** These variables belong to `das`, or lead to programs of the desktop session. */
+const ofSession = /^((SSH|DBUS|DAS)_\w*|(WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/;
 
-/** The variables of a submitter, divided by whether they reach a copy. */
-export interface DividedVariables {
-  readonly sent: Variables;
-  /** The names of the variables that stay, except those for which a node has its own value. */
-  readonly withheld: readonly string[];
-  /** The withheld names that look secret. */
-  readonly secret: readonly string[];
-}
-
-/** Decides which variables reach a copy. `granted` are the names of `--env`. */
-export function divideVariables(variables: Variables, granted: readonly string[]): DividedVariables {
-  const sent: [string, string][] = [];
-  const withheld: string[] = [];
-  for (const [name, value] of Object.entries(variables)) {
-    const looksSecret = isSecretName(name) || secretWord.test(name) || containsSecret(`${name}=${value}`);
-    const isOfNode = ofWorker.test(name) || ofHost.test(name);
-    if (granted.includes(name) || !(looksSecret || isOfNode || ofSession.test(name))) sent.push([name, value]);
-    else if (!isOfNode || name.startsWith('SLURM_')) withheld.push(name);
-  }
-  return { sent: Object.fromEntries(sent), withheld, secret: withheld.filter((name) => !ofSession.test(name)).sort() };
-}
-
-/** Returns what ties a job to the machine of its submitter: a withheld variable that its text names, or `localhost`. */
-export function findLocalName(text: string, { sent, withheld }: DividedVariables): string | undefined {
-  const words = new Set(text.match(/\w+/g));
-  const values = Object.entries(sent).flatMap(([name, value]) => (words.has(name) ? [value] : []));
-  const isLocal = [text, ...values].some((one) => localAddress.test(one));
-  return withheld.find((name) => words.has(name)) ?? (isLocal ? 'localhost' : undefined);
-}
+/**
+ * Returns the variables that reach a copy. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
+ * variable continues with a wrong value (ADR 104).
+ */
+export const selectCopyVariables = (variables: Variables, granted: readonly string[]): Variables =>
+  Object.fromEntries(Object.entries(variables).filter(([name]) => granted.includes(name) || !ofSession.test(name)));

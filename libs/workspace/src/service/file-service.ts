@@ -1,12 +1,12 @@
 import process from 'node:process';
-import type { FileReply, FileRequest } from '@das/contracts';
+import type { CopySettings, FileReply, FileRequest } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
 import { readSalt } from '../proofs/salt.js';
 import { StagingJournal, removeStagedLeftovers } from '../proofs/staging-journal.js';
-import { type JobDescription, describeJob } from './describe-job.js';
+import { describeJob } from './describe-job.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { Reader } from './reader.js';
@@ -14,13 +14,11 @@ import { RefusalError, toRefusal } from './refusal.js';
 import { sealSettings } from './sealing.js';
 import { Writer } from './writer.js';
 
-/** A node has received the settings of the job for the first time. */
+/** A node has sent its first request, which is not answered yet. */
 export interface FileServiceEvent {
   readonly node: string;
   /** The places that the node can read and write: the project, and the folders that the job names. */
   readonly workFolders: readonly string[];
-  /** The names of the withheld variables that look secret. */
-  readonly secretVariables: readonly string[];
 }
 
 export interface FileServiceOptions {
@@ -40,7 +38,7 @@ export interface FileCall {
 }
 
 interface Handlers {
-  readonly job: JobDescription;
+  readonly settings: CopySettings;
   readonly rules: JobRules;
   readonly reader: Reader;
   readonly writer: Writer;
@@ -49,7 +47,7 @@ interface Handlers {
 /** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the proof. */
 export class FileService {
   readonly #servedBytes = new Map<string, number>();
-  readonly #described = new Set<string>();
+  readonly #announced = new Set<string>();
   #handlers: Promise<Handlers> | undefined;
   #isClosed = false;
 
@@ -67,7 +65,9 @@ export class FileService {
   /** Never rejects: a failure becomes a refusal. Calls may overlap. */
   async answer(call: FileCall): Promise<FileReply> {
     try {
-      return await this.#dispatch(await this.#getHandlers(), call);
+      const handlers = await this.#getHandlers();
+      this.#announce(call.node, handlers);
+      return await this.#dispatch(handlers, call);
     } catch (error) {
       return { answer: 'refused', refusal: toRefusal(error) };
     }
@@ -97,7 +97,7 @@ export class FileService {
     const rules = await JobRules.open(this.proof, proofs);
     const inspector = new Inspector(rules, readSalt(proofs));
     return {
-      job: describeJob(this.proof),
+      settings: describeJob(this.proof),
       rules,
       reader: new Reader(inspector),
       writer: new Writer(inspector, new StagingJournal(proofs), clock),
@@ -109,7 +109,7 @@ export class FileService {
     handlers.rules.grantNewItems();
     switch (request.ask) {
       case 'describe':
-        return this.#describe(handlers, node, request);
+        return describe(handlers.settings, request);
       case 'stat':
         return handlers.reader.stat(request);
       case 'list':
@@ -125,17 +125,15 @@ export class FileService {
     }
   }
 
-  #describe(
-    { job, rules: { workFolders } }: Handlers,
-    node: string,
-    { arch, publicKey }: Extract<FileRequest, { ask: 'describe' }>,
-  ): FileReply {
-    if (arch !== process.arch)
-      throw new RefusalError({ kind: 'unsupported', detail: `needs the processor ${process.arch}` });
-    if (job.localName !== undefined) throw new RefusalError({ kind: 'named', detail: job.localName.slice(0, 200) });
-    const sealed = sealSettings(job.settings, publicKey);
-    if (!this.#described.has(node)) this.options.onEvent?.({ node, workFolders, secretVariables: job.secretVariables });
-    this.#described.add(node);
-    return { answer: 'describe', ...sealed };
+  /** A node can skip `describe`, so every kind of request counts. */
+  #announce(node: string, { rules: { workFolders } }: Handlers): void {
+    if (!this.#announced.has(node)) this.options.onEvent?.({ node, workFolders });
+    this.#announced.add(node);
   }
+}
+
+function describe(settings: CopySettings, { arch, publicKey }: Extract<FileRequest, { ask: 'describe' }>): FileReply {
+  if (arch !== process.arch)
+    throw new RefusalError({ kind: 'unsupported', detail: `needs the processor ${process.arch}` });
+  return { answer: 'describe', ...sealSettings(settings, publicKey) };
 }

@@ -1,15 +1,43 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { api } from '@das/contracts';
 import { computePin } from '@das/platform/basics';
-import { findUsedLogin, getLoginFile, readLogin, removeLogin, resolveEndpoint, writeLogin } from '@das/supervisor';
+import {
+  findUsedLogin,
+  getLoginFile,
+  readLogin,
+  removeLogin,
+  removeTrust,
+  resolveEndpoint,
+  storeTrust,
+  writeLogin,
+} from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { formatCaller, readCaller } from '../../output/cluster/caller.js';
+import { trustLines } from '../../output/cluster/trust-lines.js';
 import { warnOfSecretArgument } from '../../output/secret-words.js';
 
-/** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. Without a token, it keeps the stored one. */
-export async function logIn(context: Context, url: string, [, given]: readonly string[]): Promise<void> {
+type LoginContext = Context<Context['options'] & { readonly trust?: boolean }>;
+
+/** `das login [URL [TOKEN]] [--trust]`. */
+export async function logIn(context: LoginContext, _: string, [url, token]: readonly string[]): Promise<void> {
+  const { trust = false } = context.options;
+  if (url === undefined && !trust)
+    throw new UsageError('the address of the cluster is missing', {
+      hint: 'run `das token create USER` on the first machine; it prints the complete command',
+    });
+  const client = url === undefined ? await context.createClient() : await storeLogin(context, url, token);
+  if (!trust) return;
+  const { cluster } = await client.call(api.getJobDefaults, {});
+  await storeTrust(context.io.env, (client as CliClient).endpoint, cluster);
+  if (url === undefined) await context.print({ trusted: client.current }, `trusted the cluster at ${client.current}`);
+  for (const line of trustLines) context.note(line);
+}
+
+/** Checks the token, and stores it with the addresses and the CA. Without a token, it keeps the stored one. */
+async function storeLogin(context: Context, url: string, given: string | undefined): Promise<CliClient> {
   const { io, options, clock } = context;
   if (given !== undefined) warnOfSecretArgument(io, 'token', 'das login URL');
   const old = await readLogin(io.env).catch(() => undefined);
@@ -35,6 +63,7 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
     context.note('commands use DAS_TOKEN or DAS_TOKEN_FILE instead of this token; unset it');
   else if ((await findUsedLogin({}, io)) === undefined)
     context.note('commands use the cluster of this machine while it runs; stop it with `das down`');
+  return client;
 }
 
 /** Reads one line. A terminal does not show it. */
@@ -52,11 +81,11 @@ async function askForToken({ io }: Context, hasStored: boolean): Promise<string>
   }
 }
 
-/** `das logout`: forgets the login, even a damaged one. */
+/** `das logout`: forgets the login, even a damaged one, and all trust. */
 export async function logOut(context: Context): Promise<void> {
   const { env } = context.io;
   const existed = (await readLogin(env).catch(() => 'damaged')) !== undefined;
-  await removeLogin(env);
+  await Promise.all([removeLogin(env), removeTrust(env)]);
   const text = `deleted ${getLoginFile(env)}; its token is valid until an admin runs \`das token revoke\``;
   await context.print({ existed }, existed ? text : 'there is no login');
 }

@@ -5,6 +5,7 @@ import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
 import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/cluster/join-command.js';
+import { trustLines } from '../../output/cluster/trust-lines.js';
 import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
@@ -35,6 +36,7 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   if (isLoopback(new URL(url).hostname) && start?.options.relayPort === undefined)
     context.note('only this machine can reach that address; for other machines, start the cluster with --bind ADDR');
   context.note(`role: ${invited.role}; machines: ${uses}; valid until ${toIsoString(invited.expiresAt)}`);
+  for (const line of trustLines) context.note(line);
   await context.print({ ...invited, url, command }, command);
 }
 

@@ -1,17 +1,17 @@
 import type { FileReply, RelayedRequest } from '@das/contracts';
 import { FileService } from '@das/workspace';
-import { listCopyNotes } from './copy-notes.js';
+import { formatCopyNote } from './copy-notes.js';
 import type { ServedJob } from './served-job.js';
 
 /** Passes the requests of nodes to the file service, and prints its notes. The service opens at the first request, which most jobs never get. */
 export class Answers {
-  readonly #shown = new Set<string>();
   #service: Promise<FileService> | undefined;
 
   constructor(private readonly served: ServedJob) {}
 
   /** Never rejects. */
   async answer({ node, attempt: { generation, part, attempt }, request }: RelayedRequest): Promise<FileReply> {
+    if (!this.served.isTrusted) return { answer: 'refused', refusal: { kind: 'untrusted' } };
     try {
       const service = await (this.#service ??= this.#open());
       const name = `${generation} ${part}`;
@@ -28,15 +28,8 @@ export class Answers {
   }
 
   #open(): Promise<FileService> {
-    const { proof, proofs, client } = this.served;
-    const onEvent = (event: Parameters<typeof listCopyNotes>[0]): void => this.#show(listCopyNotes(event, proofs.home));
+    const { proof, proofs, client, note } = this.served;
+    const onEvent = (event: Parameters<typeof formatCopyNote>[0]): void => note(formatCopyNote(event, proofs.home));
     return FileService.open(proof, { proofs, clock: client.clock, onEvent });
-  }
-
-  #show(notes: readonly string[]): void {
-    for (const note of notes.filter((text) => !this.#shown.has(text))) {
-      this.#shown.add(note);
-      this.served.note(note);
-    }
   }
 }

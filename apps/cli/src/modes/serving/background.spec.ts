@@ -29,7 +29,7 @@ function refusePolls(status: number, code: string): void {
   stub.routes[pollRoute] = (_, response) => response.writeHead(status).end(JSON.stringify(problem));
 }
 
-beforeEach(() => {
+beforeEach(async () => {
   cluster = 'stub';
   const getView = () => JSON.stringify(view('running', { workspace: toWorkspaceId(key) }));
   stub.routes['GET /v1/job-defaults'] = (_, response) =>
@@ -41,6 +41,7 @@ beforeEach(() => {
       key = request.headers['das-workspace-key'] as string;
       response.writeHead(202).end(getView());
     });
+  await das('login', '--trust');
 });
 
 describe('the file service in the background', () => {

@@ -20,7 +20,7 @@ type Starter = Pick<Context, 'io' | 'options'>;
 /** Starts the file service of a job in a process with its own session, unless no other machine can take part. Never throws. */
 export async function startBackgroundService(
   { io, options }: Starter,
-  served: Omit<ServedJob, 'proofs'>,
+  served: Omit<ServedJob, 'proofs' | 'isTrusted'>,
 ): Promise<void> {
   const { client, job, proof, note } = served;
   try {

@@ -7,5 +7,7 @@ export interface ServedJob {
   readonly job: string;
   readonly proof: Proof;
   readonly proofs: ProofFolder;
+  /** Whether the user trusts the cluster. Otherwise the service refuses every request. */
+  readonly isTrusted: boolean;
   readonly note: (message: string) => void;
 }

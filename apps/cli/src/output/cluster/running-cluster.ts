@@ -8,6 +8,7 @@ import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from 
 import type { Context } from '../../context.js';
 import { warnOfNoexec } from './noexec-warning.js';
 import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
+import { trustLines } from './trust-lines.js';
 
 type StartOptions = GlobalOptions & Omit<Reach, 'settings'> & { readonly supervised?: boolean };
 
@@ -39,6 +40,7 @@ export async function printCluster(
     isJoined
       ? 'jobs    to submit jobs on this machine, run `das login`; `das token create USER` on the first machine prints the command'
       : `page    open the address of any node, or run \`das open\` to sign in without the token\njoin    ${text}`,
+    ...(command === undefined ? [] : [`trust   ${trustLines.join('\n        ')}`]),
     ...servers.map((line) => `server  ${line}`),
     ...(servers.length > 0
       ? ['        (run each line on one further machine within an hour; it gives away all secrets)']

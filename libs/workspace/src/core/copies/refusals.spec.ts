@@ -28,8 +28,7 @@ it.each<[CopyRefusal, string]>([
   [{ kind: 'shared', path: '/home/ann/video/run.log' }, 'several items change run.log. Give each item its own file'],
   [{ kind: 'leftover', path: '/home/anna' }, 'an item leaves /home/anna behind'],
   [{ kind: 'unsupported', path: '/a', detail: 'creates a link' }, 'an item creates a link (/a)'],
-  [{ kind: 'named', detail: 'API_KEY' }, 'To send it, add --env API_KEY'],
-  [{ kind: 'named', detail: 'localhost' }, 'the job names localhost'],
+  [{ kind: 'untrusted' }, 'das login --trust for this cluster. Run it, or use --sandbox'],
 ])('explains %j', (refusal, text) => {
   const { message, hint } = explainRefusal(refusal, folders);
   expect(`${message}. ${hint}`).toContain(text);

@@ -55,10 +55,7 @@ export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder
     shared: [`several items change ${shown}`, 'Give each item its own file'],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
     unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, inPlace],
-    named:
-      detail === 'localhost'
-        ? ['the job names localhost, which is another machine there', 'Use the name of this machine']
-        : [`the job names ${detail}, which stays on this machine`, `To send it, add --env ${detail}`],
+    untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],
     submitterDisk: [`this machine cannot store ${shown} (${detail})`, 'Make room on the disk'],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
   };

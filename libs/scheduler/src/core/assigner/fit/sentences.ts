@@ -90,12 +90,12 @@ export function describeFailure(state: AssignerState, job: TrackedJob, { kind, r
   const [first] = refusals;
   const hint = 'run das nodes to see the labels and sizes';
   if (first === undefined) return { code: 'NODE_NONE_FITS', message: explainNoneSuitable(state, job), hint };
-  if (kind === 'failWorkspace') return describeMissingWorkspace(refusals);
+  if (kind === 'failWorkspace') return describeMissingWorkspace(job, refusals);
   return { ...(first.reason as Failure), message: `no node can run this job: ${listReasons(refusals)}` };
 }
 
 /** The nodes that have left come first, because their remedy helps most. */
-function describeMissingWorkspace(refusals: readonly Refusal[]): Failure {
+function describeMissingWorkspace({ record }: TrackedJob, refusals: readonly Refusal[]): Failure {
   const left = refusals.filter(({ kind }) => kind === 'left');
   const groups = new Map<string, NodeId[]>();
   for (const { node, kind, reason } of new Set([...left, ...refusals])) {
@@ -103,9 +103,12 @@ function describeMissingWorkspace(refusals: readonly Refusal[]): Failure {
     groups.set(text, [...(groups.get(text) ?? []), node]);
   }
   const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
+  const trust = record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
   return {
     code: 'WORKSPACE_UNAVAILABLE',
     message: `no node can run items in your environment: ${reasons.join('; ')}`,
-    hint: left.find(({ reason }) => reason.hint !== undefined)?.reason.hint ?? "--sandbox uses the nodes' own programs",
+    hint:
+      left.find(({ reason }) => reason.hint !== undefined)?.reason.hint ??
+      `--sandbox uses the nodes' own programs${trust}`,
   };
 }
