@@ -36,7 +36,7 @@ describe('an item that fails on a copy runs again in place', () => {
       release();
     }
     const outcome = await ended;
-    expect(readNotes()).toMatch(/lab-2 left the job, because item \d+ failed there and succeeded here/);
+    expect(readNotes()).toMatch(/lab-2 gave a part back, because item \d+ failed there and succeeded here/);
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);

@@ -24,6 +24,7 @@ export const errorCodes = {
   PYTHON_UNAVAILABLE: { status: 400, retryable: false, title: 'Python version unavailable on all nodes' },
   WORKSPACE_UNAVAILABLE: { status: 400, retryable: false, title: 'No node has the environment of the submitter' },
   COPY_NEEDED: { status: 400, retryable: false, title: 'The node can run the job only on a copy' },
+  COPY_REFUSED: { status: 400, retryable: false, title: 'A copy cannot run a part exactly, so it runs in place' },
   COPY_FAILED: { status: 400, retryable: false, title: 'An item has failed on a copy, and runs again in place' },
   FILES_UNAVAILABLE: { status: 503, retryable: true, title: 'The file service of the submitter does not answer' },
   NODE_NONE_FITS: { status: 400, retryable: false, title: 'No node fits the placement of the job' },

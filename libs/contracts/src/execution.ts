@@ -15,7 +15,7 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
-import { copyUseSchema } from './values/copies/stored-fit.js';
+import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
@@ -65,6 +65,11 @@ export const assignmentSchema = attemptRefSchema.extend({
   copy: copyUseSchema
     .optional()
     .describe('the node may run the part on a copy; after `trial`, it returns the part if an item fails'),
+  confirmedCodes: z
+    .array(exitCodeSchema)
+    .max(255)
+    .optional()
+    .describe('after `trial`, a failure with such an exit code counts if its standard error is empty'),
   timeSlice: z
     .object({
       runMs: z.number().positive().describe('time after which the worker stops between two items'),
@@ -175,6 +180,10 @@ export const attemptFinished = defineAnnouncement(
     sealed: z.object({ items: z.int() }).optional(),
     ended: z.boolean().optional().describe('the job succeeded with this commit'),
     isOnCopy: z.boolean().optional().describe('for a commit: the attempt ran on a copy'),
+    quietExit: z
+      .object({ item: count('number of the item'), exitCode: exitCodeSchema })
+      .optional()
+      .describe('the first failed item, if it is a command that has written nothing to standard error'),
     /** The reason why the node ended the attempt without a commit. Set only if the outcome is `abandoned`. */
     reason: z.string().max(1000).optional(),
     unstarted: z

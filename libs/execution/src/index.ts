@@ -18,6 +18,7 @@ export {
   type CommitResult,
   createFatalCommit,
   emptyReport,
+  findQuietCode,
   toAttemptReport,
 } from './core/commit.js';
 export { heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from './core/messages.js';
@@ -69,3 +70,5 @@ export {
   listBegunItems,
   planRecovery,
 } from './core/journal/recovery.js';
+
+export { type Inheritance, type RecordedPart, findInheritance } from './core/recorded-part.js';

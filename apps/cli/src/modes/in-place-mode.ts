@@ -1,10 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
-import { type FoundJournal, listBegunItems, parseJournal } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { ItemPaths, type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
+import { ItemPaths, type Proof, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { listOwnNodes } from '../client/own-nodes.js';
@@ -19,7 +18,7 @@ import { grantItems, listItemTexts } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
-import { checkRetry } from './check-retry.js';
+import { checkResume, checkRetry, inheritItems } from './continued-jobs.js';
 import { Resumption } from './resumption.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
@@ -66,6 +65,7 @@ export class InPlaceMode implements JobMode {
     const resumed = await this.#resumption.findSource();
     const [{ retryOf }, runsAll] = [draft, draft.spec['items'] === 'all'];
     if (hasJournals(proof) && retryOf !== undefined && !runsAll) await checkRetry(client, this.#proofs, retryOf);
+    if (hasJournals(proof) && resumed !== undefined) await checkResume(client, this.#proofs, resumed);
     const continued = runsAll ? undefined : (resumed ?? this.source.earlier);
     const begunItems = await this.#store(proof, continued?.id, resumed !== undefined).catch(
       ({ code }: NodeJS.ErrnoException) => {
@@ -100,14 +100,9 @@ export class InPlaceMode implements JobMode {
     if (this.source.earlier !== undefined) grants.inherit(this.#proofs.getGrants(this.source.earlier.id));
     this.#itemPaths = new ItemPaths(proof, grants);
     if (!hasJournals(proof)) return undefined;
-    const earlier = continued === undefined ? undefined : { folder: this.#proofs.getJournals(continued), isRenumbered };
-    const folder = this.#proofs.getJournals(toWorkspaceId(proof.key));
-    await folder.create(earlier);
-    if (earlier === undefined) return undefined;
-    const journals: FoundJournal[] = [];
-    for (const entry of (await folder.list()).journals)
-      journals.push({ ...entry, ...parseJournal(await folder.read(entry.name)) });
-    return listBegunItems(journals);
+    const id = toWorkspaceId(proof.key);
+    if (continued === undefined) return void (await this.#proofs.getJournals(id).create());
+    return inheritItems(this.#proofs, id, continued, isRenumbered);
   }
 
   async recordEnd(job: JobView, now: number): Promise<void> {
@@ -128,7 +123,7 @@ export class InPlaceMode implements JobMode {
     const id = toWorkspaceId(this.#key);
     // Journals that remain are deleted with the note.
     if (state === 'succeeded' && items.failed === 0) await Promise.allSettled([this.#proofs.getJournals(id).clear()]);
-    await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : this.#proofs.end(id)).catch(
+    await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : endProof(this.#proofs, id)).catch(
       (error: unknown) => this.note(`your variables remain in ${this.#proofs.path}/${id}: ${getErrorMessage(error)}`),
     );
   }

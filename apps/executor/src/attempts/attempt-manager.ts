@@ -280,7 +280,7 @@ export class ExecutorShell {
       // The worker has finished, so another attempt can use the slot while the commit is in progress.
       this.#handle({ kind: 'finished', key });
       await this.outbox.add(await run.finish(ran));
-      await run.journal?.close(false);
+      await run.close(false);
     } catch (error) {
       this.#onError(run, error);
     }
@@ -314,7 +314,7 @@ export class ExecutorShell {
   #end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
     const run = this.#runs.get(key);
     this.#runs.delete(key);
-    void (kind === 'returned' ? run?.stop() : run?.journal?.close(report.outcome === 'committed'));
+    void (kind === 'returned' ? run?.stop() : run?.close(report.outcome === 'committed'));
     this.#reporter.tell(key, assignment, { ...report, ...(report.outcome === 'abandoned' && run?.preventStart()) });
     this.#handle({ kind, key });
   }

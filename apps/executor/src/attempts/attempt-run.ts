@@ -1,5 +1,13 @@
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type Assignment, Fault, type JobSpec, getMode, graceMsDefault, getOpenInput } from '@das/contracts';
+import {
+  type Assignment,
+  Fault,
+  type JobSpec,
+  getMode,
+  graceMsDefault,
+  getOpenInput,
+  recordedBytesMax,
+} from '@das/contracts';
 import {
   type EffectiveLimits,
   NodeIncompatibleError,
@@ -15,19 +23,18 @@ import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
-import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import { StartPermits } from '../rate/start-times.js';
 import type { WorkingAttempt } from '../running/running-items.js';
-import { ItemPages, createObjectPages } from '../store/pages.js';
+import { createObjectPages } from '../store/pages.js';
 import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
 import { createScriptObjects } from './parts/part-objects.js';
+import { PartInput } from './parts/part-input.js';
 import { PartAttempt } from './parts/part-attempt.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
-import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import { noMask } from '../variables/secret-mask.js';
@@ -42,11 +49,9 @@ export class AttemptRun {
    * Cancels the reads of the input and the lock requests that still wait. Aborted when the worker has finished or the attempt is stopped.
    */
   readonly #input = new AbortController();
-  readonly #pages: ItemPages | undefined;
+  readonly #items: PartInput;
   readonly #recall: PartRecall;
   #onDivided: DivisionListener = () => undefined;
-  /** The input files. Undefined if the items of the job are not files. */
-  #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
   #outputs: ItemOutputs | undefined;
   readonly #progress = new ProgressMeter();
@@ -76,9 +81,8 @@ export class AttemptRun {
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
     this.#early = new EarlyFinish(context.clock);
-    const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
-    this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
+    const items = (this.#items = new PartInput(context, spec.input, assignment, this.#input.signal));
     const owner = { getWorker: () => this.#worker, signal: this.#input.signal, bounds: this.#bounds };
     const attempt = new PartAttempt(context, spec, assignment, {
       node,
@@ -97,9 +101,9 @@ export class AttemptRun {
       journal: this.journal,
       getOutputs: () => this.#outputs!,
       hideSecrets: (failure) => this.#environment.mask.hideInFailure(failure),
-      onFinished: (item) => this.#files?.removeFinished(item),
-      findFileName: (item) => this.#files?.findName(item),
-      findItemText: (item) => (spec.command === undefined || this.#hasFiles ? undefined : this.#findItemText(item)),
+      onFinished: (item) => items.files?.removeFinished(item),
+      findFileName: (item) => items.files?.findName(item),
+      findItemText: (item) => (spec.command === undefined || items.hasFiles ? undefined : items.findText(item)),
       readLimitHits: () => this.#stopper.readLimitHits(),
       readFetchedBytes: () => this.#environment.copy?.fetchedBytes,
       onLimitReached: (limit) => this.#stopper.stop(limit),
@@ -119,19 +123,7 @@ export class AttemptRun {
   prepare(): void {
     this.journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
-    this.#pages?.fetchFirst();
-    if (this.#hasFiles) this.#pages?.first?.then((page) => this.context.code.files.fetch(page)).catch(() => undefined);
-  }
-
-  get #hasFiles(): boolean {
-    const { input } = this.spec;
-    return input.kind === 'blocks' && input.files === true;
-  }
-
-  #findItemText(item: number): string | undefined {
-    const { input } = this.spec;
-    if (input.kind === 'range') return String(input.from + item);
-    return this.#hasFiles ? this.#files?.findName(item) : this.#pages?.findText(item);
+    this.#items.prepare();
   }
 
   get isStopped(): boolean {
@@ -198,8 +190,10 @@ export class AttemptRun {
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
-      if (this.isStopped || !isPermanent(error)) throw error;
-      return this.#attempt.addTiming(this.#attempt.part.toRefusalCommit(error));
+      const commit = this.isStopped ? undefined : this.#attempt.part.toErrorCommit(error);
+      if (commit !== undefined) return this.#attempt.addTiming(commit);
+      await this.#environment.copy?.noteRefusal();
+      throw error;
     }
   }
 
@@ -208,6 +202,12 @@ export class AttemptRun {
     await waitUnlessStopped(this.#stop.signal, this.#command?.waitUntilSent() ?? Promise.resolve());
     this.#check();
     return this.#attempt.finish(commit, this.#logged);
+  }
+
+  /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
+  close(isCommitted: boolean): Promise<void> | undefined {
+    if (isCommitted) this.#environment.copy?.markCommitted();
+    return this.journal?.close(isCommitted);
   }
 
   /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
@@ -222,14 +222,19 @@ export class AttemptRun {
     checkJobLimits(this.spec, this.context);
     this.#environment = await this.context.environments.open(this.spec, this.assignment, this.#stop.signal);
     if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
-    await withSpan('items-read', {}, () =>
+    const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
+        this.#environment.recover?.(),
         waitUnlessStopped(this.#stop.signal, this.context.code.ensure(this.spec)),
-        this.#pages?.waitForFirst(),
+        this.#items.pages?.waitForFirst(),
         this.#environment.copy === undefined && this.journal?.open(),
       ]),
     );
     this.#check();
+    return recovered === undefined ? this.#runInWorker() : this.#attempt.part.toRecoveredCommit(recovered);
+  }
+
+  async #runInWorker(): Promise<Commit> {
     const { job, generation } = this.assignment;
     const { language, options } = this.spec;
     const { python, gpus } = options;
@@ -245,16 +250,17 @@ export class AttemptRun {
       slot: this.assignment.jobSlot,
       logBytesMax: this.#bounds.logBytes,
       mask: this.#environment.mask,
-      findItemText: (item) => this.#findItemText(item),
+      findItemText: this.#items.findText,
       onLost: (item) => this.#stopper.stop('disk', item),
     });
     worker.items = this.assignment;
     this.#stopper.setWorker((this.#worker = worker));
     try {
       this.#check();
+      if (copy !== undefined) this.#attempt.part.output.keepRows(recordedBytesMax);
       await copy?.begin(worker);
       const commit = await withSpan('worker-run', {}, () => this.#runIn(worker));
-      await copy?.complete(commit, worker);
+      await copy?.complete(commit, worker, () => this.#attempt.readRows());
       await drainEventLoop();
       if (this.#early.isRequested) await this.#early.end(worker, options.halt?.startsWith('soon') === true);
       else if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);
@@ -300,29 +306,20 @@ export class AttemptRun {
     if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
     else if (end.kind === 'ended') this.journal?.markReported();
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
-    const isCut = this.#files?.isCut === true;
-    const commit = await this.#attempt.part.toCommit(end, {
-      busyMs,
-      item,
-      startedUpTo,
-      reason: this.#stopper.reason,
-      memory,
-      isCut,
-      isStopped: this.#early.isRequested,
-    });
+    const isCut = this.#items.files?.isCut === true;
+    const stop = { reason: this.#stopper.reason, isStopped: this.#early.isRequested };
+    const commit = await this.#attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, isCut, ...stop });
     return this.#attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
   async #work(worker: PooledWorker): Promise<RunResult> {
-    const pages = this.#pages && (this.#environment.copy?.watchItems(this.#pages.next) ?? this.#pages.next);
-    if (this.#hasFiles && pages !== undefined)
-      this.#files = await this.context.code.files.createPages(worker, pages, this.assignment.from);
+    const pages = await this.#items.open(worker, (stored) => this.#environment.copy?.watchItems(stored) ?? stored);
     const { stdin } = this.spec.command ?? {};
     const work = toWork(this.spec, this.assignment, {
       journal: this.#environment.copy === undefined ? await this.journal?.handOver(worker.gone) : undefined,
       store: this.context.store,
       signal: this.#input.signal,
-      pages: watchFirstPage(this.#files?.read ?? pages, (isRead) => this.#attempt.enter(isRead ? 'run' : 'fetch')),
+      pages: watchFirstPage(pages, (isRead) => this.#attempt.enter(isRead ? 'run' : 'fetch')),
       traceparent: createAttemptTraceparent(this.spec.traceparent, this.assignment),
       stdin: stdin === undefined ? undefined : createObjectPages(this.context.objects.read(stdin)),
     });
@@ -340,7 +337,7 @@ export class AttemptRun {
       this.#early.close();
       this.#attempt.enter();
       cancel();
-      void this.#files?.close();
+      void this.#items.files?.close();
     }
   }
 

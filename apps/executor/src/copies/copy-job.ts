@@ -1,4 +1,4 @@
-import type { CopySettings } from '@das/contracts';
+import type { CopySettings, JobAttempt } from '@das/contracts';
 import { KnownPaths } from './known-paths.js';
 
 /** The state that the parts of one job share on this node. */
@@ -6,17 +6,11 @@ export class CopyJob {
   settings: CopySettings | undefined;
   /** The answers that hold for the whole job. */
   readonly software = new KnownPaths();
-  /** Stop the parts that have not begun to return their files. */
-  readonly stoppers = new Set<(refusal: Error) => void>();
-  /** After the refusal of one part, this node commits nothing more. */
-  refusal: Error | undefined;
+  /** The attempts whose records the file service can delete. The next part passes them on. */
+  readonly committed: JobAttempt[] = [];
+  /** The causes for which parts have gone home, and which have a note. */
+  readonly causes = new Set<string>();
   readonly #pending = new Map<string, Promise<unknown>>();
-
-  /** Stops the work of this node on the job. The leader cannot do this, because it does not know which parts have returned their files. */
-  leave(refusal: Error): void {
-    this.refusal ??= refusal;
-    for (const stop of this.stoppers) stop(this.refusal);
-  }
 
   /**
    * Runs `ask` after all earlier calls with the same topic have ended. So the workers of a job, which start together and read the same

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Assignment, FileReply, FileRequest, JobSpec } from '@das/contracts';
+import { type Assignment, type FileReply, type FileRequest, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { Command, LaunchContext } from '@das/sandbox';
-import { flushPromises } from '@das/testing';
+import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
 import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
@@ -40,13 +40,14 @@ async function createMachines() {
     home,
     folder,
     node,
+    notes: [] as string[],
     asked: [] as FileRequest['ask'][],
     cache: await BlockCache.open(join(node, 'cache'), 1e9),
-    service: await FileService.open(proof, { proofs }),
+    service: await FileService.open(proof, { proofs, clock: new FakeClock() }),
     before: async (_request: FileRequest): Promise<void> => undefined,
     restart: async () => {
       await machines.service.close();
-      machines.service = await FileService.open(proof, { proofs });
+      machines.service = await FileService.open(proof, { proofs, clock: new FakeClock() });
     },
   };
   return machines;
@@ -56,7 +57,7 @@ type Machines = Awaited<ReturnType<typeof createMachines>>;
 let attempts = 0;
 
 async function startPart(machines: Machines, job = new CopyJob(), items = ['a.txt'], copy = 'trial') {
-  const attempt = `${(attempts += 1)}`;
+  const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
   const send = async (request: FileRequest): Promise<FileReply> => {
     machines.asked.push(request.ask);
     await machines.before(request);
@@ -66,11 +67,12 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
   const { cache } = machines;
   const part = new CopyPart({
     spec,
-    assignment: { copy } as Assignment,
+    assignment: { ...attempt, copy } as Assignment,
     job,
     cache,
     send,
-    signal: new AbortController().signal,
+    node: 'lab-2',
+    note: (_, message) => void machines.notes.push(message),
     onLeftFiles: () => undefined,
   });
   await part.readSettings();
@@ -95,7 +97,7 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
     writeFileSync(content, bytes);
     changes.push({ change: { kind: 'file', path, seen, mode: 0o644, bytes: bytes.length }, content, wasRead: !!seen });
   };
-  return { part, signal, read, write, complete: (commit = succeeded) => part.complete(commit, worker) };
+  return { part, signal, read, write, complete: (commit = succeeded) => part.complete(commit, worker, async () => []) };
 }
 
 it('fetches the inputs of a part, and the modules of a folder, with one request each', async () => {
@@ -146,18 +148,17 @@ it('kills the worker and commits nothing after a refusal', async () => {
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt']);
 });
 
-it('stops the other parts of the job after a refusal, except one that returns its files', async () => {
+it('lets the other parts continue after a refusal, and writes one note for each cause', async () => {
   const [machines, job] = [await createMachines(), new CopyJob()];
-  const [refused, running, returning] = [
-    await startPart(machines, job),
-    await startPart(machines, job),
-    await startPart(machines, job),
-  ];
-  await returning.write('out', Buffer.from('x'));
-  machines.before = async ({ ask }) => void (ask === 'apply' && (await refused.read('notes').catch(() => undefined)));
-  await returning.complete();
-  expect([running, returning].map(({ signal }) => signal.mock.calls.length > 0)).toEqual([true, false]);
-  await expect(startPart(machines, job)).rejects.toThrow('an item reads ~/notes');
+  const [refused, running] = [await startPart(machines, job), await startPart(machines, job)];
+  await refused.read('notes').catch(() => undefined);
+  await running.write('out', Buffer.from('x'));
+  await running.complete();
+  for (const { part } of [refused, running]) await part.noteRefusal();
+  expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
+  expect(machines.notes).toEqual([
+    expect.stringMatching(/^lab-2 gave items .* because an item reads ~\/notes.*--include/),
+  ]);
 });
 
 it('returns large files and many small ones, also if the service restarts meanwhile', async () => {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import process from 'node:process';
 import {
   type Assignment,
@@ -5,10 +6,14 @@ import {
   type FileReply,
   type FileRequest,
   type JobSpec,
+  appendHint,
+  describePart,
   fileMessagePaths,
   nameItem,
+  recordedBytesMax,
 } from '@das/contracts';
-import type { Commit } from '@das/execution';
+import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@das/execution';
+import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import { type View, type ViewChange, type ViewSource, createSettingsKey } from '@das/workspace';
@@ -17,8 +22,9 @@ import type { BlockCache } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
+import { encodeResults, recoverResults } from './recorded-results.js';
 import { returnChanges } from './return-changes.js';
-import { ServiceLine } from './service-line.js';
+import { ServiceLine, isRefusal } from './service-line.js';
 import { WorkerSource } from './worker-source.js';
 
 export interface CopyPartContext {
@@ -26,9 +32,10 @@ export interface CopyPartContext {
   readonly assignment: Assignment;
   readonly job: CopyJob;
   readonly cache: BlockCache;
-  /** Is aborted when the attempt ends without a commit. */
-  readonly signal: AbortSignal;
   readonly send: (request: FileRequest) => Promise<FileReply>;
+  /** Adds a note to the job, once for each topic. */
+  readonly note: (topic: string, message: string) => Promise<void> | undefined;
+  readonly node: string;
   /** Is called if the part has left files in $TMPDIR. */
   readonly onLeftFiles: () => Promise<void> | undefined;
 }
@@ -45,6 +52,9 @@ const views = new WeakMap<LaunchedProcess, { readonly view: View; readonly sourc
 /** The items of a part beyond this size (bytes) name no files. */
 const itemBytesMax = 16 * 1024 * 1024;
 
+/** Further causes for which parts go home get no note from this node. */
+const causesMax = 10;
+
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
 export class CopyPart {
   readonly #line: ServiceLine;
@@ -53,16 +63,12 @@ export class CopyPart {
   #worker: WorkerSource | undefined;
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
-
-  readonly #stop = (refusal: Error): void => void this.#line.fail(refusal);
+  #hasReturned = false;
 
   constructor(private readonly context: CopyPartContext) {
-    const { spec, job, cache, send, signal } = context;
+    const { spec, job, cache, send } = context;
     this.#line = new ServiceLine(job, send, () => this.#process?.signal('SIGKILL'));
     this.source = new PartSource(job, this.#line, cache, spec.owner ?? '');
-    if (job.refusal !== undefined) this.#stop(job.refusal);
-    job.stoppers.add(this.#stop);
-    signal.addEventListener('abort', () => job.stoppers.delete(this.#stop));
   }
 
   /** Set after a refusal, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
@@ -123,8 +129,38 @@ export class CopyPart {
     };
   }
 
-  /** Returns the files of the part to the submitter. @throws if the commit must not be sent. */
-  async complete(commit: Commit, worker: PooledWorker): Promise<void> {
+  /** Returns the results of an earlier attempt whose changes have reached the submitter. @throws the errors of {@link recoverResults}. */
+  recover(): Promise<RecordedPart | undefined> {
+    return recoverResults(this.#line, this.context.job.committed.splice(0, fileMessagePaths));
+  }
+
+  /** Must be called when the store has accepted the commit of this attempt. */
+  markCommitted(): void {
+    const { generation, part, attempt } = this.context.assignment;
+    if (this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
+  }
+
+  /** Names the items that run again in place, once for each cause. Must be called before the part is returned to the leader. */
+  async noteRefusal(): Promise<void> {
+    const [{ cause, failure }, { job, node, assignment, note }] = [this.#line, this.context];
+    if (cause === undefined || !isRefusal(failure) || job.causes.size >= causesMax) return;
+    job.causes.add(cause);
+    const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
+    await note(
+      topic,
+      `${node} gave ${describePart(assignment.part)} back to your machine, because ${appendHint(failure)}`,
+    );
+  }
+
+  /**
+   * Returns the files of the part to the submitter. `readRows` returns all its output, or undefined if that was too much to keep.
+   * @throws if the commit must not be sent.
+   */
+  async complete(
+    commit: Commit,
+    worker: PooledWorker,
+    readRows: () => Promise<readonly FilledRow[] | undefined>,
+  ): Promise<void> {
     this.#line.check();
     this.#checkTrial(commit);
     const { view, source } = views.get(worker.process)!;
@@ -136,9 +172,8 @@ export class CopyPart {
     source.connect();
     this.#line.check();
     this.#checkNames(changes);
-    // A part whose files have arrived must commit, or `gzip {}` would not find its input again.
-    this.context.job.stoppers.delete(this.#stop);
-    await returnChanges(this.#line, changes);
+    if (changes.length > 0) await returnChanges(this.#line, changes, this.#encode(commit, await readRows()));
+    this.#hasReturned = changes.length > 0;
     if (hasLeftFiles) await this.context.onLeftFiles();
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;
@@ -151,14 +186,24 @@ export class CopyPart {
     );
   }
 
-  /** The copy can be the cause of a failure, so only a node in place may count one. */
+  #encode(commit: Commit, rows: readonly FilledRow[] | undefined): Buffer {
+    const results = rows && encodeResults(commit, rows);
+    if (results !== undefined && results.length <= recordedBytesMax) return results;
+    const detail = `changes files, and its part has more than ${formatBytes(recordedBytesMax)} of results`;
+    throw this.#line.refuse({ kind: 'unsupported', detail });
+  }
+
+  /** The copy can be the cause of a failure, so only a node in place may count one. It has done so for the codes of the assignment. */
   #checkTrial({ request: { fatal, failures } }: Commit): void {
-    const [failed] = failures;
+    const { copy, confirmedCodes = [] } = this.context.assignment;
+    const failed = failures.find((one) => !confirmedCodes.includes(findQuietCode(one) ?? 0));
     const failure = fatal ?? failed;
-    if (failure === undefined || this.context.assignment.copy !== 'trial') return;
-    const item = fatal === undefined ? failed?.item : undefined;
+    if (failure === undefined || copy !== 'trial') return;
+    const [item, exitCode] = fatal === undefined ? [failed?.item, findQuietCode(failed)] : [];
     const message = `${item === undefined ? 'the script' : nameItem(item)} failed there: ${failure.message}`;
-    throw this.#line.fail(new NodeIncompatibleError('COPY_FAILED', message, '', { item, message: failure.message }));
+    throw this.#line.fail(
+      new NodeIncompatibleError('COPY_FAILED', message, '', { item, exitCode, message: failure.message }),
+    );
   }
 
   /** A file that an item changes without naming it, such as a log or a database, probably belongs to all items. */

@@ -29,7 +29,12 @@ function ask(relay: (node: string) => Outcome | Promise<Outcome>, copy: 'trial' 
   const client = new FileRelayClient(bus as unknown as ServiceBus, clock, () => `${clock.monotonic()}`);
   const state: { result?: unknown } = {};
   void client
-    .ask({ job, contact: 'node-1' } as JobSpec, { ...attempt, copy }, { ask: 'apply', steps: 1 }, stop.signal)
+    .ask(
+      { job, contact: 'node-1' } as JobSpec,
+      { ...attempt, copy },
+      { ask: 'apply', steps: 1, resultBytes: 1 },
+      stop.signal,
+    )
     .catch((error: unknown) => error)
     .then((result) => (state.result = result));
   async function readAfter(ms: number): Promise<unknown> {

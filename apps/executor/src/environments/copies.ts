@@ -91,7 +91,7 @@ export class Copies implements Environments {
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
-    return { ...own, script: withViewVariables(own.script, gpus > 0), binding, copy };
+    return { ...own, script: withViewVariables(own.script, gpus > 0), binding, copy, recover: () => copy.recover() };
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
@@ -103,7 +103,8 @@ export class Copies implements Environments {
       spec,
       assignment,
       job,
-      signal,
+      node,
+      note: (topic, message) => note(spec.job, topic, message),
       cache: await this.#openCache(),
       send: (request) => relay.ask(spec, assignment, request, signal),
       onLeftFiles: () => note(spec.job, 'left', `an item left files in $TMPDIR on ${node}. They are not returned`),

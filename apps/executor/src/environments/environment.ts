@@ -1,4 +1,5 @@
 import type { Assignment, JobSpec } from '@das/contracts';
+import type { Inheritance, RecordedPart } from '@das/execution';
 import type { ProcessLimits } from '@das/sandbox';
 import type { LanguageBinding, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
@@ -16,6 +17,8 @@ export interface JobEnvironment {
   readonly mask: SecretMask;
   /** The steps that only a part on a copy has. */
   readonly copy?: CopyPart;
+  /** Fences the earlier attempts of the part. Returns their results if a copy has already made the changes of its items. */
+  readonly recover?: (() => Promise<RecordedPart | Inheritance | undefined>) | undefined;
 }
 
 /** One way to run jobs. */

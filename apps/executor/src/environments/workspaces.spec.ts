@@ -1,4 +1,4 @@
-import { type JobSpec, commandSchema, jobDefaults } from '@das/contracts';
+import { type Assignment, type JobSpec, commandSchema, jobDefaults } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
@@ -6,6 +6,7 @@ import { type Proof, ProofFolder, readNodePlace } from '@das/workspace';
 import { ProofChecker } from './proof-checker.js';
 import { Workspaces } from './workspaces.js';
 
+const assignment = { attempt: 1 } as Assignment;
 const spec = {
   job: 'j-1',
   language: 'python',
@@ -41,7 +42,7 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
 
 it('starts the interpreter of the submitter with the variables of the proof, and hides those of --env', async () => {
   const { workspaces, notes } = await createNode();
-  const { binding, script, mask, processLimits } = await workspaces.open(spec);
+  const { binding, script, mask, processLimits } = await workspaces.open(spec, assignment);
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
   expect(binding).toMatchObject({ isInPlace: true, interpreter: { path: '/bin/py', folder: '/', variables } });
   expect(JSON.stringify(binding)).not.toContain('of the node');
@@ -54,7 +55,10 @@ it('gives a command its variables without a hash seed, and the limits of its job
   const code = { language: 'command', filename: 'command', digest: 'd', command } as const;
   const { workspaces } = await createNode({ code, interpreter: undefined });
   const options = { ...jobDefaults, cpus: 3, limits: { fileBytes: 2_048 } };
-  const { script, processLimits } = await workspaces.open({ ...spec, language: 'command', command, options });
+  const { script, processLimits } = await workspaces.open(
+    { ...spec, language: 'command', command, options },
+    assignment,
+  );
   expect(script.workspace?.variables).toMatchObject({ TOKEN: 'open sesame', OMP_NUM_THREADS: '3' });
   expect(script.workspace?.variables).not.toHaveProperty('PYTHONHASHSEED');
   expect(processLimits).toEqual({ FSIZE: [2_048, 2_048] });
@@ -62,7 +66,7 @@ it('gives a command its variables without a hash seed, and the limits of its job
 
 it('says that another host uses its own programs', async () => {
   const { workspaces, notes } = await createNode({}, { boot: 'other', host: 'other', isNetworkFolder: true });
-  expect((await workspaces.open(spec)).binding.interpreter?.variables).toMatchObject({ TMPDIR: '/b' });
+  expect((await workspaces.open(spec, assignment)).binding.interpreter?.variables).toMatchObject({ TMPDIR: '/b' });
   expect(notes).toEqual(['lab-2 shares your files, but uses its own system programs and /tmp']);
 });
 
@@ -73,7 +77,7 @@ it.each<[string, Partial<Proof>, object, object]>([
   ['as in a container', {}, {}, { root: { device: '0', inode: '0' } }],
 ])('refuses a job with the reason "%s"', async (reason, ofProof, ofJob, ofNode) => {
   const { workspaces } = await createNode(ofProof, ofNode);
-  await expect(workspaces.open({ ...spec, ...ofJob })).rejects.toMatchObject({
+  await expect(workspaces.open({ ...spec, ...ofJob }, assignment)).rejects.toMatchObject({
     failure: 'WORKSPACE_UNAVAILABLE',
     message: expect.stringContaining(reason),
   });
@@ -81,8 +85,8 @@ it.each<[string, Partial<Proof>, object, object]>([
 
 it('stops trusting a proof soon after it was erased', async () => {
   const { workspaces, stored, clock } = await createNode();
-  await workspaces.open(spec);
+  await workspaces.open(spec, assignment);
   stored.clear();
   clock.advance(2_000);
-  await expect(workspaces.open(spec)).rejects.toThrow('does not share your account');
+  await expect(workspaces.open(spec, assignment)).rejects.toThrow('does not share your account');
 });

@@ -1,7 +1,9 @@
-import type { JobSpec } from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, hasBegunItems } from '@das/contracts';
+import { findInheritance } from '@das/execution';
 import type { Env } from '@das/platform';
 import type { OwnInterpreter } from '@das/workers';
-import { type JournalFolder, type ProofFolder, findForgery } from '@das/workspace';
+import { type JournalFolder, type ProofFolder, Returns, findForgery } from '@das/workspace';
+import { decodeResults } from '../copies/recorded-results.js';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';
@@ -9,7 +11,7 @@ import { type CheckedProof, type ProofChecker, createRefusal } from './proof-che
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
   readonly checker: Pick<ProofChecker, 'check'>;
-  readonly proofs: Pick<ProofFolder, 'getJournals'>;
+  readonly proofs: ProofFolder;
 }
 
 /** Where the journals of a job are, as this node sees it. */
@@ -22,13 +24,28 @@ export interface JournalPlace {
 export class Workspaces implements Environments {
   constructor(private readonly context: WorkspacesContext) {}
 
-  async open(spec: JobSpec): Promise<JobEnvironment> {
+  async open(spec: JobSpec, assignment: Assignment): Promise<JobEnvironment> {
     const { node, note } = this.context;
     const checked = await this.#check(spec);
     if (checked.shares === 'files')
       await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
     const own = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
-    return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined } };
+    const recover = () => this.#recover(spec, assignment, checked).catch(refuseRecords);
+    return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
+  }
+
+  /** The first attempt of a part reads no file, unless it can have begun as a copy. */
+  async #recover({ workspace }: JobSpec, assignment: Assignment, { proof }: CheckedProof) {
+    const returns = new Returns(proof, this.context.proofs);
+    const mayFollowCopy = workspace?.mayCopy === true && (assignment.attempt > 1 || assignment.copy !== undefined);
+    const returned = mayFollowCopy ? await returns.takeOver(assignment) : undefined;
+    if (returned !== undefined) return decodeResults(returned.results, returned.failure);
+    if (assignment.kind !== 'map' || !hasBegunItems(workspace, assignment)) return undefined;
+    const inherited = await returns.readInherited(assignment);
+    return findInheritance(
+      assignment,
+      inherited.map((results) => decodeResults(results)),
+    );
   }
 
   /** @throws NodeIncompatibleError if this node does not run the job in place. */
@@ -57,4 +74,10 @@ export class Workspaces implements Environments {
     const otherHost = shares === 'files' ? this.context.env : undefined;
     return { ...proof, secrets: proof.grants.variables, otherHost };
   }
+}
+
+function refuseRecords(error: unknown): never {
+  if (error instanceof Fault) throw error;
+  const { code = 'unknown error' } = error as NodeJS.ErrnoException;
+  throw createRefusal(`it cannot use the records of the job (${code})`, 'Make room in ~/.local/state/das');
 }

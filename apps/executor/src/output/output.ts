@@ -37,6 +37,9 @@ export class Output {
   #failed: Error | undefined;
   #countedBytes = 0;
   #dropped = false;
+  /** All rows so far, while they are kept for a record. */
+  #kept: FilledRow[] | undefined;
+  #keptBytesLeft = 0;
 
   constructor(
     private readonly rows: Rows,
@@ -77,6 +80,17 @@ export class Output {
     return this.#staging;
   }
 
+  /** Keeps the rows in memory after they are staged, unless they exceed `bytesMax`. Must be called before the first row. */
+  keepRows(bytesMax: number): void {
+    [this.#kept, this.#keptBytesLeft] = [[], bytesMax];
+  }
+
+  /** Returns all rows of {@link keepRows}, or undefined if they were too many. Call it after the worker has finished. */
+  readKeptRows(): readonly FilledRow[] | undefined {
+    this.#addRows(this.rows.finish());
+    return this.#kept;
+  }
+
   /** Returns the rows that the store has not confirmed yet, in order. */
   getUnstagedRows(): FilledRow[] {
     return [...this.#unstaged.flat(), ...this.#waiting];
@@ -93,6 +107,8 @@ export class Output {
       this.#waiting.push(filled);
       this.#waitingBytes += filled.row.bytes;
       this.#count(filled.row.bytes);
+      if ((this.#keptBytesLeft -= filled.row.bytes) < 0) this.#kept = undefined;
+      this.#kept?.push(filled);
     }
   }
 

@@ -25,11 +25,15 @@ export const isJobEndedFault = (error: unknown): boolean => error instanceof Fau
  * Returns the reason why this node cannot run the job, as a property for the report to the leader. Returns an empty object for any error
  * that is not a NodeIncompatibleError.
  */
-export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incompatible'> {
+export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incompatible' | 'quietExit'> {
   if (!(error instanceof NodeIncompatibleError)) return {};
   const { failure: code, hint, failed } = error;
   const message = (failed ?? error).message.slice(0, limits.messageChars);
-  return { incompatible: { code, message, hint, ...(failed?.item !== undefined && { item: failed.item }) } };
+  const { item, exitCode } = failed ?? {};
+  return {
+    incompatible: { code, message, hint, ...(item !== undefined && { item }) },
+    ...(item !== undefined && exitCode !== undefined && { quietExit: { item, exitCode } }),
+  };
 }
 
 /** Converts a permanent refusal by the store to the failure of the part. The job then fails too. */

@@ -32,7 +32,7 @@ describe('FileChannel', () => {
     findNode.mockResolvedValue(undefined);
     void ask('2');
     expect(await wait()).toEqual(['lab-2 2']);
-    expect(await ask('3', 'lab-2', { ask: 'apply', steps: 1 })).toEqual(stale);
+    expect(await ask('3', 'lab-2', { ask: 'apply', steps: 1, resultBytes: 1 })).toEqual(stale);
     expect(findNode).toHaveBeenCalledTimes(2);
     clock.advance(1_000);
     expect(await ask('4')).toEqual(stale);

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { digestSchema } from '../values/ids.js';
+import { digestSchema, partIdSchema } from '../values/ids.js';
+import { limits } from '../values/limits.js';
 
 /*
  * The requests of a node that runs a job on a copy to the file service of the submitter (ADR 83). Neither side trusts the other, so both parse
@@ -13,7 +14,16 @@ export const fileMessageBytes = 4 * fileBlockBytes;
 /** A request or a reply names at most this number of paths. */
 export const fileMessagePaths = 256;
 
+/** A part that changes files has at most this many bytes of results, because they pass through the memory of its node. */
+export const recordedBytesMax = 64 * 1024 * 1024;
+
 const bytes = z.int().min(0);
+const resultBytes = bytes.max(recordedBytesMax);
+const jobAttemptSchema = z.object({ generation: z.int().min(1), part: partIdSchema, attempt: z.int().min(1) });
+/** An attempt of the job that a file service serves. */
+export type JobAttempt = z.infer<typeof jobAttemptSchema>;
+/** The exact state of the files after a replay that could not be completed. */
+const replayFailure = z.string().max(limits.messageChars).optional();
 const content = z.base64().max(Math.ceil(fileMessageBytes / 3) * 4);
 const several = <T extends z.ZodType>(schema: T) => z.array(schema).max(fileMessagePaths);
 const errorName = z.string().regex(/^E[A-Z\d]{2,16}$/);
@@ -129,8 +139,15 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     changes: several(fileChangeSchema),
     pieces: several(z.object({ path, content })),
   }),
-  /** Makes the changes of `steps` earlier requests visible. Repeating it has no effect. */
-  z.object({ ask: z.literal('apply'), steps: z.int().min(1) }),
+  /** Collects the results of the part for `apply`. Only nodes interpret these bytes. */
+  z.object({ ask: z.literal('save'), offset: resultBytes, content }),
+  /** Records the results, and makes the changes of `steps` earlier requests visible. Repeating it has no effect. */
+  z.object({ ask: z.literal('apply'), steps: z.int().min(1), resultBytes }),
+  /**
+   * Fences the earlier attempts of the part, and returns a page of the results that one of them has recorded. `committed` lists attempts
+   * whose records are no longer needed.
+   */
+  z.object({ ask: z.literal('recover'), offset: resultBytes, committed: several(jobAttemptSchema) }),
 ]);
 export type FileRequest = z.infer<typeof fileRequestSchema>;
 
@@ -172,8 +189,11 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
       z.object({ content: content.optional(), error: errorName.optional(), refusal: copyRefusalSchema.optional() }),
     ),
   }),
-  /** The reply to `stage` and `apply`. */
-  z.object({ answer: z.literal('done') }),
+  /** The reply to `stage`, `save` and `apply`. For `recover`, it means that the part has no record. */
+  z.object({ answer: z.literal('done'), failure: replayFailure }),
+  z.object({ answer: z.literal('recover'), content, resultBytes, failure: replayFailure }),
+  /** Another attempt has taken the part over. The changes are discarded. */
+  z.object({ answer: z.literal('fenced') }),
   /** The service has restarted and lacks earlier steps. The node begins again with step 0. */
   z.object({ answer: z.literal('restart') }),
   z.object({ answer: z.literal('refused'), refusal: copyRefusalSchema }),

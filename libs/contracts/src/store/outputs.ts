@@ -133,6 +133,18 @@ const itemFailureSchema = failureSchema.extend({
 });
 export type ItemFailure = z.infer<typeof itemFailureSchema>;
 
+/** The fields of a commit that do not depend on its attempt. */
+export const partOutcomeSchema = z.object({
+  done: z.array(rangeSchema).max(1000),
+  failures: z.array(itemFailureSchema).max(limits.failuresPerCommitMax),
+  unfinished: z.array(rangeSchema).max(1000),
+  /** Set if the whole part failed and must not be retried, e.g. because the script cannot be imported. */
+  fatal: failureSchema.optional(),
+  /** Total number of items of the job. Set only in the commit of `split`, which also seals the job. */
+  sealed: z.object({ items: count('number of items') }).optional(),
+  busyMs: z.number().min(0),
+});
+
 /**
  * Commits the outcome of an attempt. The raw bytes of the request are the rows of its output, in order. Each item of the part is in exactly
  * one of `done`, `failures`, `unfinished` and `kept`. The same transaction creates a pending part for each failed item with retries left,
@@ -147,15 +159,8 @@ export const commitPart = defineOperation(
     sandbox: sandboxSchema.optional().describe('sandbox mode of the worker; omitted if no worker ran'),
     runId: z.string().max(64).optional().describe('run of the attempt; staged rows of other runs are ignored'),
     rows: z.array(outputRowSchema).max(4096),
-    done: z.array(rangeSchema).max(1000),
-    failures: z.array(itemFailureSchema).max(limits.failuresPerCommitMax),
-    unfinished: z.array(rangeSchema).max(1000),
+    ...partOutcomeSchema.shape,
     kept: rangeSchema.optional().describe('items of a map part that the worker has begun and continues to run'),
-    /** Set if the whole part failed and must not be retried, e.g. because the script cannot be imported. */
-    fatal: failureSchema.optional(),
-    /** Total number of items of the job. Set only in the commit of `split`, which also seals the job. */
-    sealed: z.object({ items: count('number of items') }).optional(),
-    busyMs: z.number().min(0),
     timing: attemptTimingSchema.optional(),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
     isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),

@@ -1,4 +1,4 @@
-import type { AttemptFinished, CommitReply, CommitRequest, Failure } from '@das/contracts';
+import type { AttemptFinished, CommitReply, CommitRequest, Failure, ItemFailure } from '@das/contracts';
 
 /** A commit without its output. */
 export interface Commit {
@@ -25,6 +25,10 @@ export function createFatalCommit({ attempt, node, runId, sandbox, timing }: Com
   return { request, keepsOutput: false, items: 0 };
 }
 
+/** Returns the exit code of a failed command that has written nothing to standard error. `grep` and `diff` answer in this way. */
+export const findQuietCode = (failure: ItemFailure | undefined): number | undefined =>
+  failure?.output?.stderr === '' ? failure.output.exitCode || undefined : undefined;
+
 /** The result of an attempt, as the leader receives it. */
 export type AttemptReport = Omit<AttemptFinished, 'attempt' | 'kind' | 'node'>;
 
@@ -32,7 +36,8 @@ export type AttemptReport = Omit<AttemptFinished, 'attempt' | 'kind' | 'node'>;
 export const emptyReport = { items: 0, busyMs: 0, children: [], failed: [] };
 
 export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport {
-  const { fatal, sealed, busyMs, timing } = commit.request;
+  const { fatal, sealed, busyMs, timing, failures } = commit.request;
+  const exitCode = findQuietCode(failures[0]);
   return {
     outcome: reply.isSame === true ? 'committed' : reply.outcome,
     items: commit.items,
@@ -43,6 +48,7 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     // the failure of this run is not reported.
     ...(fatal !== undefined && reply.failed.length > 0 ? { fatal } : {}),
     sealed,
+    ...(exitCode !== undefined && { quietExit: { item: failures[0]!.item, exitCode } }),
     ...(timing?.fetchedBytes !== undefined && { isOnCopy: true }),
     ...(reply.ended === true ? { ended: true } : {}),
   };

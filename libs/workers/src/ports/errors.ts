@@ -1,3 +1,4 @@
+import type { Failure } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import type { Exit } from '@das/sandbox';
 
@@ -21,6 +22,7 @@ export class NodeIncompatibleError extends DasError {
       | 'PYTHON_UNAVAILABLE'
       | 'WORKSPACE_UNAVAILABLE'
       | 'COPY_NEEDED'
+      | 'COPY_REFUSED'
       | 'COPY_FAILED'
       | 'FILES_UNAVAILABLE'
       | 'LANGUAGE_MISSING'
@@ -30,7 +32,7 @@ export class NodeIncompatibleError extends DasError {
     message: string,
     hint: string,
     /** For `COPY_FAILED`: the failure itself. The leader receives it instead of `message`. */
-    readonly failed?: { readonly item?: number | undefined; readonly message: string },
+    readonly failed?: Pick<Failure, 'item' | 'message'> & { readonly exitCode?: number | undefined },
   ) {
     super(message, { hint });
   }

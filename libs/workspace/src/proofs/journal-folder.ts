@@ -1,6 +1,7 @@
 import { access, mkdir, readFile, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flushFolder, replaceFile } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
 import { isNetworkFileSystem } from '../machine/read-place.js';
 
 /** A journal, as its name describes it: `FROM-TO.AGE.RUN`. `age` says how the items are numbered, see `FoundJournal` in libs/execution. */
@@ -18,10 +19,6 @@ const fence = '.fence';
 const replay = '.replay';
 const filePattern = /^((\d+)-(\d+)\.(\d+)\.[\w-]+)(\.fence|\.\d+)?$/;
 const ownFile = { mode: 0o600, flag: 'wx' } as const;
-
-const ignoreMissing = (error: NodeJS.ErrnoException): undefined => {
-  if (error.code !== 'ENOENT') throw error;
-};
 
 /** The journals of one job, in the private folder of its proof (ADR 102). All methods throw file system errors. */
 export class JournalFolder {
@@ -113,7 +110,7 @@ export class JournalFolder {
   /** Deletes all journals, because every item of the job has a result. A worker takes a missing fence for a closed one. */
   async clear(): Promise<void> {
     const names = (await readdir(this.path).catch(ignoreMissing)) ?? [];
-    for (const name of names) if (name !== origin) await rm(join(this.path, name), { force: true });
+    for (const name of names) if (name !== origin) await rm(join(this.path, name), { recursive: true, force: true });
   }
 
   async remove(): Promise<void> {

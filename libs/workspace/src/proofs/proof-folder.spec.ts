@@ -4,7 +4,7 @@ import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { createProof } from '../testing/proofs.js';
 import { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proof-folder.js';
-import { tidyProofs } from './tidy-proofs.js';
+import { tidyProofs } from '../service/tidy-proofs.js';
 
 let proofs: ProofFolder;
 beforeEach(() => void (proofs = new ProofFolder({ HOME: createTestFolder() })));

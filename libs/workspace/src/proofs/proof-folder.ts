@@ -4,13 +4,14 @@ import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createFile, replaceFile } from '@das/durable';
-import { tryOr } from '@das/kernel';
+import { ignoreMissing, tryOr } from '@das/kernel';
 import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
 import { GrantFolder } from './grant-folder.js';
 import { JournalFolder } from './journal-folder.js';
+import { PartRecords } from './part-record.js';
 import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
 
 /** Draws the secret of a new workspace. */
@@ -106,6 +107,12 @@ export class ProofFolder {
   /** The grants also stay as long as the note. */
   getGrants(id: string): GrantFolder {
     return new GrantFolder(this.#getFile('ended', id, '.grants'));
+  }
+
+  /** The records of copies lie with the journals. */
+  getRecords(id: string): PartRecords {
+    const isOpen = async () => (await stat(this.#getFile('open', id)).catch(ignoreMissing)) !== undefined;
+    return new PartRecords(this.getJournals(id), isOpen);
   }
 
   /** Deletes all that is stored about a workspace. */

@@ -29,6 +29,6 @@ it.each([[{ arch: 'vax' }], [{ publicKey: 'AAAA' }]])('refuses a node with %j', 
 it('announces a node that skips describe', async () => {
   await home.open();
   await home.stat('p');
-  await home.ask({ ask: 'apply', steps: 1 }, { node: 'lab-3' });
+  await home.ask({ ask: 'apply', steps: 1, resultBytes: 1 }, { node: 'lab-3' });
   expect(home.events.map(({ node }) => node)).toEqual(['lab-2', 'lab-3']);
 });

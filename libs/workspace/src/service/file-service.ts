@@ -1,5 +1,5 @@
 import process from 'node:process';
-import type { CopySettings, FileReply, FileRequest } from '@das/contracts';
+import type { CopySettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
@@ -11,6 +11,7 @@ import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { Reader } from './reader.js';
 import { RefusalError, toRefusal } from './refusal.js';
+import { Returns } from './returns.js';
 import { sealSettings } from './sealing.js';
 import { Writer } from './writer.js';
 
@@ -30,10 +31,7 @@ export interface FileServiceOptions {
 /** A request that has passed its schema, from an attempt that is live. */
 export interface FileCall {
   readonly node: string;
-  /** Identifies the attempt. */
-  readonly attempt: string;
-  /** Is equal for all attempts of a part. A part may replace the files that it has returned before. */
-  readonly part?: string | undefined;
+  readonly attempt: JobAttempt;
   readonly request: FileRequest;
 }
 
@@ -54,12 +52,15 @@ export class FileService {
   private constructor(
     private readonly proof: Proof,
     private readonly options: FileServiceOptions,
+    private readonly returns: Returns,
   ) {}
 
-  /** Deletes what killed services have left. All other work waits for the first request, which most jobs never get. @throws file system errors. */
+  /** Completes or deletes what killed services have left. All other work waits for the first request, which most jobs never get. @throws file system errors. */
   static async open(proof: Proof, options: FileServiceOptions): Promise<FileService> {
+    const returns = new Returns(proof, options.proofs);
+    await returns.completeAll();
     removeStagedLeftovers(options.proofs);
-    return new FileService(proof, options);
+    return new FileService(proof, options, returns);
   }
 
   /** Never rejects: a failure becomes a refusal. Calls may overlap. */
@@ -100,12 +101,12 @@ export class FileService {
       settings: describeJob(this.proof),
       rules,
       reader: new Reader(inspector),
-      writer: new Writer(inspector, new StagingJournal(proofs), clock),
+      writer: new Writer(inspector, new StagingJournal(proofs), clock, this.returns),
     };
   }
 
-  #dispatch(handlers: Handlers, { node, attempt, part, request }: FileCall): FileReply | Promise<FileReply> {
-    const caller = `${node} ${attempt}`;
+  #dispatch(handlers: Handlers, { node, attempt, request }: FileCall): FileReply | Promise<FileReply> {
+    const caller = `${node} ${attempt.generation} ${attempt.part} ${attempt.attempt}`;
     handlers.rules.grantNewItems();
     switch (request.ask) {
       case 'describe':
@@ -119,9 +120,12 @@ export class FileService {
         this.#servedBytes.set(node, this.getServedBytes(node) + bytes);
         return reply;
       }
+      case 'recover':
+        return this.returns.recover(attempt, request);
+      case 'save':
       case 'stage':
       case 'apply':
-        return this.#isClosed ? { answer: 'restart' } : handlers.writer.answer(caller, part ?? attempt, request);
+        return this.#isClosed ? { answer: 'restart' } : handlers.writer.answer(caller, attempt, request);
     }
   }
 

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
 import type { FileChange, FileReply } from '@das/contracts';
-import { tidyProofs } from '../proofs/tidy-proofs.js';
-import { ServedHome } from '../testing/served-home.js';
+import { ServedHome, ofItem } from '../testing/served-home.js';
 import type { FileCall } from './file-service.js';
+import { tidyProofs } from './tidy-proofs.js';
 import { attemptIdleMs } from './writer.js';
 
 let home: ServedHome;
@@ -32,9 +32,11 @@ const getOutcome = (reply: FileReply): string => (reply.answer === 'refused' ? r
 
 async function stage(changes: Edit[], call: Call = {}, step = 0): Promise<string> {
   const pieces = changes.flatMap(({ path, text }) => (text === undefined ? [] : toPiece(path, text)));
+  if (step === 0) await home.ask({ ask: 'save', offset: 0, content: 'eA==' }, call);
   return getOutcome(await home.ask({ ask: 'stage', step, changes, pieces }, call));
 }
-const apply = async (call: Call = {}, steps = 1) => getOutcome(await home.ask({ ask: 'apply', steps }, call));
+const apply = async (call: Call = {}, steps = 1) =>
+  getOutcome(await home.ask({ ask: 'apply', steps, resultBytes: 1 }, call));
 const send = async (changes: Edit[], call: Call = {}) => (await stage(changes, call), apply(call));
 
 describe('the changes of a part', () => {
@@ -68,23 +70,6 @@ describe('the changes of a part', () => {
     expect(await send([file('p/a')])).toBe('done');
   });
 
-  it.each([
-    ['count as done', 'new', true, 'done'],
-    ['are refused if the content differs', 'NEW', true, 'changed'],
-    ['are refused if they come from another item', 'new', false, 'changed'],
-  ])('that an earlier service has applied %s', async (_, text, isRepeated, outcome) => {
-    home.write({ 'p/gone/a': '' });
-    const removals = [await removal('p/gone/a'), await removal('p/gone')];
-    const changes = [folder('p/out'), file('p/out/a'), file('p/old', 'new', await asSeen('p/old')), ...removals];
-    await send(changes);
-    await home.service.close();
-    await home.open();
-    home.write({ 'p/old': text });
-    if (isRepeated) expect(await apply()).toBe('restart');
-    expect(await send(changes)).toBe(outcome);
-    expect([home.listAll(), readText('p/old')]).toEqual([['old', 'out', 'out/a'], text]);
-  });
-
   it('are all dropped if one file has appeared meanwhile', async () => {
     await stage([folder('p/out'), file('p/out/a'), file('p/b'), await removal('p/old')]);
     home.write({ 'p/b': 'mine' });
@@ -100,18 +85,10 @@ describe('the changes of a part', () => {
 
   it('share a folder with other parts, but no file', async () => {
     const parts = ['a', 'b', 'b'].map((name, at) =>
-      send([folder('p/out'), file(`p/out/${name}`, `${at}`)], { attempt: `${at}` }),
+      send([folder('p/out'), file(`p/out/${name}`, `${at}`)], ofItem(at)),
     );
     expect((await Promise.all(parts)).sort()).toEqual(['done', 'done', 'shared']);
     expect(home.listAll()).toEqual(['old', 'out', 'out/a', 'out/b']);
-  });
-
-  it('replace a returned file only if they come from the same part, or have the same content', async () => {
-    const replace = async (text: string, attempt: string, part: string) =>
-      send([file('p/old', text, await asSeen('p/old'))], { attempt, part });
-    expect([await replace('a', '1', 'A'), await replace('b', '2', 'A')]).toEqual(['done', 'done']);
-    expect([await replace('b', '3', 'B'), await replace('c', '4', 'C')]).toEqual(['done', 'shared']);
-    expect(readText('p/old')).toBe('b');
   });
 });
 
@@ -135,10 +112,10 @@ describe('a hostile node', () => {
   it('cannot write through a link, also one that appears after the check', async () => {
     home.write({ 'diary/a': '', 'p/link': '-> diary', 'p/d/a': '' });
     expect(await send([file('p/link/x')])).toBe('changed');
-    await stage([file('p/d/x')], { attempt: '2' });
+    await stage([file('p/d/x')], ofItem(2));
     fs.renameSync(home.at('p/d'), home.at('p/moved'));
     home.write({ 'p/d': '-> diary' });
-    expect(await apply({ attempt: '2' })).toBe('changed');
+    expect(await apply(ofItem(2))).toBe('changed');
     expect(home.listAll('diary')).toEqual(['a']);
   });
 
@@ -161,7 +138,7 @@ describe('a hostile node', () => {
         {},
         step,
       );
-    expect([outcome, await send([file('p/a')], { attempt: '2' })]).toEqual(['unsupported', 'done']);
+    expect([outcome, await send([file('p/a')], ofItem(2))]).toEqual(['unsupported', 'done']);
   });
 });
 
@@ -172,7 +149,7 @@ describe('no staged file remains', () => {
       throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
     });
     await stage(changes);
-    expect(await home.ask({ ask: 'apply', steps: 1 })).toMatchObject({
+    expect(await home.ask({ ask: 'apply', steps: 1, resultBytes: 1 })).toMatchObject({
       refusal: { kind: 'submitterDisk', detail: 'ENOSPC' },
     });
     expect([home.listAll(), readText('p/old')]).toEqual([['old'], 'old']);

@@ -1,15 +1,16 @@
-import type { CopyRefusal, FileChange, FileReply, FileRequest } from '@das/contracts';
+import type { CopyRefusal, FileChange, FileReply, FileRequest, JobAttempt } from '@das/contracts';
 import { type Cancel, type Clock, deleteOldest } from '@das/kernel';
 import type { Target } from '../core/copies/conflicts.js';
 import type { StagingJournal } from '../proofs/staging-journal.js';
-import { checkContent, findRemainder } from './earlier-apply.js';
 import type { Inspector } from './inspector.js';
 import { flushContents, flushNames, publish } from './publish.js';
 import { toRefusal } from './refusal.js';
+import type { Returns } from './returns.js';
 import { type StagedChange, StagedPart, type StagingContext } from './staged-part.js';
 import { type Walker, withWalker } from './walker.js';
 
 type Stage = Extract<FileRequest, { ask: 'stage' }>;
+type Save = Extract<FileRequest, { ask: 'save' }>;
 type Apply = Extract<FileRequest, { ask: 'apply' }>;
 
 /** An attempt without a request for this time is forgotten, because its node has probably died. A living node can begin again. */
@@ -20,14 +21,9 @@ const attemptsMax = 10_000;
 const returnedMax = 200_000;
 
 interface Attempt {
-  readonly part: string;
+  readonly ref: JobAttempt;
   readonly staged: StagedPart;
   steps: number;
-  /**
-   * Is set if an earlier service can have applied the changes. It collects the files whose content must prove this. In other attempts, equal
-   * content proves nothing: two items can append the same line.
-   */
-  maybeApplied?: Set<string>;
   refusal?: CopyRefusal;
   /** Resolves when the requests so far are answered. */
   turn: Promise<unknown>;
@@ -45,17 +41,17 @@ export class Writer {
     inspector: Inspector,
     journal: StagingJournal,
     private readonly clock: Clock,
+    private readonly returns: Returns,
   ) {
     this.#context = { inspector, journal, load: { listBytes: 0, awaitedBytes: 0 } };
   }
 
   /** Answers the requests of an attempt in order. After a refusal, all its requests get that refusal. */
-  answer(key: string, part: string, request: Stage | Apply): Promise<FileReply> {
-    const attempt = this.#touch(key, part);
+  answer(key: string, ref: JobAttempt, request: Save | Stage | Apply): Promise<FileReply> {
+    const attempt = this.#touch(key, ref);
     const reply = attempt.turn.then(async (): Promise<FileReply> => {
       try {
-        if (attempt.refusal === undefined)
-          return await (request.ask === 'stage' ? this.#stage(attempt, request) : this.#apply(attempt, request));
+        if (attempt.refusal === undefined) return await this.#handle(attempt, request);
       } catch (error) {
         attempt.refusal = toRefusal(error);
         attempt.staged.discard();
@@ -73,9 +69,9 @@ export class Writer {
     this.#context.journal.clear();
   }
 
-  #touch(key: string, part: string): Attempt {
+  #touch(key: string, ref: JobAttempt): Attempt {
     const attempt = this.#attempts.get(key) ?? {
-      part,
+      ref,
       staged: new StagedPart(this.#context),
       steps: 0,
       turn: Promise.resolve(),
@@ -98,6 +94,17 @@ export class Writer {
     this.#endings.add(ending);
   }
 
+  #handle(attempt: Attempt, request: Save | Stage | Apply): Promise<FileReply> {
+    if (request.ask === 'save') return this.#save(attempt, request);
+    return request.ask === 'stage' ? this.#stage(attempt, request) : this.#apply(attempt, request);
+  }
+
+  /** The results come first. A node that has restarted can run an attempt again, and its earlier steps must not count. */
+  #save(attempt: Attempt, request: Save): Promise<FileReply> {
+    if (request.offset === 0) restart(attempt);
+    return this.returns.save(attempt.ref, request);
+  }
+
   async #stage(attempt: Attempt, { step, changes, pieces }: Stage): Promise<FileReply> {
     if (step > attempt.steps) return restart(attempt);
     if (step < attempt.steps) return { answer: 'done' };
@@ -109,36 +116,35 @@ export class Writer {
     return { answer: 'done' };
   }
 
-  #add({ staged, maybeApplied }: Attempt, walker: Walker, sent: FileChange): void {
-    const isReturned = this.#returned.has(sent.path);
-    const change = maybeApplied && !isReturned ? findRemainder(this.#context.inspector, walker, sent) : sent;
-    if (change === undefined) return;
-    if (change !== sent) maybeApplied?.add(change.path);
+  #add({ staged }: Attempt, walker: Walker, change: FileChange): void {
     // The content has not arrived yet, so it can still be the same as before.
-    staged.add(walker, change, isReturned ? 'repeated' : 'new');
+    staged.add(walker, change, this.#returned.has(change.path) ? 'repeated' : 'new');
   }
 
-  async #apply(attempt: Attempt, { steps }: Apply): Promise<FileReply> {
-    const { staged, part } = attempt;
-    if (attempt.steps === 0) attempt.maybeApplied = new Set();
-    if (steps !== attempt.steps) return restart(attempt);
+  async #apply(attempt: Attempt, request: Apply): Promise<FileReply> {
+    const { staged, ref } = attempt;
+    const [{ part }, record] = [ref, this.returns.records.get(ref)];
+    const known = await this.returns.findReply(ref, request);
+    if (known !== undefined || request.steps !== attempt.steps) return { ...restart(attempt), ...known };
     staged.checkComplete();
     const changes = [...staged.changes.values()].map((one) => ({ ...one, digest: one.content?.hash.digest('hex') }));
-    for (const { change, digest } of changes)
-      if (attempt.maybeApplied?.has(change.path)) await checkContent(change.path, digest);
     await flushContents(changes);
-    withWalker((walker) => {
-      const checked = changes.map((one) => ({
-        ...one,
-        old: staged.check(walker, one.change, this.#findHistory(one, part)).stats,
-      }));
-      publish(walker, checked);
-    });
+    const check = (walker: Walker) =>
+      changes.map((one) => ({ ...one, old: staged.check(walker, one.change, this.#findHistory(one, part)).stats }));
+    withWalker(check);
+    if (!(await record.record(null))) return { ...restart(attempt), answer: 'fenced' };
+    try {
+      withWalker((walker) => publish(walker, check(walker)));
+    } catch (error) {
+      await record.delete();
+      throw error;
+    }
     staged.discard(true);
     for (const { change, digest } of changes)
       if (change.kind === 'file') this.#returned.set(change.path, { part, digest });
     deleteOldest(this.#returned, returnedMax);
     await flushNames(changes);
+    await record.finish();
     return { answer: 'done' };
   }
 
@@ -153,7 +159,7 @@ export class Writer {
   }
 }
 
-function restart(attempt: Attempt): FileReply {
+function restart(attempt: Attempt): { readonly answer: 'restart' } {
   attempt.staged.discard();
   attempt.steps = 0;
   return { answer: 'restart' };

@@ -1,12 +1,17 @@
 import { mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type FileReply, type FileRequest, type PathFacts, fileReplySchema } from '@das/contracts';
+import { type FileReply, type FileRequest, type PathFacts, fileReplySchema, partIdSchema } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
 import { createProof } from './proofs.js';
+
+/** Returns an attempt of the part that has only this item. */
+export const ofItem = (item: number, attempt = 1): Pick<FileCall, 'attempt'> => ({
+  attempt: { generation: 1, part: partIdSchema.parse(`map:${item}-${item + 1}`), attempt },
+});
 
 /** A home with the project `p`, and its file services. Paths are relative to the home. */
 export class ServedHome {
@@ -17,6 +22,7 @@ export class ServedHome {
   readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
   service!: FileService;
   #proofText: string | undefined;
+  proof!: Proof;
 
   constructor() {
     mkdirSync(this.at('p'));
@@ -49,12 +55,14 @@ export class ServedHome {
     const text = JSON.stringify(proof);
     if (text !== (this.#proofText ?? text)) await this.grants.remove();
     this.#proofText = text;
+    await proofs.create(proof).catch(() => proofs.replace(proof));
+    this.proof = proof;
     this.service = await FileService.open(proof, { proofs, clock, onEvent: (event) => this.events.push(event) });
   }
 
   /** Also checks that the reply fits its schema. */
   async ask(request: FileRequest, call: Partial<FileCall> = {}): Promise<FileReply> {
-    return fileReplySchema.parse(await this.service.answer({ node: 'lab-2', attempt: '1', request, ...call }));
+    return fileReplySchema.parse(await this.service.answer({ node: 'lab-2', ...ofItem(0), request, ...call }));
   }
 
   async stat(path: string): Promise<PathFacts> {

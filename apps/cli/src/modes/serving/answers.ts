@@ -10,12 +10,11 @@ export class Answers {
   constructor(private readonly served: ServedJob) {}
 
   /** Never rejects. */
-  async answer({ node, attempt: { generation, part, attempt }, request }: RelayedRequest): Promise<FileReply> {
+  async answer({ node, attempt, request }: RelayedRequest): Promise<FileReply> {
     if (!this.served.isTrusted) return { answer: 'refused', refusal: { kind: 'untrusted' } };
     try {
       const service = await (this.#service ??= this.#open());
-      const name = `${generation} ${part}`;
-      return await service.answer({ node, part: name, attempt: `${name} ${attempt}`, request });
+      return await service.answer({ node, attempt, request });
     } catch (error) {
       const detail = (error as NodeJS.ErrnoException).code ?? 'EIO';
       return { answer: 'refused', refusal: { kind: 'submitterDisk', detail } };

@@ -1,5 +1,5 @@
 import type { Assignment, JobSpec } from '@das/contracts';
-import { type AttemptPhase, type Commit, type CommitResult, PhaseTimer } from '@das/execution';
+import { type AttemptPhase, type Commit, type CommitResult, type FilledRow, PhaseTimer } from '@das/execution';
 import { createAttemptTraceparent, findTraceId } from '@das/platform';
 import type { PooledWorker } from '@das/workers';
 import { sendUntilReply } from '../../output/commit-sender.js';
@@ -80,6 +80,12 @@ export class PartAttempt {
     const { bounds, signal } = this.run;
     const files = new PartFiles(this.context, this.spec, this.assignment, this.part, bounds, signal);
     return files.complete(commit, worker, left);
+  }
+
+  /** Returns the output of a part on a copy, for its record. The files that it names must not wait on the disk of this node. */
+  async readRows(): Promise<readonly FilledRow[] | undefined> {
+    await this.context.fileSpool.send(this.assignment, this.run.signal);
+    return this.part.output.readKeptRows();
   }
 
   /** Closes the output. The commit waits for `logged`, so that the log is complete when the job ends. */

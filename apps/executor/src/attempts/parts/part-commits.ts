@@ -72,16 +72,16 @@ export abstract class PartCommits {
       case 'ended': {
         const failure =
           this.context.command && createCommandFailure(this.context.command, await this.context.readLimitHits());
-        if (failure !== undefined) return this.#toFatalCommit(failure);
+        if (failure !== undefined) return this.toFatalCommit(failure);
         // The worker exceeded the output limit, but finished before the executor could stop it. The output beyond the limit is missing, so
         // the part is treated as if the worker had been stopped.
         if (this.limit.over) return this.#toExitCommit({ code: 0, signal: null }, about);
         if (about.isStopped === true) return this.#toStoppedCommit(range, about.busyMs, end.isSpent === true);
-        if (this.part.kind === 'map') return this.#commit(this.#toMapOutcome(range, about), about.busyMs);
-        return this.#commit(toPartOutcome(range, range.to), about.busyMs, end.items);
+        if (this.part.kind === 'map') return this.commit(this.#toMapOutcome(range, about), about.busyMs);
+        return this.commit(toPartOutcome(range, range.to), about.busyMs, end.items);
       }
       case 'failed':
-        return this.#commit(this.#toFailedOutcome(createScriptFailure(end.failure), end.failure.retry), about.busyMs);
+        return this.commit(this.#toFailedOutcome(createScriptFailure(end.failure), end.failure.retry), about.busyMs);
       case 'fatal':
         return this.toImportFailureCommit(end.failure);
       case 'differs':
@@ -101,17 +101,17 @@ export abstract class PartCommits {
     const { timeSlice } = this.part;
     const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
     if (outcome === undefined || timeSlice === undefined || this.isExplaining) return undefined;
-    return this.#commit(divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot), busyMs);
+    return this.commit(divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot), busyMs);
   }
 
   /** Fails the whole part without a retry, because the script would fail on every node. */
   toImportFailureCommit(failure: ScriptFailure): Commit {
-    return this.#toFatalCommit(createImportFailure(failure));
+    return this.toFatalCommit(createImportFailure(failure));
   }
 
   /** Fails the job, because its command may have started in an earlier run and must not run a second time. */
   toLostCommit(): Commit {
-    return this.#toFatalCommit(createLostFailure(this.context.node));
+    return this.toFatalCommit(createLostFailure(this.context.node));
   }
 
   /**
@@ -119,10 +119,10 @@ export abstract class PartCommits {
    * them after a retry on another node.
    */
   toRefusalCommit(fault: Fault): Commit {
-    return this.#toFatalCommit(createRefusalFailure(this.part.part, fault));
+    return this.toFatalCommit(createRefusalFailure(this.part.part, fault));
   }
 
-  #toFatalCommit(failure: Failure): Commit {
+  protected toFatalCommit(failure: Failure): Commit {
     return createFatalCommit(
       this.#request({ done: [], failures: [], unfinished: [] }, 0),
       this.context.hideSecrets(failure),
@@ -136,8 +136,8 @@ export abstract class PartCommits {
   toFilesCommit({ item, message }: OutputFilesError, busyMs: number): Commit {
     const { from, to, kind } = this.part;
     const failure = this.withOrigin({ code: 'ITEM_LIMIT' as const, message });
-    if (kind !== 'map') return this.#commit(this.#toFailedOutcome(failure), busyMs);
-    return this.#commit(toCrashOutcome({ from, to }, from, item, failure), busyMs);
+    if (kind !== 'map') return this.commit(this.#toFailedOutcome(failure), busyMs);
+    return this.commit(toCrashOutcome({ from, to }, from, item, failure), busyMs);
   }
 
   /** Returns the commit for a worker that exited during the import. The failure is assigned to the first item. */
@@ -149,14 +149,14 @@ export abstract class PartCommits {
     const { from, to } = this.part;
     const because = { ...limit, timeoutMs: undefined };
     const cause = reason ?? this.#explainExit(from, exit, because);
-    return this.#commit(toCrashOutcome({ from, to }, from, undefined, this.withOrigin(cause)), 0);
+    return this.commit(toCrashOutcome({ from, to }, from, undefined, this.withOrigin(cause)), 0);
   }
 
   #toExitCommit(exit: Exit, about: RunDetails): Commit {
     const { from, to, kind } = this.part;
     const { item, reason, memory, busyMs } = about;
     const shared = this.#toSharedOutcome(about);
-    if (shared !== undefined) return this.#commit(shared, busyMs);
+    if (shared !== undefined) return this.commit(shared, busyMs);
     // An item can exceed these limits although its result has been received.
     const first = reason === 'outputFiles' || reason === 'wall' ? from : this.next;
     const at = item !== undefined && item >= first && item < to ? item : this.next;
@@ -166,12 +166,11 @@ export abstract class PartCommits {
       timeoutMs: this.spec.options.timeoutMs,
     };
     const cause = this.#explainExit(at, exit, because);
-    if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
+    if (kind !== 'map') return this.commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.#holdsFiles || at < this.next)
-      return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
-    return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
+    if (this.#holdsFiles || at < this.next) return this.commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
+    return this.commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 
   /** Whether the files of the items stay with the worker until the part ends. */
@@ -213,7 +212,7 @@ export abstract class PartCommits {
       (isInterrupted && this.context.readFetchedBytes() !== undefined)
     )
       throw new NothingFinishedError();
-    const commit = this.#commit(outcome, busyMs);
+    const commit = this.commit(outcome, busyMs);
     // The leader decides how a job that stops ends.
     return { ...commit, request: { ...commit.request, mayEndJob: undefined } };
   }
@@ -246,7 +245,7 @@ export abstract class PartCommits {
     throw new RefusedError(body.outcome === 'jobEnded' ? 'jobEnded' : 'staleAttempt');
   }
 
-  #commit(outcome: PartOutcome, busyMs: number, items?: number): Commit {
+  protected commit(outcome: PartOutcome, busyMs: number, items?: number): Commit {
     const keepsOutput = outcome.done.length > 0;
     const sealed = this.part.kind === 'split' && keepsOutput ? { sealed: { items: items ?? 0 } } : {};
     return { request: { ...this.#request(outcome, busyMs), ...sealed }, keepsOutput, items: countDoneItems(outcome) };

@@ -9,6 +9,7 @@ import {
   appendBlock,
 } from '@das/contracts';
 import {
+  type NodeIncompatibleError,
   type RunResult,
   type ScriptLockReply,
   type ScriptLockRequest,
@@ -21,10 +22,22 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import { type Commit, MapRows, PairRows, type Rows, StepRows } from '@das/execution';
+import {
+  type Commit,
+  type Inheritance,
+  MapRows,
+  PairRows,
+  type RecordedPart,
+  type Rows,
+  StepRows,
+  toPartOutcome,
+  toSharedCrashOutcome,
+} from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
+import { isRefusal } from '../../copies/service-line.js';
+import { isPermanent } from '../../store/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
-import { PartCommits } from './part-commits.js';
+import { PartCommits, startedItemsMax } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
 /** Receives the output of a worker for one part. */
@@ -92,6 +105,36 @@ export class PartRun extends PartCommits implements WorkSink {
     if (end.kind !== 'gone') return commit;
     const failures = await Promise.all(commit.request.failures.map((failure) => this.#withOutput(failure)));
     return { ...commit, request: { ...commit.request, failures } };
+  }
+
+  /** Returns the commit with the results that another attempt has recorded. No worker runs. */
+  toRecoveredCommit(recovered: RecordedPart | Inheritance): Commit {
+    if ('lines' in recovered) {
+      for (const pieces of recovered.lines) (this.#rows as MapRows).add(1, Buffer.concat(pieces));
+      const { done } = toPartOutcome(this.part, this.part.from + recovered.lines.length);
+      return this.commit({ done, failures: [], unfinished: recovered.unfinished }, 0);
+    }
+    const { outcome, rows } = recovered;
+    this.output.addRows(rows);
+    return outcome.fatal
+      ? this.toFatalCommit(outcome.fatal)
+      : this.commit(outcome, outcome.busyMs, outcome.sealed?.items);
+  }
+
+  /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
+  toErrorCommit(error: unknown): Commit | undefined {
+    if (isPermanent(error)) return this.toRefusalCommit(error);
+    return isRefusal(error) && this.part.copy === 'final' ? this.#toHomelessCommit(error) : undefined;
+  }
+
+  /** Returns the commit for a part that a copy cannot run, and no node in place either. Each item gets its own part, so only the causes fail. */
+  #toHomelessCommit({ message, hint }: NodeIncompatibleError): Commit {
+    const { from, to } = this.part;
+    const alone = { from, to: Math.min(to, from + startedItemsMax) };
+    if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
+    const failure = { code: 'COPY_REFUSED', message: `${message}, and no node shares your files`, hint, item: from };
+    const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
+    return this.commit({ done: [], failures, unfinished: [] }, 0);
   }
 
   #skip(item: number): void {

@@ -6,6 +6,9 @@ import { limits } from '../limits.js';
 
 export const copyUseSchema = z.enum(['trial', 'final']);
 
+/** The exit code of a command that has failed. */
+export const exitCodeSchema = z.int().min(1).max(255);
+
 const leavingSchema = z.object({
   message: z.string().max(limits.messageChars),
   hint: z.string().max(1_000).optional(),
@@ -36,6 +39,7 @@ export const pinSchema = z.object({
       node: nodeIdSchema,
       item: count('the item that has failed; omitted if the whole script has').optional(),
       message: z.string().max(limits.suspicionChars),
+      exitCode: exitCodeSchema.optional().describe('set if the command has written nothing to standard error'),
     })
     .optional()
     .describe('a failure on a copy. The run in place shows whether the node or the item is its cause'),

@@ -107,11 +107,11 @@ function listResults({ name, age, head, ended }: FoundJournal, part: Part): Fini
   return age === 0 ? valid : valid.map((record) => ({ ...record, claim: `${name}.${record.end}` }));
 }
 
-/** Returns the items that a new job must run in place, because only a node in place reads the journals that the job has inherited. */
-export function listBegunItems(journals: readonly FoundJournal[]): Range[] {
+/** Returns the items that a new job must run in place, because only a node in place reads the journals and the records that the job has inherited. */
+export function listBegunItems(journals: readonly FoundJournal[], records: readonly Range[] = []): Range[] {
   // The result of a renumbered item can belong to any part.
   if (journals.some(({ age, ended }) => age > 0 && ended.size > 0)) return [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
-  const ranges = journals.filter(({ age }) => age === 0).map(({ from, to }) => ({ from, to }));
+  const ranges = [...journals.filter(({ age }) => age === 0), ...records].map(({ from, to }) => ({ from, to }));
   ranges.sort((one, other) => one.from - other.from);
   const rest = ranges.splice(limits.begunRangesMax - 1);
   return rest.length === 0 ? ranges : [...ranges, { from: rest[0]!.from, to: Math.max(...rest.map(({ to }) => to)) }];

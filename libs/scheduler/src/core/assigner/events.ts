@@ -17,7 +17,7 @@ import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { awaitSuccess } from './failed-items.js';
-import { applyFit, hasOtherNode, ignoresCopyUse, judgeSuspicion, recordRefusal, recordRun } from './fit/reports.js';
+import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './second-attempts/second-attempts.js';
 import {
   type JobLoaded,
@@ -190,7 +190,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   stopLosers(state, part, finished.attempt.attempt);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
-  judgeSuspicion(state, job, finished, now);
+  settleSuspicion(state, job, finished, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
   updateCounts(job, finished, live?.isFetching !== true);
@@ -213,7 +213,7 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
   } else if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   else if (incompatible !== undefined) {
     if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
-    const pin = recordRefusal(state, job, live.node, incompatible, now);
+    const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
     endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
   } else if (live.isSecond) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);

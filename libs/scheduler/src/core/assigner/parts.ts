@@ -369,7 +369,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(live.slots === 1 ? {} : { slots: live.slots }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
-    ...(live.copy === undefined ? {} : { copy: live.copy }),
+    ...(live.copy === undefined ? {} : { copy: live.copy, ...job.fits.describeTrial(live.node) }),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),
     // A second attempt must reach the slow item, so it has no time slice.
     ...(live.isSecond ? { second: true } : { timeSlice: createTimeSlice(state, job, part) }),

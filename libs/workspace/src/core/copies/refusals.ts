@@ -3,7 +3,7 @@ import { formatShellWords } from '@das/kernel';
 import { contains, listAncestors, shortenPath } from '../path-names.js';
 import { isNeverWritable, sharedInHome, temporaryFolders } from './zones.js';
 
-/** `message` completes "The node left the job, because". */
+/** `message` completes "The part runs in place, because". */
 export interface RefusalText {
   readonly message: string;
   readonly hint: string;

@@ -16,6 +16,7 @@ const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPa
 const needed = { code: 'COPY_NEEDED', message: 'no proof' };
 const failed = { code: 'COPY_FAILED', item: 6, message: 'SIGILL: illegal instruction' };
 const away = { code: 'FILES_UNAVAILABLE', message: 'no answer' };
+const sentHome = { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
 const refused = { code: 'WORKSPACE_UNAVAILABLE', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
 
 let cluster: Scenario;
@@ -238,16 +239,29 @@ describe('a command that runs once', () => {
 });
 
 describe('a failure on trial', () => {
-  const note = 'lab left the job, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
+  const note = 'lab gave a part back, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
   beforeEach(() => {
     startTrial();
     giveBack('lab', failed);
   });
 
-  it('runs in place without a retry, and the node leaves for good if it succeeds', () => {
+  it('runs in place without a retry, and the node stays if it succeeds', () => {
     expect(listLive('lab')).toEqual([]);
     expect(listSent(commit('own'))).toEqual(['own map:1-2 plain']);
     expect(commit('own').notes).toMatchObject([{ message: note }]);
+    expect(listLive('lab')).toHaveLength(1);
+  });
+
+  it('makes the node leave for good if three such items in a row succeed in place', () => {
+    for (let round = 0; round < 3; round += 1) {
+      if (round > 0) giveBack('lab', failed);
+      commit('own');
+      commit('own');
+    }
+    expect(listNotes()).toEqual([
+      note,
+      expect.stringMatching(/^lab left the job, because 3 of its parts .* item 7 failed/),
+    ]);
     expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
     cluster.wait(awayMs);
     expect(listSent(report('lab', { epoch: 'e2' }))).toEqual([]);
@@ -313,6 +327,51 @@ describe('a refusal on a copy', () => {
     start({ lab: 1 });
     giveBack('lab', refused);
     expect([findFailure(), findWaiting()?.text]).toEqual([undefined, 'It waits for the return of own.']);
+  });
+});
+
+describe('an exit code without standard error', () => {
+  const quietExit = { item: 6, exitCode: 1 };
+  const inPlace = { failed: [{ code: 'SCRIPT_ERROR', message: 'no' }] };
+
+  it.each([
+    ['counts on the copy after three confirmations', quietExit, [1]],
+    ['is not confirmed by another code', { ...quietExit, exitCode: 2 }, undefined],
+    ['is not confirmed by another item', { ...quietExit, item: 5 }, undefined],
+  ])('%s', (_, exit, expected) => {
+    startTrial(createRecord(100, { options: { ...options, tolerate: 100 } }));
+    const codes = Array.from({ length: 3 }, () => {
+      giveBack('lab', failed, { quietExit });
+      commit('own');
+      const { sends } = commit('own', { ...inPlace, quietExit: exit });
+      return sends.find(({ node }) => node === 'lab')!.assignments[0]!.confirmedCodes;
+    });
+    expect(codes).toEqual([undefined, undefined, expected]);
+  });
+});
+
+describe('a part that goes home', () => {
+  const sendHome = (): Plan => (cluster.wait(1), giveBack('lab', sentHome));
+
+  it('runs in place, and the node gets the next one', () => {
+    startTrial();
+    expect(listSent(sendHome())).toEqual(['lab map:3-4 trial']);
+    expect([listSent(commit('own')), listNotes()]).toEqual([['own map:1-2 plain'], []]);
+  });
+
+  it('makes the node leave only as the third one in a row', () => {
+    startTrial();
+    for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
+    expect(listNotes()).toEqual([]);
+    const message = `lab left the job, because 3 of its parts in a row had to run in place. In the last one, an item reads ~/.rc. Add --include ~/.rc`;
+    expect([sendHome().notes, listLive('lab')]).toMatchObject([[{ message }], []]);
+  });
+
+  it('is no strike if it has started before the previous strike', () => {
+    start({ own: 1, lab: 8 });
+    waitForCopies();
+    for (let part = 0; part < 8; part += 1) sendHome();
+    expect([listNotes(), listLive('lab').length]).toEqual([[], 8]);
   });
 });
 

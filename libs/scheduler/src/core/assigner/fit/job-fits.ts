@@ -1,5 +1,6 @@
 import type { Assignment } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { CopyScores } from './copy-scores.js';
 import { type Fit, toStoredFit, untried } from './transitions.js';
 
 export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
@@ -29,6 +30,7 @@ export class JobFits {
   readonly inPlace = new Set<NodeId>();
   /** The nodes that are neither untried nor in place. */
   readonly limited = new Map<NodeId, Fit>();
+  readonly scores = new CopyScores();
   verdict: Verdict | undefined;
   /** Last time at which an attempt is known to have run, or at which this leader has loaded a job that has run. */
   ranAt: number | undefined;
@@ -61,6 +63,12 @@ export class JobFits {
   /** Returns whether the node runs the job on a copy, and has not committed a part yet. */
   isFetching(node: NodeId): boolean {
     return this.isCopy(node) && toStoredFit(this.get(node)).kind !== 'warmCopy';
+  }
+
+  /** Returns the field of an assignment with the exit codes that need no run in place. */
+  describeTrial(node: NodeId): Pick<Assignment, 'confirmedCodes'> {
+    const confirmedCodes = this.scores.listConfirmedCodes(node);
+    return confirmedCodes.length === 0 ? {} : { confirmedCodes };
   }
 
   /** While a node is in place, a copy is on trial: whatever it cannot finish runs in place. Otherwise, its failures count. */

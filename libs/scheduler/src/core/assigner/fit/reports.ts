@@ -14,7 +14,7 @@ import {
 import type { NodeId } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, notify, toAttemptKey } from '../state.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
-import { describeChange, describeDisproof, unnamedCopy } from './sentences.js';
+import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
 import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from './transitions.js';
 
 /* Turns the reports of nodes into events for the table of transitions. */
@@ -82,17 +82,37 @@ type Run = Pick<AttemptFinished, 'node' | 'attempt' | 'isOnCopy'>;
 export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
   job.fits.ranAt = now;
   job.fits.newRefusals = 0;
-  if (isOnCopy === true && mayUseCopies(job))
+  if (isOnCopy === true && mayUseCopies(job)) {
+    job.fits.scores.clearStrikes(node);
     applyFit(state, job, node, { kind: 'committedCopy', epoch: getEpoch(state, node) }, now);
+  }
   applyFit(state, job, node, { kind: 'ran', attempt: toAttemptKey(attempt) }, now);
 }
 
-/** Judges the commit of an open part that has failed on a copy. That node leaves the job if the item has now succeeded in place. */
-export function judgeSuspicion(state: AssignerState, job: TrackedJob, commit: AttemptFinished, now: number): void {
-  const { pin, tries } = job.parts.get(commit.attempt.part)!;
-  if (pin?.suspicion === undefined || commit.isOnCopy === true || commit.failed.length > 0) return;
-  if (commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined)) return;
-  applyFit(state, job, pin.suspicion.node, { kind: 'disproved', reason: describeDisproof(pin.suspicion) }, now);
+function addStrike(
+  state: AssignerState,
+  job: TrackedJob,
+  live: Pick<LiveAttempt, 'node' | 'sentAt'>,
+  reason: Failure,
+  now: number,
+): void {
+  if (job.fits.scores.addStrike(live.node, live.sentAt, now))
+    applyFit(state, job, live.node, { kind: 'struckOut', reason: describeStrikes(reason) }, now);
+}
+
+/** Compares the commit of an open part with its failure on a copy. A success is a strike, and the same exit code is a confirmation. */
+export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: AttemptFinished, now: number): void {
+  const { pin: { suspicion } = {}, tries, former } = job.parts.get(commit.attempt.part)!;
+  if (suspicion === undefined || commit.isOnCopy === true) return;
+  const { node, item, exitCode } = suspicion;
+  if (exitCode !== undefined && commit.quietExit?.item === item && commit.quietExit?.exitCode === exitCode)
+    job.fits.scores.addConfirmation(node, exitCode);
+  const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
+  if (commit.failed.length > 0 || isOpen) return;
+  const reason = describeDisproof(suspicion);
+  if (job.fits.scores.addDisproof(node) === 1)
+    notify(state, job, `${node} gave a part back, because ${reason.message}`);
+  addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }
 
 /** Returns whether a node other than this one can possibly run the job. */
@@ -104,23 +124,32 @@ export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: No
 
 /** Returns whether a node has ignored the field `copy`. Its return must count, because it could repeat without end. */
 export const ignoresCopyUse = ({ copy }: LiveAttempt, { code }: Failure): boolean =>
-  code === 'COPY_NEEDED' ? copy !== undefined : code === 'COPY_FAILED' && copy === 'final';
+  code === 'COPY_NEEDED' ? copy !== undefined : (code === 'COPY_FAILED' || code === 'COPY_REFUSED') && copy === 'final';
 
-/** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way, and leave one after the other. */
-export function recordRefusal(state: AssignerState, job: TrackedJob, node: NodeId, reason: Failure, now: number) {
+const copyCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
+
+/** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way. */
+export function recordRefusal(
+  state: AssignerState,
+  job: TrackedJob,
+  live: LiveAttempt,
+  reason: Failure & { readonly exitCode?: number | undefined },
+  now: number,
+): Pin | undefined {
+  const [{ node }, { code, item, message, exitCode }] = [live, reason];
   const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
-  const { code, item, message } = reason;
   if (code === 'WORKSPACE_UNAVAILABLE') {
     apply({ kind: 'lackedWorkspace', reason });
     return job.fits.isCopy(node) ? {} : undefined;
   }
-  if (code !== 'COPY_NEEDED' && code !== 'COPY_FAILED' && code !== 'FILES_UNAVAILABLE')
+  if (!copyCodes.includes(code))
     return apply({ kind: 'blocked', cause: code === 'OBJECTS_UNAVAILABLE' ? 'storage' : 'refusal', reason });
   if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
   apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
-  const suspicion = { node, item, message: message.slice(0, limits.suspicionChars) };
-  return code === 'COPY_FAILED' ? { suspicion } : undefined;
+  if (code === 'COPY_REFUSED') addStrike(state, job, live, reason, now);
+  const suspicion = { node, item, exitCode, message: message.slice(0, limits.suspicionChars) };
+  return code === 'COPY_FAILED' ? { suspicion } : code === 'COPY_REFUSED' ? {} : undefined;
 }
 
 const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>

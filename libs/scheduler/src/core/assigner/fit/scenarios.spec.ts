@@ -21,7 +21,7 @@ const noBytes = new Uint8Array();
 const toRef = ({ generation, part, attempt }: Assignment) => ({ job, generation, part, attempt });
 const refusals: Record<string, Failure> = {
   'no-proof': { code: 'WORKSPACE_UNAVAILABLE', message: 'no proof', hint: 'Use --sandbox' },
-  'private-file': { code: 'WORKSPACE_UNAVAILABLE', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
+  'private-file': { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
   'item-failed': { code: 'COPY_FAILED', message: 'SIGILL: illegal instruction' },
   'no-files': { code: 'FILES_UNAVAILABLE', message: 'no answer' },
 };

@@ -8,6 +8,7 @@ import {
   formatList,
   isPermitted,
   knowsOptions,
+  limits,
   listNewOptions,
   nameItem,
   shortenList,
@@ -16,6 +17,7 @@ import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
 import type { AssignerState, TrackedJob } from '../state.js';
 import { listOwnNodes } from './admission.js';
+import { repeatsMax } from './copy-scores.js';
 import type { Refusal, Verdict } from './job-fits.js';
 import { type Fit, isHeld, returnsMax } from './transitions.js';
 
@@ -34,6 +36,15 @@ export const unnamedCopy: Failure = {
 export const describeDisproof = ({ item, message }: NonNullable<Pin['suspicion']>): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
   message: `${item === undefined ? 'the script' : nameItem(item)} failed there and succeeded here: ${message}`,
+});
+
+export const describeStrikes = ({ message, hint }: Failure): Failure => ({
+  code: 'WORKSPACE_UNAVAILABLE',
+  message: `${repeatsMax} of its parts in a row had to run in place. In the last one, ${message}`.slice(
+    0,
+    limits.messageChars,
+  ),
+  ...(hint && { hint }),
 });
 
 export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';

@@ -12,7 +12,7 @@ const events: Record<string, FitEvent> = {
   refused: { kind: 'blocked', cause: 'refusal', reason },
   returned: { kind: 'returned', attempt: 'a', reason },
   lackedWorkspace: { kind: 'lackedWorkspace', reason },
-  disproved: { kind: 'disproved', reason },
+  struckOut: { kind: 'struckOut', reason },
 };
 
 it.each([
@@ -34,8 +34,8 @@ it.each([
   ['returned returned returned', 'paused', 'untried'],
   ['returned assigned returned assigned returned', 'refusing', 'untried'],
   ['committedCopy lackedFiles lackedWorkspace', 'left', 'left'],
-  ['committedCopy lackedFiles disproved', 'left', 'left'],
-  ['committedCopy disproved restarted committedCopy', 'left', 'left'],
+  ['committedCopy lackedFiles struckOut', 'left', 'left'],
+  ['committedCopy struckOut restarted committedCopy', 'left', 'left'],
 ])('after %s, a node is %s, and stored as %s', (names, kind, stored) => {
   const fit = names.split(' ').reduce<Fit>((before, name) => moveFit(before, events[name]!, 0), untried);
   expect([fit.kind, toStoredFit(fit).kind]).toEqual([kind, stored]);

@@ -31,8 +31,8 @@ export type FitEvent =
   | { readonly kind: 'blocked'; readonly cause: 'files' | 'storage' | 'refusal'; readonly reason: Failure }
   /** The node has returned a part without a result, for example because its disk is full. */
   | { readonly kind: 'returned'; readonly attempt: string; readonly reason: Failure }
-  /** `disproved`: an item has failed on the node, and has then succeeded in place. */
-  | { readonly kind: 'lackedWorkspace' | 'disproved'; readonly reason: Failure };
+  /** `struckOut`: three parts of the node in a row have gone home. */
+  | { readonly kind: 'lackedWorkspace' | 'struckOut'; readonly reason: Failure };
 
 type EventOf<Kind> = FitEvent & { readonly kind: Kind };
 type Rules<From> = { readonly [Kind in FitEvent['kind']]?: (fit: From, event: EventOf<Kind>, now: number) => Fit };
@@ -50,13 +50,13 @@ function hold({ cause, reason, before, probe, returns }: Omit<Held, 'kind' | 'un
   return { kind: isFinal ? 'refusing' : 'paused', cause, reason, until, before, probe, returns };
 }
 
-const leave = (_: Fit, { reason }: EventOf<'lackedWorkspace' | 'disproved'>): Fit => ({ kind: 'left', reason });
+const leave = (_: Fit, { reason }: EventOf<'lackedWorkspace' | 'struckOut'>): Fit => ({ kind: 'left', reason });
 
 const usable: Rules<Usable> = {
   committedCopy: (_, { epoch }) => ({ kind: 'warmCopy', epoch }),
   blocked: (before, { cause, reason }, now) => hold({ cause, reason, before, returns: 0 }, now),
   returned: (before, { reason }, now) => hold({ cause: 'returns', reason, before, returns: 1 }, now),
-  disproved: leave,
+  struckOut: leave,
 };
 const direct: Rules<Usable> = {
   ...usable,
@@ -86,7 +86,7 @@ const held: Rules<Held> = {
   neededCopy: keepHeld,
   committedCopy: keepHeld,
   lackedWorkspace: release,
-  disproved: leave,
+  struckOut: leave,
 };
 
 /** An event without a rule changes nothing, because reports can arrive late or twice. */

@@ -1,7 +1,8 @@
 import type { JobNote } from '../core/proof.js';
 import { canAskFor, isAbandoned } from '../core/tidy.js';
-import type { ProofFolder, Shelf } from './proof-folder.js';
-import { removeStagedLeftovers } from './staging-journal.js';
+import type { ProofFolder, Shelf } from '../proofs/proof-folder.js';
+import { removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { endProof } from './returns.js';
 
 /** The cluster with which a client works. */
 export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
@@ -27,7 +28,7 @@ export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: nu
         questions -= 1;
         const state = await source.findState(note.job);
         if (state === 'deleted') await proofs.remove(id);
-        else await (state === 'ended' && shelf === 'open' ? proofs.end(id) : proofs.touch(shelf, id, now));
+        else await (state === 'ended' && shelf === 'open' ? endProof(proofs, id) : proofs.touch(shelf, id, now));
       } else if (isAbandoned(note, now - touchedAt)) await proofs.remove(id);
     }
   }

@@ -1,0 +1,54 @@
+import type { NodeId } from '@das/kernel';
+
+/** A node leaves a job after this number of strikes in a row. An exit code counts on a copy after this number of confirmations. */
+export const repeatsMax = 3;
+
+interface Score {
+  strikes: number;
+  struckAt: number;
+  disproofs: number;
+  /** For each exit code, the number of items that have ended with it on the copy, and then in place. */
+  readonly confirmations: Map<number, number>;
+}
+
+/** Counts how the parts of each copy have ended. A new leader begins at zero, which only costs time. */
+export class CopyScores {
+  readonly #scores = new Map<NodeId, Score>();
+
+  #get(node: NodeId): Score {
+    const score = this.#scores.get(node) ?? { strikes: 0, struckAt: -Infinity, disproofs: 0, confirmations: new Map() };
+    this.#scores.set(node, score);
+    return score;
+  }
+
+  /**
+   * Counts a part that has gone home, and returns whether the node must leave. The parts that ran at the same time probably had one
+   * cause, so only a part that has started after the previous strike counts.
+   */
+  addStrike(node: NodeId, startedAt: number, now: number): boolean {
+    const score = this.#get(node);
+    if (startedAt < score.struckAt) return false;
+    score.struckAt = now;
+    return (score.strikes += 1) >= repeatsMax;
+  }
+
+  clearStrikes(node: NodeId): void {
+    this.#get(node).strikes = 0;
+  }
+
+  /** Counts an item that has failed on the copy and succeeded in place. Returns the number of such items. */
+  addDisproof(node: NodeId): number {
+    return (this.#get(node).disproofs += 1);
+  }
+
+  addConfirmation(node: NodeId, exitCode: number): void {
+    const { confirmations } = this.#get(node);
+    confirmations.set(exitCode, (confirmations.get(exitCode) ?? 0) + 1);
+  }
+
+  listConfirmedCodes(node: NodeId): number[] {
+    return [...(this.#scores.get(node)?.confirmations ?? [])].flatMap(([code, times]) =>
+      times < repeatsMax ? [] : code,
+    );
+  }
+}

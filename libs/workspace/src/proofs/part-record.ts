@@ -1,0 +1,173 @@
+/*
+ * The records of the parts that copies have returned (ADR 107). With its record, a part has ended, even if its node dies before the commit.
+ *
+ * Each attempt has one name, and the first process that creates this name decides. The file service links its record there. A successor
+ * creates an empty file there, which is the fence. Both calls are atomic, also on a network file system.
+ */
+import { constants } from 'node:fs';
+import { copyFile, link, mkdir, open, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { JobAttempt, Range } from '@das/contracts';
+import { flushFolder, replaceFile } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
+import type { JournalFolder } from './journal-folder.js';
+
+/** The results that the service has received so far. */
+const draft = '.draft';
+/** The replay has ended. The file is empty, or has the text of the failure. */
+const outcome = '.outcome';
+/** `AGE.GENERATION.PART.ATTEMPT`. The age counts the retries since the job that has written the record. */
+const namePattern = /^(\d+)\.\d+\.(\w+:(\d+)-(\d+)(?:~\d+)?)\.\d+$/;
+
+const toName = ({ generation, part, attempt }: JobAttempt): string => `0.${generation}.${part}.${attempt}`;
+
+/** Resolves with false if the name exists, or if its source or its folder is gone. */
+const tryCreate = (creating: Promise<void>): Promise<boolean> =>
+  creating.then(
+    () => true,
+    (error: NodeJS.ErrnoException) => (error.code === 'EEXIST' ? false : (ignoreMissing(error) ?? false)),
+  );
+
+/** The record of one attempt: its results, and then a line with the plan of its replay. All methods throw file system errors. */
+export class PartRecord {
+  constructor(
+    private readonly folder: string,
+    readonly name: string,
+    private readonly isJobOpen: () => Promise<boolean>,
+  ) {}
+
+  get #path(): string {
+    return join(this.folder, this.name);
+  }
+
+  /** Returns which process has created the name of the attempt, if any. */
+  async readDecision(): Promise<'recorded' | 'fenced' | undefined> {
+    const stats = await stat(this.#path).catch(ignoreMissing);
+    return stats && (stats.size > 0 ? 'recorded' : 'fenced');
+  }
+
+  /** Returns the size of the results that have arrived (bytes). */
+  async countSavedBytes(): Promise<number> {
+    return (await stat(this.#path + draft).catch(ignoreMissing))?.size ?? 0;
+  }
+
+  /** Adds results. The offset 0 begins a new draft. */
+  async save(offset: number, bytes: Uint8Array): Promise<void> {
+    if (offset === 0) await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    if (offset === 0) await this.discard();
+    await writeFile(this.#path + draft, bytes, { flag: 'a', mode: 0o600 });
+  }
+
+  /** Stores the plan and the results durably. Returns false if the attempt is fenced, or if its job has ended. */
+  async record(plan: unknown): Promise<boolean> {
+    const file = await open(this.#path + draft, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
+    if (file === undefined) return false;
+    await file
+      .appendFile(`\n${JSON.stringify(plan)}`)
+      .then(() => file.sync())
+      .finally(() => file.close());
+    // The end of a job erases the proof, and then the drafts. So it either prevents the link, or finds the record.
+    const isRecorded = (await this.isJobOpen()) && (await tryCreate(link(this.#path + draft, this.#path)));
+    if (isRecorded) await flushFolder(this.folder);
+    await this.discard();
+    return isRecorded;
+  }
+
+  /** Marks the replay as ended. `failure` describes the state of the files if a step could not be made. */
+  finish(failure = ''): Promise<void> {
+    return replaceFile(this.#path + outcome, failure);
+  }
+
+  /** Returns undefined until the replay has ended. */
+  async readOutcome(): Promise<{ readonly failure?: string } | undefined> {
+    const failure = await readFile(this.#path + outcome, 'utf8').catch(ignoreMissing);
+    return failure === undefined ? undefined : { ...(failure !== '' && { failure }) };
+  }
+
+  async read(): Promise<{ readonly results: Buffer; readonly plan: unknown }> {
+    const bytes = await readFile(this.#path);
+    const end = bytes.lastIndexOf('\n');
+    return { results: bytes.subarray(0, end), plan: JSON.parse(bytes.toString('utf8', end + 1)) };
+  }
+
+  /** Deletes the results that have no record. */
+  discard(): Promise<void> {
+    return rm(this.#path + draft, { force: true });
+  }
+
+  /** The record goes first, because a record without an outcome would be replayed. */
+  async delete(): Promise<void> {
+    for (const ending of ['', outcome]) await rm(this.#path + ending, { force: true });
+  }
+}
+
+/** A record, as its name describes it. */
+interface ListedRecord extends Range {
+  readonly record: PartRecord;
+  readonly part: string;
+  /** An earlier job has written the record. */
+  readonly isInherited: boolean;
+}
+
+/** The records of one job. All methods throw file system errors. */
+export class PartRecords {
+  readonly #path: string;
+
+  constructor(
+    journals: JournalFolder,
+    private readonly isJobOpen: () => Promise<boolean>,
+  ) {
+    this.#path = join(journals.path, 'returned');
+  }
+
+  get(attempt: JobAttempt): PartRecord {
+    return new PartRecord(this.#path, toName(attempt), this.isJobOpen);
+  }
+
+  /** Fences the earlier attempts of a part, and returns the record if one of them has made it. */
+  async takeOver(successor: JobAttempt): Promise<PartRecord | undefined> {
+    if (successor.attempt > 1) await mkdir(this.#path, { recursive: true, mode: 0o700 });
+    for (let attempt = 1; attempt <= successor.attempt; attempt += 1) {
+      const record = this.get({ ...successor, attempt });
+      // A node that has restarted gets the same attempt again. Without its draft, the first run cannot make a record.
+      await record.discard();
+      if (attempt < successor.attempt)
+        await tryCreate(writeFile(join(this.#path, record.name), '', { flag: 'wx', mode: 0o600 }));
+      if ((await record.readDecision()) === 'recorded') return record;
+    }
+    return undefined;
+  }
+
+  async list(): Promise<ListedRecord[]> {
+    const listed: ListedRecord[] = [];
+    for (const name of await this.#listNames()) {
+      const [, age, part, from, to] = namePattern.exec(name) ?? [];
+      const record = new PartRecord(this.#path, name, this.isJobOpen);
+      if (part !== undefined && (await record.readDecision()) === 'recorded')
+        listed.push({ record, part, from: Number(from), to: Number(to), isInherited: age !== '0' });
+    }
+    return listed;
+  }
+
+  /** Fences all attempts. The proof of the job must be erased already. */
+  async discardDrafts(): Promise<void> {
+    for (const name of await this.#listNames())
+      if (name.endsWith(draft)) await rm(join(this.#path, name), { force: true });
+  }
+
+  /** Copies the records of the items whose changes an ended job has made completely. */
+  async inherit(earlier: PartRecords): Promise<void> {
+    for (const { record, part } of await earlier.list()) {
+      const ended = await record.readOutcome();
+      if (ended === undefined || ended.failure !== undefined || !part.startsWith('map:')) continue;
+      const name = record.name.replace(/^\d+/, (age) => `${Number(age) + 1}`);
+      await mkdir(this.#path, { recursive: true, mode: 0o700 });
+      await copyFile(join(earlier.#path, record.name), join(this.#path, name));
+      await new PartRecord(this.#path, name, this.isJobOpen).finish();
+    }
+  }
+
+  async #listNames(): Promise<string[]> {
+    return (await readdir(this.#path).catch(ignoreMissing)) ?? [];
+  }
+}

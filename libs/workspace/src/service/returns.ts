@@ -1,0 +1,102 @@
+/* Makes sure that a recorded part is replayed completely, by any process of the submitter that finds its record (ADR 107). */
+import {
+  type FileReply,
+  type FileRequest,
+  type JobAttempt,
+  type Range,
+  fileMessageBytes,
+  limits,
+  recordedBytesMax,
+} from '@das/contracts';
+import type { Proof } from '../core/proof.js';
+import type { PartRecord, PartRecords } from '../proofs/part-record.js';
+import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import { completeReplay } from './complete-replay.js';
+
+type Request<Ask> = Extract<FileRequest, { readonly ask: Ask }>;
+
+/** The results of a part whose changes are made. With `failure`, only some of them are. */
+export interface Returned {
+  readonly results: Buffer;
+  readonly failure?: string | undefined;
+}
+
+/** The parts that the copies of one job have returned. All methods throw file system errors. */
+export class Returns {
+  readonly records: PartRecords;
+
+  constructor(
+    private readonly proof: Proof,
+    private readonly proofs: ProofFolder,
+  ) {
+    this.records = proofs.getRecords(toWorkspaceId(proof.key));
+  }
+
+  /** Fences the earlier attempts of a part. Returns their results if the part has ended. */
+  async takeOver(successor: JobAttempt): Promise<Returned | undefined> {
+    const record = await this.records.takeOver(successor);
+    return record && { ...(await this.#complete(record)), results: (await record.read()).results };
+  }
+
+  /** Returns the results that earlier jobs have recorded for items of a range. */
+  async readInherited({ from, to }: Range): Promise<Buffer[]> {
+    const found = (await this.records.list()).filter((one) => one.isInherited && one.from < to && from < one.to);
+    return Promise.all(found.map(async ({ record }) => (await record.read()).results));
+  }
+
+  /** Completes the replays that a killed process has begun. */
+  async completeAll(): Promise<void> {
+    for (const { record } of await this.records.list()) await this.#complete(record);
+  }
+
+  async recover(attempt: JobAttempt, { offset, committed }: Request<'recover'>): Promise<FileReply> {
+    for (const record of committed.map((one) => this.records.get(one)))
+      if ((await record.readOutcome()) !== undefined) await record.delete();
+    const returned = await this.takeOver(attempt);
+    if (returned === undefined) return { answer: 'done' };
+    const { results, failure } = returned;
+    const content = results.toString('base64', offset, offset + fileMessageBytes);
+    return { answer: 'recover', content, resultBytes: results.length, failure };
+  }
+
+  async save(attempt: JobAttempt, { offset, content }: Request<'save'>): Promise<FileReply> {
+    const [record, bytes] = [this.records.get(attempt), Buffer.from(content, 'base64')];
+    if ((await record.readDecision()) !== undefined) return { answer: 'fenced' };
+    const saved = offset === 0 ? 0 : await record.countSavedBytes();
+    if (offset > saved || offset + bytes.length > recordedBytesMax) return { answer: 'restart' };
+    // A repeated request has a smaller offset.
+    if (offset === saved) await record.save(offset, bytes);
+    return { answer: 'done' };
+  }
+
+  /** Returns the reply to `apply` if the attempt is decided or lacks results. Returns undefined if its changes can be checked now. */
+  async findReply(attempt: JobAttempt, { resultBytes }: Request<'apply'>): Promise<FileReply | undefined> {
+    const record = this.records.get(attempt);
+    const decision = await record.readDecision();
+    if (decision === 'recorded') return { answer: 'done', ...(await this.#complete(record)) };
+    if (decision === 'fenced') return { answer: 'fenced' };
+    return resultBytes > 0 && (await record.countSavedBytes()) === resultBytes ? undefined : { answer: 'restart' };
+  }
+
+  async #complete(record: PartRecord): Promise<Pick<Returned, 'failure'>> {
+    let outcome = await record.readOutcome();
+    if (outcome === undefined) {
+      const failure = await completeReplay(this.proof, this.proofs, (await record.read()).plan);
+      // Another process can have ended the replay first, and the files can have changed since then.
+      if ((await record.readOutcome()) === undefined) await record.finish(failure);
+      outcome = await record.readOutcome();
+    }
+    return { ...(outcome?.failure !== undefined && { failure: outcome.failure.slice(0, limits.messageChars) }) };
+  }
+}
+
+/** Erases the key and the variables of a job that has ended. No copy changes a file afterwards. @throws file system errors. */
+export async function endProof(proofs: ProofFolder, id: string): Promise<void> {
+  const proof = await proofs.readProof(id);
+  const returns = proof && new Returns(proof, proofs);
+  // A replay needs the proof. So the known ones end first, in case this process is killed.
+  await returns?.completeAll();
+  await proofs.end(id);
+  await returns?.records.discardDrafts();
+  await returns?.completeAll();
+}
