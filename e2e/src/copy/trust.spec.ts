@@ -28,6 +28,23 @@ it('no machine stores a variable, during the job or after it', async () => {
   expect(search().toString()).toBe('');
 });
 
+it('--limit processes holds on a node without control groups', async () => {
+  const program = `import os
+count, (reader, writer) = 0, os.pipe()
+try:
+    while count < 60:
+        if os.fork() == 0:
+            os.close(writer)
+            os._exit(len(os.read(reader, 1)))
+        count += 1
+except BlockingIOError:
+    pass
+print(count)`;
+  await saveHome(site.terminal, { files: { 'project/fork.py': program } });
+  const count = Number(await run(`cd ~/project; das run --node lab-2 --limit processes=20 'python3 fork.py {}' ::: 1`));
+  expect([count > 5, count < 20]).toEqual([true, true]);
+});
+
 describe('a user who has only logged in', () => {
   const asGuest = (line: string) =>
     site.terminal.shell(`(export HOME=~/guest; unset DAS_HOME XDG_STATE_HOME; cd ~/p; ${line})`);

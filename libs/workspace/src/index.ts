@@ -3,7 +3,7 @@ export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPa
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
-export { fitProcessLimits } from './core/process-limits.js';
+export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
 export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';

@@ -1,5 +1,5 @@
 // A separate entry point, because it loads the sandbox library, which most commands of `das` do not need.
-export { probeView } from './view/probe-view.js';
+export { hidesSockets, probeView } from './view/probe-view.js';
 export { ViewEndedError } from './view/errors.js';
 export { addViewVariables } from './view/view-plan.js';
 export { ViewLauncher } from './view/view-launcher.js';

@@ -144,7 +144,7 @@ export class AttemptResources {
   }
 
   #createEnvironments(
-    { folders, python, sandbox }: ScriptWorkers,
+    { folders, python }: ScriptWorkers,
     variables: ScriptVariables,
     limits: AttemptContext['limits'],
     cluster: string | undefined,
@@ -158,7 +158,6 @@ export class AttemptResources {
       ...own,
       clock,
       folders,
-      sandbox: sandbox.layer,
       python: python.path,
       relay: new FileRelayClient(this.bus, clock, createId),
       openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),

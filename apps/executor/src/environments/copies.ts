@@ -1,7 +1,7 @@
-import { type Assignment, type JobSpec, type CopySettings, type SandboxMode, hasBegunItems } from '@das/contracts';
+import { type Assignment, type JobSpec, type CopySettings, hasBegunItems } from '@das/contracts';
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
-import { type ViewSource, explainRefusal } from '@das/workspace';
+import { type ViewSource, explainRefusal, lowerProcessLimit } from '@das/workspace';
 import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
@@ -14,7 +14,6 @@ import { NotSharedError, createRefusal } from './proof-checker.js';
 
 export interface CopiesContext extends OwnContext {
   readonly clock: Clock;
-  readonly sandbox: SandboxMode;
   /** The Python of the node, which runs the views. */
   readonly python: string;
   readonly relay: Pick<FileRelayClient, 'ask'>;
@@ -69,8 +68,7 @@ export class Copies implements Environments {
   }
 
   async #findObstacle(): Promise<string | undefined> {
-    const { sandbox, python, clock } = this.context;
-    if (sandbox === 'landlock') return 'its sandbox landlock cannot hold a copy';
+    const { python, clock } = this.context;
     const found = await probeView(python);
     if (found !== undefined) clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
     return found?.reason;
@@ -80,7 +78,10 @@ export class Copies implements Environments {
     const { python, folders } = this.context;
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
-    const own = await createOwnEnvironment(this.context, spec, settings);
+    // The namespace of a view counts its own processes, so this limit works without control groups.
+    const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
+    const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
+    const own = await createOwnEnvironment(this.context, spec, { ...settings, limits });
     const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,

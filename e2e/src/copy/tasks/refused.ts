@@ -76,4 +76,19 @@ with sqlite3.connect("results.db", timeout=60) as database:
   reason: /several items change \S*results\.db/,
 };
 
-export const refusedTasks = [readSettings, runInHome, writeOutside, appendToLog, shareDatabase];
+const askLocalServer: RefusedTask = {
+  title: 'a script falls back if its server on localhost is missing',
+  files: {
+    'project/index.html': 'served\n',
+    'project/ask.sh': 'echo $1 $(wget --no-proxy -q -O - http://localhost:8123 || echo default)\n',
+  },
+  // The machine has its own network namespace, so the port is free.
+  profile: `python3 -m http.server --bind 127.0.0.1 8123 > /dev/null 2>&1 &
+trap "kill $!; wait $!" EXIT
+until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
+  ...repeat(6, 'sh ask.sh {}'),
+  prints: /^0 served\n/,
+  reason: /connects to localhost:8123/,
+};
+
+export const refusedTasks = [readSettings, runInHome, writeOutside, appendToLog, shareDatabase, askLocalServer];

@@ -20,7 +20,7 @@ READABLE = EXECUTE | READ_FILE | READ_DIR
 # For each version of Landlock, a bit mask of all file rights that this version knows. Later versions add higher bits.
 FILE_RIGHTS = {1: 0x1FFF, 2: 0x3FFF, 3: 0x7FFF, 4: 0x7FFF, 5: 0xFFFF}
 TCP = 0b11
-ABSTRACT_SOCKETS_AND_SIGNALS = 0b11
+ABSTRACT_SOCKETS, ABSTRACT_SOCKETS_AND_SIGNALS = 0b01, 0b11
 
 
 def version() -> int:
@@ -29,6 +29,20 @@ def version() -> int:
         return native.syscall(CREATE, 'landlock', None, 0, VERSION)
     except OSError:
         return 0
+
+
+def has_scopes() -> bool:
+    """Scopes came with Linux 6.12."""
+    return version() >= 6
+
+
+def restrict_sockets() -> None:
+    """Hides the abstract Unix sockets of other processes, if the kernel can. Requires no_new_privs."""
+    if has_scopes():
+        attributes = struct.pack('=QQQ', 0, 0, ABSTRACT_SOCKETS)
+        rules = native.syscall(CREATE, 'landlock', ctypes.c_char_p(attributes), len(attributes), 0)
+        native.syscall(RESTRICT, 'landlock', rules, 0)
+        os.close(rules)
 
 
 def restrict(

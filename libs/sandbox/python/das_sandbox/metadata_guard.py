@@ -17,17 +17,15 @@ import threading
 from . import limits, native, seccomp
 from .metadata_calls import METADATA_CALLS, METADATA_REQUESTS
 from .metadata_change import Change
-from .seccomp import ALLOW, ANY_BIT, ARGUMENTS, EQUAL, LOAD, NUMBER, REFUSE, RETURN
+from .seccomp import ALLOW, ANY_BIT, ARGUMENTS, EQUAL, LOAD, NEW_LISTENER, NOTIFY, NUMBER, REFUSE, REQUEST, RETURN
 from .seccomp_calls import IOCTL, SECCOMP
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import NoReturn
 
-NOTIFY, NEW_LISTENER = 0x7FC00000, 8
-RECEIVE, SEND = 0xC0502100, 0xC0182101
-# `seccomp_notif`: ID, thread, number of the call, arguments. `seccomp_notif_resp`: ID, negative error number.
-REQUEST, REPLY = struct.Struct('=QI4xi12x6Q'), struct.Struct('=Q8xi4x')
+# `seccomp_notif_resp`: ID, negative error number.
+REPLY = struct.Struct('=Q8xi4x')
 PR_SET_CHILD_SUBREAPER = 36
 
 
@@ -97,14 +95,16 @@ def serve(listener: int, writable: list[str]) -> NoReturn:
     while True:
         # Both requests fail with ENOENT if a signal has interrupted the caller.
         with contextlib.suppress(FileNotFoundError, InterruptedError):
-            request, thread, number, *values = REQUEST.unpack(fcntl.ioctl(listener, RECEIVE, bytes(REQUEST.size)))
+            request, thread, number, *values = REQUEST.unpack(
+                fcntl.ioctl(listener, seccomp.RECEIVE, bytes(REQUEST.size))
+            )
             (kind, names), error = calls[number], 0
             try:
                 with Change(thread, kind, dict(zip(names, values))) as change:
                     change.perform(writable)
             except (OSError, OverflowError) as fault:
                 error = getattr(fault, 'errno', None) or errno.EINVAL
-            fcntl.ioctl(listener, SEND, REPLY.pack(request, -error))
+            fcntl.ioctl(listener, seccomp.SEND, REPLY.pack(request, -error))
 
 
 def exit_like(code: int) -> NoReturn:

@@ -19,6 +19,11 @@ if TYPE_CHECKING:
 
 LOAD, EQUAL, ABOVE, ANY_BIT, AND, RETURN = 0x20, 0x15, 0x35, 0x45, 0x54, 0x06
 ALLOW, REFUSE, KILL = 0x7FFF0000, 0x00050000, 0x80000000
+# The answer that passes a call to a listener, the flag that creates one, and its two requests (seccomp_unotify(2)).
+NOTIFY, NEW_LISTENER = 0x7FC00000, 8
+RECEIVE, SEND = 0xC0502100, 0xC0182101
+# `seccomp_notif`: ID, thread, number of the call, arguments.
+REQUEST = struct.Struct('=QI4xi12x6Q')
 NUMBER, ARCHITECTURE = 0, 4
 # Position of the first argument in the data that the filter reads about a system call (bytes). Each argument has 8
 # bytes, but only the lower 4 bytes matter. These come first, because both architectures are little endian.

@@ -5,13 +5,15 @@ from __future__ import annotations
 
 import errno
 import os
+import resource
 import select
 import signal
 import socket
 
-from das_sandbox import native, seccomp
+from das_sandbox import landlock, limits, native, seccomp
 from das_sandbox.worker_identity import skip_process_ids
 
+from .connections import ConnectionWatch
 from .mounts import Mounts
 
 TYPE_CHECKING = False
@@ -37,8 +39,9 @@ class Init:
     def run(self) -> NoReturn:
         try:
             self._mount()
-            worker = self._start_worker()
-            self._serve(worker)
+            self._step = 'connections'
+            watch = ConnectionWatch(self._mounts.root, lambda refusal: self._executor.send({'refused': refusal}))
+            self._serve(self._start_worker(), watch)
         except EOFError:
             pass
         except Exception as fault:
@@ -65,6 +68,8 @@ class Init:
         # If the daemon dies, its descriptor must be the last one. Otherwise the requests would wait forever.
         for handle in handles:
             os.close(handle)
+        self._step = 'proc'
+        mounts.mount_processes()
         self._step = 'folders'
         mounts.add_node_folders(plan['mounts'], shared_memory)
 
@@ -116,18 +121,25 @@ class Init:
         os.setuid(plan['uid'])
         native.prctl(native.PR_SET_NO_NEW_PRIVS, 1)
         native.drop_capabilities()
+        # The program comes from the submitter, and runs before its job sets a limit.
+        limits.lower(resource.RLIMIT_NPROC, plan['processes'])
+        # The worker shares the network of the node, and often the user ID of its owner.
+        landlock.restrict_sockets()
         seccomp.apply(network=True)
 
-    def _serve(self, worker: int) -> None:
+    def _serve(self, worker: int, watch: ConnectionWatch) -> None:
         awake, wake = os.pipe2(os.O_NONBLOCK)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         # An item could send this signal, for which Python has a handler.
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.set_wakeup_fd(wake, warn_on_full_buffer=False)
         while not self._reap(worker):
-            if awake in select.select([self._executor.socket, awake], [], [])[0]:
+            ready = select.select([self._executor.socket, awake, watch.listener], [], [])[0]
+            if awake in ready:
                 os.read(awake, 4096)
-            else:
+            if watch.listener in ready:
+                watch.answer()
+            if self._executor.socket in ready:
                 for request in self._executor.receive():
                     self._handle(request)
 

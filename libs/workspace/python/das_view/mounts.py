@@ -20,7 +20,9 @@ MS_MOVE, MS_SLAVE = 1 << 13, 1 << 19
 OWN_FOLDERS = ('/dev', '/.das')
 # The values of `MountTarget`. They exist from the start, because the worker must never be able to change /.das.
 LATER_FOLDERS = ('code', 'packages', 'files', 'output')
-DEVICES = ('null', 'zero', 'full', 'random', 'urandom')
+DEVICES = ('null', 'zero', 'full', 'random', 'urandom', 'tty')
+# All namespaces share the kernel's 4096 pseudo-terminals, so one worker gets only some of them.
+TERMINALS_MAX = 256
 DEVICE_LINKS = {'fd': '', 'stdin': '/0', 'stdout': '/1', 'stderr': '/2'}
 
 
@@ -52,6 +54,10 @@ class Mounts:
         """Mounts the future /dev/shm outside the view, which the daemon does not serve yet."""
         native.mount('tmpfs', folder, 'tmpfs', CLOSED, format_size(size) + ',mode=1777')
 
+    def mount_processes(self) -> None:
+        """Some containers do not permit this. If /proc were writable, an item could lower its `oom_score_adj`."""
+        native.mount('proc', self.root + '/proc', 'proc', CLOSED | native.MS_NOEXEC | native.MS_RDONLY)
+
     def add_node_folders(self, mounts: list[JsonObject], shared_memory: str) -> None:
         for folder in OWN_FOLDERS:
             native.mount('tmpfs', self.root + folder, 'tmpfs', CLOSED, 'size=64k,nr_inodes=1024,mode=755')
@@ -60,10 +66,10 @@ class Mounts:
         for name, descriptor in DEVICE_LINKS.items():
             os.symlink('/proc/self/fd' + descriptor, '%s/dev/%s' % (self.root, name))
         self.show({'source': shared_memory, 'target': '/dev/shm', 'isWritable': True})
-        # Some containers permit no new /proc. It then stays empty, as in a sandbox. If it were writable, an item could
-        # lower its `oom_score_adj`.
-        with contextlib.suppress(PermissionError):
-            native.mount('proc', self.root + '/proc', 'proc', CLOSED | native.MS_NOEXEC | native.MS_RDONLY)
+        create_mount_point(self.root + '/dev/pts', True)
+        options = 'newinstance,ptmxmode=666,mode=600,max=%d' % TERMINALS_MAX
+        native.mount('devpts', self.root + '/dev/pts', 'devpts', native.MS_NOSUID | native.MS_NOEXEC, options)
+        os.symlink('pts/ptmx', self.root + '/dev/ptmx')
         for mount in mounts:
             self.show(mount)
         for name in LATER_FOLDERS:

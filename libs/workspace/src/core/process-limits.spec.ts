@@ -1,4 +1,4 @@
-import { fitProcessLimits, parseProcessLimits } from './process-limits.js';
+import { fitProcessLimits, lowerProcessLimit, parseProcessLimits } from './process-limits.js';
 
 it('reads the limits that ulimit sets', () => {
   const text = `Limit                     Soft Limit           Hard Limit           Units
@@ -20,3 +20,11 @@ it('lowers a limit to the hard limit of the node, and names those that a program
 it('passes no limit that a client does not read', () => {
   expect(fitProcessLimits({ RTPRIO: [99, 99], OFILE: [null, null] }, {}).limits).toEqual({});
 });
+
+it.each([
+  [{}, [20, 20]],
+  [{ NPROC: [10, null] }, [10, 20]],
+  [{ NPROC: [null, 5_000] }, [20, 20]],
+] as const)('takes the minimum of %j and the limit of a job', (limits, lowered) =>
+  expect(lowerProcessLimit(limits, 'NPROC', 20)).toEqual({ NPROC: lowered }),
+);

@@ -47,3 +47,9 @@ export function fitProcessLimits(
     lowered: entries.flatMap(([name, [soft]]) => (name !== raisedByNode && fit(name, soft) !== soft ? name : [])),
   };
 }
+
+/** Returns limits in which neither value of `name` exceeds `most`. */
+export function lowerProcessLimit(limits: ProcessLimits, name: string, most: number): ProcessLimits {
+  const [soft, hard] = limits[name] ?? [];
+  return { ...limits, [name]: [Math.min(soft ?? most, most), Math.min(hard ?? most, most)] };
+}

@@ -32,6 +32,8 @@ export interface ViewPlan {
   readonly blockBytes: number;
   readonly reserveBytes: number;
   readonly sharedMemoryBytes: number;
+  /** The node's limit for the processes of a worker. */
+  readonly processes: number;
 }
 
 /** The daemon answers the first two, and the init the others. */
@@ -48,7 +50,16 @@ export type Question =
 
 /** The step at which a start has failed. `code` is the name of the system's error, or empty. */
 export interface StartFailure {
-  readonly step: 'namespaces' | 'device' | 'mount' | 'folders' | 'worker' | 'folder' | 'program';
+  readonly step:
+    | 'namespaces'
+    | 'device'
+    | 'mount'
+    | 'proc'
+    | 'folders'
+    | 'connections'
+    | 'worker'
+    | 'folder'
+    | 'program';
   readonly code: string;
   readonly message: string;
 }
@@ -57,6 +68,7 @@ export interface StartFailure {
 export type Notice =
   | (Question & { readonly id: number })
   | { readonly started: number }
+  | { readonly refused: CopyRefusal }
   | { readonly failed: StartFailure }
   | { readonly ended: number };
 

@@ -26,10 +26,18 @@ export function explainFailure(
     return code === 'EACCES' || code === 'EPERM'
       ? { reason: 'it cannot open /dev/fuse', remedy: `run: sudo chmod 666 /dev/fuse ${withDevice}` }
       : { reason: 'it has no /dev/fuse', remedy: `run: sudo modprobe fuse ${withDevice}` };
+  // Without /proc, `diff <(a) <(b)` fails, and a script can hide that.
+  if (step === 'proc')
+    return { reason: 'it cannot mount /proc', remedy: 'in a container, add --security-opt systempaths=unconfined' };
+  if (step === 'connections')
+    return {
+      reason: `it cannot check the connections of items: ${message}`,
+      remedy: 'use Linux 5.5 or newer, outside containers that intercept system calls',
+    };
   const setting = namespaceSettings.find(({ name, forbidding }) => kernel[name] === forbidding);
   const remedy = setting === undefined ? inContainer : `run: sudo sysctl ${setting.name}=${setting.permitting}`;
   // AppArmor lets a process create a user namespace, and then denies its mounts.
   if (step === 'namespaces' || (step === 'mount' && setting !== undefined))
     return { reason: 'it permits no user namespaces', remedy };
-  return { reason: `it cannot mount a view: ${message}`, remedy: `use Linux 4.18 or newer; ${inContainer}` };
+  return { reason: `it cannot mount a view: ${message}`, remedy: `use Linux 5.5 or newer; ${inContainer}` };
 }

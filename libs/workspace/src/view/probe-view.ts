@@ -1,10 +1,12 @@
+import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import process from 'node:process';
+import { promisify } from 'node:util';
 import type { CopySettings } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { type NodeLimits, removeFolder } from '@das/sandbox';
+import { type NodeLimits, createLibraryEnvironment, reaperPath, removeFolder } from '@das/sandbox';
 import { ViewStartError } from './errors.js';
 import { type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
 import type { ViewSource } from './ports.js';
@@ -49,6 +51,14 @@ export async function probeView(python: string): Promise<ViewObstacle | undefine
     if (error.failure.step === 'program' && error.failure.code === 'ENOENT') return undefined;
     return explainFailure(error.failure, await readKernelSettings());
   }
+}
+
+/** Returns whether the kernel hides the abstract sockets of this machine from a copy. @throws the error of the interpreter. */
+export async function hidesSockets(python: string): Promise<boolean> {
+  const program =
+    'import sys; sys.path[:0] = sys.argv[1:]; from das_sandbox import landlock; print(landlock.has_scopes())';
+  const words = ['-I', '-S', '-B', '-c', program, dirname(reaperPath)];
+  return (await promisify(execFile)(python, words, { env: createLibraryEnvironment() })).stdout.trim() === 'True';
 }
 
 async function launchMissingProgram(python: string): Promise<void> {

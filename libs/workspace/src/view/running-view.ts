@@ -112,6 +112,7 @@ export class RunningView implements LaunchedProcess, View {
   #take(notice: Notice): void {
     if ('failed' in notice) this.#failure ??= notice.failed;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
+    else if ('refused' in notice) this.source.refuse(notice.refused);
     else if ('started' in notice) {
       this.pid = notice.started;
       this.#onStarted();

@@ -58,6 +58,12 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     expect((await view.endPart()).changes).toMatchObject([{ change: { kind: 'file', bytes: 2 } }]);
   });
 
+  it('has pseudo-terminals of its own', async () => {
+    const { run } = await bench.startShell();
+    const command = '["sh", "-c", "tty; echo typed > /dev/tty"]';
+    expect(await run(`${python} -I -S -c 'import pty; pty.spawn(${command})' < /dev/null`)).toBe('/dev/pts/0\ntyped');
+  });
+
   it('gives the worker of root no capabilities', async () => {
     const { worker, run } = await bench.startShell({ settings: { ...bench.settings, uid: 0, gid: 0 } });
     expect(await run('id -u; grep CapPrm /proc/self/status')).toMatch(/^0\nCapPrm:\s+0+$/);
@@ -90,8 +96,11 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
   });
 
   it('lets no worker walk up from the root folder of another one', async () => {
-    const [one, other] = [await bench.startShell(), await bench.startShell()];
-    const start = `${python} -I -S -c 'import os, socket as k; s = k.socket(k.AF_UNIX, k.SOCK_DGRAM); a = "\\0${bench.root}"`;
+    const shared = createFolder('shared');
+    const folders = showFolders(createFolder('read'), shared);
+    const [one, other] = [await bench.startShell(folders), await bench.startShell(folders)];
+    // A kernel with scopes hides the abstract sockets of one worker from the other.
+    const start = `${python} -I -S -c 'import os, socket as k; s = k.socket(k.AF_UNIX, k.SOCK_DGRAM); a = "${shared}/socket"`;
     const walk = 'os.stat("../../..", dir_fd=k.recv_fds(s, 1, 1)[1][0])';
     await one.run(`mkfifo bound; ${start}; s.bind(a); open("bound", "w").close(); ${walk}' 2> log & cat bound`);
     await other.run(`${start}; s.connect(a); k.send_fds(s, [b"."], [os.open("/dev", os.O_PATH)])'`);
@@ -177,9 +186,9 @@ describe('a view', () => {
       const folder = createFolder('driver');
       for (const name of ['libcuda.so.1', 'libcudart.so.12']) writeFileSync(join(folder, name), name);
       process.env = { ...before, LD_LIBRARY_PATH: folder };
-      const { run } = await bench.startShell({ gpus: [{ id: '0', device: '/dev/ptmx', folders: [] }] });
+      const { run } = await bench.startShell({ gpus: [{ id: '0', device: '/dev/fuse', folders: [] }] });
       expect(
-        await run('test -c /dev/ptmx && cd $LD_LIBRARY_PATH && cat libcuda.so.1 && ! test -e libcudart.so.12'),
+        await run('test -c /dev/fuse && cd $LD_LIBRARY_PATH && cat libcuda.so.1 && ! test -e libcudart.so.12'),
       ).toBe('libcuda.so.1');
     });
   });
@@ -224,6 +233,7 @@ describe('probeView', () => {
   it.each([
     ['mount -t tmpfs none /dev', 'it has no /dev/fuse', 'modprobe fuse'],
     ['echo 0 > /proc/sys/user/max_user_namespaces', 'it permits no user namespaces', 'in a container'],
+    ['mount -t tmpfs none /proc/tty', 'it cannot mount /proc', 'systempaths=unconfined'],
     [
       'mount --bind /dev/fuse /dev/fuse && mount -o remount,bind,nodev /dev/fuse',
       'it cannot open /dev/fuse',

@@ -56,6 +56,7 @@ export async function createViewPlan(
     blockBytes: fileBlockBytes,
     reserveBytes: limits.freeDiskBytesMin,
     sharedMemoryBytes: context.limits.memoryBytes,
+    processes: context.limits.processes,
   };
 }
 

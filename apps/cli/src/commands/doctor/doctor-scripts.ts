@@ -6,7 +6,7 @@ import { getStateFile } from '@das/supervisor';
 import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { findCopyWarning, findSocketWarning } from '../../output/cluster/copy-warning.js';
 import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
 import type { Finding } from './finding.js';
 
@@ -26,7 +26,7 @@ export async function checkScriptTools(context: Context): Promise<Finding[]> {
 }
 
 async function checkCopies({ io, clock }: Context): Promise<Finding> {
-  const warning = await findCopyWarning(io.env, clock);
+  const warning = (await findCopyWarning(io.env, clock)) ?? (await findSocketWarning(io.env, clock));
   const says = warning ?? 'this machine can run the jobs of other machines on a copy of their files';
   return { level: warning === undefined ? 'ok' : 'warning', what: 'copies', says };
 }

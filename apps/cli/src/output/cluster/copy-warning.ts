@@ -1,5 +1,5 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Env, findProgram, listProgramFolders, suggestInstall } from '@das/platform/basics';
+import type { Env } from '@das/platform/basics';
 
 /** Mounts a view as the current user. Returns a warning if the nodes of this machine cannot run jobs on a copy (ADR 83). */
 export async function findCopyWarning(env: Env, clock: Clock): Promise<string | undefined> {
@@ -13,12 +13,29 @@ export async function findCopyWarning(env: Env, clock: Clock): Promise<string | 
   );
 }
 
+/** Returns a warning if a job on a copy could use the abstract sockets of this machine. @throws InterpreterMissingError. */
+export async function findSocketWarning(env: Env, clock: Clock): Promise<string | undefined> {
+  const { python, hidesSockets } = await loadView(env, clock);
+  return (await hidesSockets(python))
+    ? undefined
+    : 'a hostile job on a copy can connect to the abstract sockets of your programs, such as those of X11. To prevent this, use Linux 6.12 or newer with Landlock';
+}
+
 async function findObstacle(env: Env, clock: Clock) {
-  if (env['DAS_SANDBOX'] === 'landlock') return { reason: 'DAS_SANDBOX is landlock', remedy: 'remove that setting' };
-  if (findProgram('bwrap', env['PATH'], listProgramFolders(env)) === undefined && env['DAS_SANDBOX'] !== 'none')
-    return { reason: 'it has no bubblewrap', remedy: `run: ${suggestInstall(['bubblewrap'], env)}` };
-  // The libraries are imported here, so that other commands do not have to load them.
-  const [{ findPython }, { probeView }] = await Promise.all([import('@das/sandbox'), import('@das/workspace/view')]);
+  const { python, probeView } = await loadView(env, clock);
+  return probeView(python);
+}
+
+/** The libraries are imported here, so that other commands do not have to load them. */
+async function loadView(env: Env, clock: Clock) {
+  const [{ findPython }, { hidesSockets, probeView }] = await Promise.all([
+    import('@das/sandbox'),
+    import('@das/workspace/view'),
+  ]);
   const chosen = env['DAS_PYTHON'] || undefined;
-  return probeView((await findPython({ chosen, path: env['PATH'], uid: undefined, clock })).path);
+  return {
+    python: (await findPython({ chosen, path: env['PATH'], uid: undefined, clock })).path,
+    hidesSockets,
+    probeView,
+  };
 }

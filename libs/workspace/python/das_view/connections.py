@@ -1,0 +1,106 @@
+"""Detects an item that reaches for a service of its submitter's machine (ADR 104; seccomp_unotify(2)). On a copy, such
+a connection would fail or reach a service of the node's owner, and a program can hide both. This check protects results,
+and not the node: a hostile item can change an address after the check."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import fcntl
+import os
+import socket
+import struct
+
+from das_sandbox import seccomp
+from das_sandbox.seccomp import ALLOW, ARGUMENTS, EQUAL, LOAD, NEW_LISTENER, NOTIFY, NUMBER, RECEIVE, RETURN, SEND
+
+from .local_services import LocalServices
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from das_sandbox.json_types import JsonObject
+
+# The calls that name a destination, with their numbers on x86_64 and aarch64.
+CALLS = {'connect': (42, 203), 'sendto': (44, 206), 'sendmsg': (46, 211), 'sendmmsg': (307, 269)}
+# With this flag (Linux 5.19), a signal does not interrupt a call while it is checked.
+WAIT_KILLABLE = 32
+CONTINUE = 1
+# `seccomp_notif_resp`: ID, negative error number, flags. `msghdr` begins with the address and its length.
+REPLY, NAME = struct.Struct('=Q8xiI'), struct.Struct('=QI')
+# The sizes of `mmsghdr` and `sockaddr_storage` (bytes), and UIO_MAXIOV.
+MESSAGE_BYTES, ADDRESS_BYTES_MAX, MESSAGES_MAX = 64, 128, 1024
+# The C library asks nscd for every user and host. The view would refuse its socket, so it is reported as missing.
+NSCD = tuple(struct.pack('=H', socket.AF_UNIX) + path for path in (b'/var/run/nscd/socket\0', b'/run/nscd/socket\0'))
+
+
+class ConnectionWatch:
+    """Checks the calls of this process's future children. This process itself must name no destination afterwards,
+    because it would wait for its own reply. The constructor raises OSError before Linux 5.5, and if a container runtime
+    has taken the only listener."""
+
+    def __init__(self, root: str, refuse: Callable[[JsonObject], None]) -> None:
+        self._services, self._refuse = LocalServices(root), refuse
+        self._calls = {numbers[seccomp.get_column()]: name for name, numbers in CALLS.items()}
+        try:
+            self.listener = seccomp.install(create_filter(), NEW_LISTENER | WAIT_KILLABLE)
+        except OSError:
+            self.listener = seccomp.install(create_filter(), NEW_LISTENER)
+        # A kernel that cannot continue a call rejects the flag before it searches for the request.
+        with contextlib.suppress(FileNotFoundError):
+            fcntl.ioctl(self.listener, SEND, REPLY.pack(0, 0, CONTINUE))
+
+    def answer(self) -> None:
+        """Handles one call. A refusal precedes the reply, so the part cannot end without it."""
+        # The requests and the memory are missing if a signal has interrupted or killed the caller.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError, InterruptedError):
+            received = fcntl.ioctl(self.listener, RECEIVE, bytes(seccomp.REQUEST.size))
+            request, thread, number, *values = seccomp.REQUEST.unpack(received)
+            error = self._check(thread, self._calls[number], values)
+            fcntl.ioctl(self.listener, SEND, REPLY.pack(request, -error, 0 if error else CONTINUE))
+
+    def _check(self, thread: int, call: str, values: list[int]) -> int:
+        """Returns the error number for the caller, or 0."""
+        try:
+            with open('%s/%d/mem' % (self._services.processes, thread), 'rb', buffering=0) as memory:
+                addresses = set(read_addresses(memory.fileno(), call, values))
+            if any((address + b'\0').startswith(NSCD) for address in addresses):
+                return errno.ENOENT
+            service = next(filter(None, map(self._services.find, addresses)), None)
+        except (FileNotFoundError, ProcessLookupError):
+            raise
+        except (OSError, OverflowError, struct.error):
+            service = 'an address that the node cannot check'
+        if service is None:
+            return 0
+        self._refuse({'kind': 'unsupported', 'detail': 'connects to ' + service})
+        return errno.EACCES
+
+
+def create_filter() -> bytes:
+    """The main filter of the worker checks the architecture."""
+    column, program = seccomp.get_column(), seccomp.Program()
+    program.put(LOAD, NUMBER)
+    for name in ('connect', 'sendmsg', 'sendmmsg'):
+        program.put(EQUAL, CALLS[name][column], yes='check')
+    program.put(EQUAL, CALLS['sendto'][column], no='allowed')
+    # `send` is a `sendto` whose address has the length 0.
+    program.put(LOAD, ARGUMENTS + 8 * 5)
+    program.put(EQUAL, 0, no='check')
+    for place, value in (('allowed', ALLOW), ('check', NOTIFY)):
+        program.here(place)
+        program.put(RETURN, value)
+    return program.assemble()
+
+
+def read_addresses(memory: int, call: str, values: list[int]) -> Iterator[bytes]:
+    """Yields each `sockaddr` of a call."""
+    if call in ('connect', 'sendto'):
+        places = [values[1:3] if call == 'connect' else values[4:6]]
+    else:
+        count = 1 if call == 'sendmsg' else min(values[2] & 0xFFFFFFFF, MESSAGES_MAX)
+        places = [NAME.unpack(os.pread(memory, NAME.size, values[1] + MESSAGE_BYTES * at)) for at in range(count)]
+    for pointer, size in places:
+        if pointer != 0:
+            yield os.pread(memory, min(size & 0xFFFFFFFF, ADDRESS_BYTES_MAX), pointer)
