@@ -16,7 +16,7 @@ describe('a single command equals the shell', () => compareWithShell(() => site.
 
 it.each([
   ['while it runs', 'cd; cat notes/a', /an item reads ~\/notes\/a[^]*--include/],
-  ['after its end', 'ln -s made link', /an item creates a link/],
+  ['after its end', 'mkfifo pipe', /an item leaves a pipe/],
 ])('das exec fails and returns no file if its command is refused %s', async (_, command, reason) => {
   await saveHome(site.terminal, { files: { 'notes/a': 'landscape\n' } });
   const line = `das exec --node lab-2 -- sh -c 'touch made; ${command}; true' 2>&1`;

@@ -4,6 +4,7 @@ export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
+export { listStateFolders } from './core/replay/state-folders.js';
 export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
@@ -18,7 +19,7 @@ export {
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
-export type { Block, Listing, View, ViewChange, ViewSource } from './view/ports.js';
+export { type Block, type Listing, type View, type ViewChange, type ViewSource, noWrites } from './view/ports.js';
 export { JournalFolder } from './proofs/journal-folder.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';

@@ -73,11 +73,11 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
     send,
     node: 'lab-2',
     note: (_, message) => void machines.notes.push(message),
-    onLeftFiles: () => undefined,
   });
   await part.readSettings();
   const changes: ViewChange[] = [];
-  const view = { beginPart: async () => undefined, endPart: async () => ({ changes, hasLeftFiles: false }) };
+  const locked: string[] = [];
+  const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, statePaths: [] }) };
   const signal = jest.fn();
   let source!: ViewSource;
   const launcher = part.createLauncher(async (given) => ((source = given), { view, signal } as never));
@@ -93,11 +93,21 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
   };
   const write = async (name: string, bytes: Buffer): Promise<void> => {
     const [path, content] = [join(machines.folder, name), join(machines.node, name)];
-    const seen = (await source.stat(path)).entry?.version;
     writeFileSync(content, bytes);
-    changes.push({ change: { kind: 'file', path, seen, mode: 0o644, bytes: bytes.length }, content, wasRead: !!seen });
+    const fields = { path, set: { mode: 0o644 }, attributes: [], bytes: bytes.length, dataBytes: bytes.length };
+    changes.push({
+      change: { kind: 'create', ...fields },
+      content: { file: content, ranges: bytes.length > 0 ? [[0, bytes.length]] : [] },
+    });
   };
-  return { part, signal, read, write, complete: (commit = succeeded) => part.complete(commit, worker, async () => []) };
+  return {
+    part,
+    signal,
+    read,
+    write,
+    locked,
+    complete: (commit = succeeded) => part.complete(commit, worker, async () => []),
+  };
 }
 
 it('fetches the inputs of a part, and the modules of a folder, with one request each', async () => {
@@ -177,13 +187,15 @@ it('returns large files and many small ones, also if the service restarts meanwh
   expect(readdirSync(machines.folder)).toHaveLength(263);
 });
 
-it('returns a file that an item has read and changed only if an item names it', async () => {
+it('permits the exclusive lock of a file only if an item names it', async () => {
   const machines = await createMachines();
   const [naming, other] = [await startPart(machines), await startPart(machines)];
   await naming.write('a.txt', Buffer.from('edited'));
   await other.write('b.txt', Buffer.from('edited'));
+  naming.locked.push(join(machines.folder, 'a.txt'));
+  other.locked.push(join(machines.folder, 'b.txt'));
   await naming.complete();
-  await expect(other.complete()).rejects.toThrow('several items change b.txt');
+  await expect(other.complete()).rejects.toThrow('an item locks b.txt');
   const read = (name: string): string => readFileSync(join(machines.folder, name), 'utf8');
   expect(['a.txt', 'b.txt'].map(read)).toEqual(['edited', 'project/b.txt']);
 });

@@ -16,7 +16,7 @@ import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@
 import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type View, type ViewChange, type ViewSource, createSettingsKey } from '@das/workspace';
+import { type View, type ViewSource, createSettingsKey, listStateFolders, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
 import type { BlockCache } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
@@ -36,8 +36,6 @@ export interface CopyPartContext {
   /** Adds a note to the job, once for each topic. */
   readonly note: (topic: string, message: string) => Promise<void> | undefined;
   readonly node: string;
-  /** Is called if the part has left files in $TMPDIR. */
-  readonly onLeftFiles: () => Promise<void> | undefined;
 }
 
 /** Starts a process whose root folder shows `source`. */
@@ -164,17 +162,17 @@ export class CopyPart {
     this.#line.check();
     this.#checkTrial(commit);
     const { view, source } = views.get(worker.process)!;
-    const { changes, hasLeftFiles } = await view.endPart().catch((error: unknown) => {
+    const { changes, locked, statePaths } = await view.endPart().catch((error: unknown) => {
       // The files of a worker end with it, so only a commit without results is still true.
       if (commit.keepsOutput || !(error instanceof ViewEndedError)) throw error;
-      return { changes: [], hasLeftFiles: false };
+      return noWrites;
     });
     source.connect();
     this.#line.check();
-    this.#checkNames(changes);
+    this.#checkLocks(locked);
     if (changes.length > 0) await returnChanges(this.#line, changes, this.#encode(commit, await readRows()));
     this.#hasReturned = changes.length > 0;
-    if (hasLeftFiles) await this.context.onLeftFiles();
+    await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;
   }
@@ -206,12 +204,17 @@ export class CopyPart {
     );
   }
 
-  /** A file that an item changes without naming it, such as a log or a database, probably belongs to all items. */
-  #checkNames(changes: readonly ViewChange[]): void {
-    const modified = changes.filter(({ wasRead }) => wasRead).map(({ change }) => change.path);
-    if (modified.length === 0 || this.context.spec.command?.once === true) return;
+  async #noteState(paths: readonly string[]): Promise<void> {
+    const { job, node, note } = this.context;
+    const folders = listStateFolders(paths, job.settings?.home ?? '/').join(', ');
+    if (folders !== '') await note('left', `an item changed ${folders} on ${node}. These changes are not returned`);
+  }
+
+  /** Other machines do not see a lock. So only the file of an item may be locked, because no other item uses it. */
+  #checkLocks(locked: readonly string[]): void {
+    if (locked.length === 0) return;
     const named = new Set(this.#items.flatMap((page) => this.#listPaths(page)));
-    const path = modified.find((one) => !named.has(one));
+    const path = locked.find((one) => !named.has(one));
     if (path !== undefined) throw this.#line.refuse({ kind: 'shared', path });
   }
 

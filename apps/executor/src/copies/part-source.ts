@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { CopyRefusal, FileAttribute, FileEntry, PathFacts, Zone } from '@das/contracts';
 import {
   type Block,
   type Listing,
@@ -49,6 +49,10 @@ export class PartSource implements ViewSource {
       known.addListing(path, listing);
       return listing;
     });
+  }
+
+  async readAttributes(path: string): Promise<readonly FileAttribute[]> {
+    return (await this.line.ask({ ask: 'attributes', path }, 'attributes')).attributes;
   }
 
   async fetch(path: string, entry: FileEntry, block: number): Promise<Block> {

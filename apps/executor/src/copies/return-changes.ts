@@ -41,15 +41,17 @@ async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], re
 }
 
 async function* listLoads(changes: readonly ViewChange[]): AsyncGenerator<Load> {
-  for (const { change, content } of changes) {
-    const { path } = change;
-    const pathBytes = Buffer.byteLength(JSON.stringify(path));
-    yield { changes: [change], pieces: [], bytes: pathBytes };
-    if (change.kind !== 'file' || change.bytes === 0 || content === undefined) continue;
-    const stream = createReadStream(content, { end: change.bytes - 1, highWaterMark: fileBlockBytes });
-    for await (const chunk of stream as AsyncIterable<Buffer>)
-      yield { changes: [], pieces: [{ path, content: chunk.toString('base64') }], bytes: pathBytes + chunk.length };
-  }
+  for (const { change } of changes)
+    yield { changes: [change], pieces: [], bytes: Buffer.byteLength(JSON.stringify(change)) };
+  for (const [change, { content }] of changes.entries())
+    for (const [start, end] of content?.ranges ?? []) {
+      let offset = start;
+      const stream = createReadStream(content!.file, { start, end: end - 1, highWaterMark: fileBlockBytes });
+      for await (const chunk of stream as AsyncIterable<Buffer>) {
+        yield { changes: [], pieces: [{ change, offset, content: chunk.toString('base64') }], bytes: chunk.length };
+        offset += chunk.length;
+      }
+    }
 }
 
 async function* groupLoads(loads: AsyncIterable<Load>): AsyncGenerator<Load[]> {

@@ -1,4 +1,4 @@
-import type { CopyRefusal, FileEntry, PathFacts } from '@das/contracts';
+import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
 import type { Block, Listing, ViewSource } from '@das/workspace';
 
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
@@ -26,6 +26,10 @@ export class WorkerSource implements ViewSource {
 
   list(path: string): Promise<Listing> {
     return this.#ask((part) => part.list(path));
+  }
+
+  readAttributes(path: string): Promise<readonly FileAttribute[]> {
+    return this.#ask((part) => part.readAttributes(path));
   }
 
   fetch(path: string, entry: FileEntry, block: number): Promise<Block> {

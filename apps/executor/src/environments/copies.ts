@@ -108,7 +108,6 @@ export class Copies implements Environments {
       note: (topic, message) => note(spec.job, topic, message),
       cache: await this.#openCache(),
       send: (request) => relay.ask(spec, assignment, request, signal),
-      onLeftFiles: () => note(spec.job, 'left', `an item left files in $TMPDIR on ${node}. They are not returned`),
     });
   }
 

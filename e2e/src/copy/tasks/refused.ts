@@ -50,11 +50,20 @@ const writeOutside: RefusedTask = {
   reason: /an item writes ~\/reports\/\d\.txt[^]*--include ~\/reports:rw/,
 };
 
-const appendToLog: RefusedTask = {
-  title: 'all items append to one file',
-  ...repeat(6, 'echo {} >> run.log', 'sort -o run.log run.log; cat run.log'),
+const shareLock: RefusedTask = {
+  title: 'all items count under one lock',
+  setup: 'touch lock; echo 0 > count',
+  ...repeat(6, 'flock lock sh -c "expr \\$(cat count) + 1 > next; mv next count"', 'cat count'),
+  prints: /^6\n$/,
+  reason: /an item locks lock/,
+};
+
+const moveIntoCache: RefusedTask = {
+  title: 'the items move their files into ~/.cache',
+  setup: 'mkdir -p ~/.cache/done; for n in 0 1 2 3 4 5; do echo $n > $n.txt; done',
+  ...repeat(6, '(cd; mv project/{}.txt .cache/done/)', 'cat ~/.cache/done/*'),
   prints: /^0\n1\n2\n3\n4\n5\n$/,
-  reason: /several items change \S*run\.log/,
+  reason: /an item moves a file of the work/,
 };
 
 const shareDatabase: RefusedTask = {
@@ -73,7 +82,7 @@ with sqlite3.connect("results.db", timeout=60) as database:
     'python3 sql.py "select count(*), sum(n) from results"; rm results.db',
   ),
   prints: /^6 15\n$/,
-  reason: /several items change \S*results\.db/,
+  reason: /an item locks \S*results\.db/,
 };
 
 const askLocalServer: RefusedTask = {
@@ -91,4 +100,12 @@ until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
   reason: /connects to localhost:8123/,
 };
 
-export const refusedTasks = [readSettings, runInHome, writeOutside, appendToLog, shareDatabase, askLocalServer];
+export const refusedTasks = [
+  readSettings,
+  runInHome,
+  writeOutside,
+  shareLock,
+  moveIntoCache,
+  shareDatabase,
+  askLocalServer,
+];

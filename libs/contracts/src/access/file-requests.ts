@@ -26,6 +26,7 @@ export type JobAttempt = z.infer<typeof jobAttemptSchema>;
 const replayFailure = z.string().max(limits.messageChars).optional();
 const content = z.base64().max(Math.ceil(fileMessageBytes / 3) * 4);
 const several = <T extends z.ZodType>(schema: T) => z.array(schema).max(fileMessagePaths);
+const timeNs = z.string().regex(/^-?\d{1,19}$/);
 const errorName = z.string().regex(/^E[A-Z\d]{2,16}$/);
 
 /** A byte that is not UTF-8 is a lone surrogate, as in Python (PEP 383). */
@@ -48,16 +49,20 @@ const path = z
  * - `work`: read and write. The answers hold for one part, and the changes return.
  * - `state`: read and write. Nothing returns, and a note says so.
  * - `cache`: read and write. Nothing returns.
- * - `temporary`: the path is a folder for temporary files, or a free name below one. Items must delete their files there.
  */
-export const zoneSchema = z.enum(['hidden', 'private', 'software', 'readable', 'work', 'state', 'cache', 'temporary']);
+export const zoneSchema = z.enum(['hidden', 'private', 'software', 'readable', 'work', 'state', 'cache']);
 export type Zone = z.infer<typeof zoneSchema>;
 
 export const fileEntrySchema = z.object({
   kind: z.enum(['file', 'folder', 'link', 'other']),
   bytes,
-  mode: z.int().min(0).max(0o777).describe('the bits of the owner are the effective rights of the submitter'),
-  modifiedNs: z.string().regex(/^-?\d{1,20}$/),
+  mode: z.int().min(0).max(0o7777).describe('the bits of the owner are the effective rights of the submitter'),
+  modifiedNs: timeNs,
+  accessedNs: timeNs,
+  changedNs: timeNs,
+  blocks: bytes.describe('the used space, in units of 512 bytes'),
+  device: z.number().min(0),
+  group: z.int().min(0),
   links: z.int().min(0),
   target: z.string().max(4_096).optional().describe('for a link'),
   version: digestSchema.describe('changes with the file; no other user can guess it'),
@@ -83,9 +88,9 @@ export const copyRefusalSchema = z.object({
     'write',
     /** The file is no longer what the node has seen. */
     'changed',
-    /** Several items change the file, or an item changes a file that it has read and does not name. */
+    /** An item locks a file that it does not name, or rewrites a file that another process has open. */
     'shared',
-    /** A file in a folder for temporary files outlives its part. */
+    /** A file in /dev/shm outlives its part. */
     'leftover',
     /** A change that cannot be returned exactly. `detail` completes "an item …", for example "creates a link". */
     'unsupported',
@@ -100,21 +105,45 @@ export const copyRefusalSchema = z.object({
 });
 export type CopyRefusal = z.infer<typeof copyRefusalSchema>;
 
-/** `seen` is the version that the node saw at the path before the change. It is omitted if the path was free. */
-const changed = { path, seen: digestSchema.optional() };
 const mode = z.int().min(0).max(0o777);
 
-/** The change of a part to a path in a work folder. */
+/** An extended attribute. It has no value if that is too long, or stays with the submitter. */
+export const fileAttributeSchema = z.object({
+  name: z
+    .string()
+    .max(255)
+    .regex(/^(user\.[^\0]+|system\.posix_acl_(access|default))$/),
+  value: z.base64().max(4_096).optional(),
+});
+export type FileAttribute = z.infer<typeof fileAttributeSchema>;
+
+/** The mode and the times that an entry has afterwards. */
+const set = z.object({
+  mode: z.int().min(0).max(0o3777).optional(),
+  modifiedNs: timeNs.optional(),
+  accessedNs: timeNs.optional(),
+});
+/** `dataBytes` is the size of all pieces of the change. */
+const written = { path, set, dataBytes: bytes };
+
+/** One entry in the log of a part (ADR 106). A path means what it means after the earlier entries. */
 export const fileChangeSchema = z.discriminatedUnion('kind', [
-  z.object({
-    kind: z.literal('file'),
-    ...changed,
-    mode,
-    bytes,
-    modifiedNs: fileEntrySchema.shape.modifiedNs.optional(),
-  }),
-  z.object({ kind: z.literal('folder'), ...changed, mode }),
-  z.object({ kind: z.literal('removal'), ...changed }),
+  /** A condition for the state before the log. Without `seen`, the name must be free. */
+  z.object({ kind: z.literal('expect'), path, seen: z.union([digestSchema, z.literal('folder')]).optional() }),
+  /** An existing folder is used as it is. */
+  z.object({ kind: z.literal('folder'), path, mode }),
+  z.object({ kind: z.literal('rename'), path, from: path }),
+  z.object({ kind: z.literal('remove'), path, isFolder: z.boolean() }),
+  /** The next three replace a file or a link that has the name. */
+  z.object({ kind: z.literal('create'), ...written, bytes, attributes: z.array(fileAttributeSchema).max(32) }),
+  z.object({ kind: z.literal('symlink'), path, set, target: z.string().regex(/^[^\0]{1,4095}$/) }),
+  /** A further name of the file that the change with the index `file` creates. */
+  z.object({ kind: z.literal('link'), path, file: z.int().min(0) }),
+  /** Truncates a file to `keptBytes`, writes the pieces into it, and extends it to `bytes`. */
+  z.object({ kind: z.literal('write'), ...written, keptBytes: bytes, bytes }),
+  /** With `newMode`, the file is created if it is missing. */
+  z.object({ kind: z.literal('append'), ...written, newMode: mode.optional() }),
+  z.object({ kind: z.literal('attributes'), path, set }),
 ]);
 export type FileChange = z.infer<typeof fileChangeSchema>;
 
@@ -122,22 +151,24 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
   /** `publicKey`: X25519, for the variables. */
   z.object({ ask: z.literal('describe'), publicKey: z.base64().max(100), arch: z.string().max(32) }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
-  /** Returns the names of a folder in pages, beginning at the index `from` of the sorted names. */
+  /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
   z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
   /** Together, the blocks have at most {@link fileMessageBytes}. */
   z.object({
     ask: z.literal('read'),
     blocks: several(z.object({ path, version: digestSchema, block: z.int().min(0) })),
   }),
+  z.object({ ask: z.literal('attributes'), path }),
   /**
-   * Collects changes for `apply`. The content of a file follows its change in order, in the same request or in later ones. `step` counts
-   * these requests of an attempt from 0, so a repeated one has no effect, and a new service notices that it lacks the earlier ones.
+   * Collects the log for `apply`. All changes precede all pieces. A piece names its change by the index in the log, and the pieces of a change
+   * ascend. `step` counts these requests of an attempt from 0, so a repeated one has no effect, and a new service notices that it lacks the
+   * earlier ones.
    */
   z.object({
     ask: z.literal('stage'),
     step: z.int().min(0),
     changes: several(fileChangeSchema),
-    pieces: several(z.object({ path, content })),
+    pieces: several(z.object({ change: z.int().min(0), offset: bytes, content })),
   }),
   /** Collects the results of the part for `apply`. Only nodes interpret these bytes. */
   z.object({ ask: z.literal('save'), offset: resultBytes, content }),
@@ -189,6 +220,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
       z.object({ content: content.optional(), error: errorName.optional(), refusal: copyRefusalSchema.optional() }),
     ),
   }),
+  z.object({ answer: z.literal('attributes'), attributes: z.array(fileAttributeSchema).max(1_024) }),
   /** The reply to `stage`, `save` and `apply`. For `recover`, it means that the part has no record. */
   z.object({ answer: z.literal('done'), failure: replayFailure }),
   z.object({ answer: z.literal('recover'), content, resultBytes, failure: replayFailure }),

@@ -1,89 +1,144 @@
-"""Compares the paths that a part has changed with their state before it."""
+"""Converts the log of a part into the changes that the file service replays."""
 
 from __future__ import annotations
 
+import binascii
+import os
 import stat
 
-from .outcomes import Failure, Refusal
+from .log import describe_folder
+from .outcomes import Refusal
+from .tree import list_ancestors
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
+    from .log import Log
     from .node import Node
-    from .overlay import Overlay
-
-# A file returns as a whole. If an item has not read this much of it, running the item in place is cheaper.
-UNREAD_BYTES_MAX = 256 * 1024 * 1024
 
 
-class PartEnd:
-    """Collects the `ViewChange`s of a part. Raises Refusal if they cannot be returned exactly."""
-
-    def __init__(self, overlay: Overlay) -> None:
-        self._changes: list[JsonObject] = []
-        self._incomplete: list[tuple[JsonObject, Node]] = []
-        nodes = {path: overlay.tree.resolve(path) for path in sorted(overlay.before)}
-        kept = {node.content.origin for node in nodes.values() if node and node.content.kept > 0 and not node.is_folder}
-        self._read = overlay.opened | kept
-        for path, node in nodes.items():
-            if node is not None:
-                self._compare(path, overlay.before[path], node)
-        for path in reversed(nodes):
-            if nodes[path] is None and 'entry' in overlay.before[path]:
-                self._add(path, overlay.before[path]['entry'], {'kind': 'removal'})
-
-    def complete(self) -> list[JsonObject]:
-        """Fetches what the changed files have kept of old ones. Continues where it was if it is called again."""
-        while self._incomplete:
-            change, node = self._incomplete[-1]
-            try:
-                change['content'] = node.content.complete()
-            except Failure as failure:
-                raise Refusal('unsupported', node.path, 'moves or changes a file that cannot be read') from failure
-            self._incomplete.pop()
-        return self._changes
-
-    def _compare(self, path: str, facts: JsonObject, node: Node) -> None:
-        if facts['zone'] == 'temporary':
-            raise Refusal('leftover', path)
-        old = facts.get('entry', {})
-        is_untouched = bool(old) and node.entry == old and node.content.origin == path and not node.is_changed
-        obstacle = find_obstacle(node) or (None if is_untouched else find_inexactness(node, old))
-        if obstacle:
-            raise Refusal('unsupported', path, obstacle)
-        mode = stat.S_IMODE(node.mode)
-        if node.is_folder:
-            if mode != old.get('mode'):
-                self._add(path, old, {'kind': 'folder', 'mode': mode})
-        elif not is_untouched:
-            # The time of the return would make a file newer than one that has copied its time, which misleads make.
-            fields = {'kind': 'file', 'mode': mode, 'bytes': node.content.size, 'modifiedNs': str(node.modified_ns)}
-            self._incomplete.append((self._add(path, old, fields), node))
-
-    def _add(self, path: str, old: JsonObject, fields: JsonObject) -> JsonObject:
-        seen = {'seen': old['version']} if old else {}
-        change = {'change': {**fields, 'path': path, **seen}, 'wasRead': bool(old) and path in self._read}
-        self._changes.append(change)
-        return change
+def list_writes(log: Log) -> JsonObject:
+    """Returns the `PartWrites`. Raises Refusal if the log cannot express the changes."""
+    names = {os.path.join(folder.path, name): folder.children.get(name) for folder, name in log.names if folder.names}
+    new = {path: node for path, node in sorted(names.items()) if node and not log.is_real(node)}
+    changed = [node for node in log.changed if node.zone == 'work' and node.names > 0]
+    for node in (*new.values(), *changed):
+        check_node(node)
+    old = [node for node in changed if node.entry and node.changes]
+    for node in log.read:
+        if node in log.mergeable or (node.entry and node.zone == 'work' and node.changes):
+            log.expect(node)
+    merged = set(log.mergeable.values())
+    expected = [(path, seen) for path, seen in log.expected.items() if path not in merged]
+    changes = [wrap({'kind': 'expect', 'path': path, **({'seen': seen} if seen else {})}) for path, seen in expected]
+    early, late = divide_steps(log.steps, new)
+    changes += map(wrap, early)
+    add_new(changes, log, new)
+    changes += map(wrap, late)
+    changes += [describe_old(log, node) for node in old if not node.is_folder]
+    # A folder gets its mode and its time after its content.
+    folders = [node for node in changed if node.is_folder and node.changes]
+    changes += [describe_old(log, node) for node in sorted(folders, key=lambda one: one.path, reverse=True)]
+    return {'changes': changes, 'locked': [node.origin for node in log.locked], **describe_losses(log, old)}
 
 
-def find_obstacle(node: Node) -> str | None:
-    """Returns what prevents the end of a part, even if the content of the node is unchanged."""
+def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:
+    """Returns a `ViewChange`. It has content if `node` is given."""
+    if node is None:
+        return {'change': change}
+    ranges = node.content.list_ranges()
+    data = {'dataBytes': sum(end - start for start, end in ranges)}
+    return {'change': {**change, **data}, 'content': {'file': node.content.file or '', 'ranges': ranges}}
+
+
+def check_node(node: Node) -> None:
     if node.writers > 0:
-        return 'leaves a file open for writing'
-    return 'creates a hard link' if node.names > 1 else None
+        raise Refusal('unsupported', node.path, 'leaves a file open for writing')
+    if stat.S_IFMT(node.mode) not in (stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
+        raise Refusal('unsupported', node.path, 'leaves a pipe or a socket')
+    if node.mode & (stat.S_ISUID if node.is_folder else 0o7000):
+        raise Refusal('unsupported', node.path, 'changes a file with a special bit in its mode')
 
 
-def find_inexactness(node: Node, old: JsonObject) -> str | None:
-    if stat.S_ISLNK(node.mode):
-        return 'creates a link'
-    if not node.is_folder and not stat.S_ISREG(node.mode):
-        return 'leaves a pipe or a socket'
-    if old and node.is_folder != (old['kind'] == 'folder'):
-        return 'replaces a file by a folder' if node.is_folder else 'replaces a folder by a file'
-    if stat.S_IMODE(node.mode) > 0o777:
-        return 'sets a special bit of a mode'
-    if node.content.count_unread_bytes() > UNREAD_BYTES_MAX:
-        return 'moves or changes a large file that it does not read'
-    return None
+def divide_steps(steps: list[JsonObject], new: dict[str, Node]) -> tuple[list[JsonObject], list[JsonObject]]:
+    """Returns the steps before the new entries, and those after them. So `gzip` loses its input only when its output
+    exists. A removal is omitted if a new file takes the name, which then is never missing."""
+    early: list[JsonObject] = []
+    late: list[JsonObject] = []
+    used, above = set(), set()
+    for step in reversed(steps):
+        path = step['path']
+        around = {path, *list_ancestors(path)}
+        is_movable = step['kind'] == 'remove' and path not in above and not around & used
+        if is_movable and not any(one in new for one in around):
+            late.append(step)
+        elif is_movable and path in new and not new[path].is_folder and not step['isFolder']:
+            used.add(path)
+            above.update(around)
+        else:
+            early.append(step)
+            for one in (path, step.get('from', path)):
+                used.add(one)
+                above.update(list_ancestors(one))
+    return early[::-1], late[::-1]
+
+
+def add_new(changes: list[JsonObject], log: Log, new: dict[str, Node]) -> None:
+    first: dict[Node, int] = {}
+    for path, node in new.items():
+        mode, times = stat.S_IMODE(node.mode), describe_times(node)
+        if node in first:
+            changes.append(wrap({'kind': 'link', 'path': path, 'file': first[node]}))
+        elif node.is_folder:
+            changes.append(wrap(describe_folder(node)))
+        elif stat.S_ISLNK(node.mode):
+            changes.append(wrap({'kind': 'symlink', 'path': path, 'target': node.target, 'set': times}))
+        elif node in log.mergeable:
+            changes.append(wrap({'kind': 'append', 'path': path, 'newMode': mode, 'set': {}}, node))
+        else:
+            first[node] = len(changes)
+            attributes = [
+                {'name': name, 'value': binascii.b2a_base64(value, newline=False).decode()}
+                for name, value in node.attributes.items()
+            ]
+            fields = {'bytes': node.content.size, 'set': {'mode': mode, **times}, 'attributes': attributes}
+            changes.append(wrap({'kind': 'create', 'path': path, **fields}, node))
+
+
+def describe_times(node: Node) -> JsonObject:
+    return {'modifiedNs': str(node.modified_ns), 'accessedNs': str(node.accessed_ns)}
+
+
+def describe_old(log: Log, node: Node) -> JsonObject:
+    """Describes the changes within a folder or an old file."""
+    kinds = node.changes
+    values = {'mode': stat.S_IMODE(node.mode)} if 'mode' in kinds else {}
+    fields = {'path': node.path, 'set': values}
+    if kinds & {'time', 'access'}:
+        values.update(describe_times(node))
+        if node.is_folder and 'time' not in kinds:
+            del values['modifiedNs']
+    elif kinds & {'append', 'rewrite'} and node.origin in log.expected:
+        # The time of the replay would make the file newer than the files that were made of it, which misleads make.
+        values.update({'modifiedNs': describe_times(node)['modifiedNs']})
+    if 'rewrite' in kinds:
+        return wrap({'kind': 'write', **fields, 'keptBytes': node.content.kept, 'bytes': node.content.size}, node)
+    return wrap({'kind': 'append', **fields}, node) if 'append' in kinds else wrap({'kind': 'attributes', **fields})
+
+
+def describe_losses(log: Log, old: list[Node]) -> JsonObject:
+    """Returns the changed paths of state, and an old file of the work whose content is gone."""
+    lost = log.removed + [node for node in old if 'rewrite' in node.changes]
+    left = [node for node in log.changed if node.zone != 'work' and node.names > 0 and node.changes]
+    for (folder, name), before in log.discarded_names.items():
+        node = folder.children.get(name)
+        if node is not before:
+            left += filter(None, (node, before))
+    # A copy in a cache and a removal are a move. The size can only cause a needless refusal.
+    sizes = {node.content.size for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode)} - {0}
+    for node in lost:
+        if node in log.read and node.entry['bytes'] in sizes:
+            raise Refusal('unsupported', node.origin, 'moves a file into a cache')
+    state = sorted({node.path for node in left if node.zone == 'state'})
+    return {'statePaths': state, **({'lostPath': lost[0].origin} if lost else {})}

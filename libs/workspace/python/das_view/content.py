@@ -1,8 +1,8 @@
-"""The bytes of files. Written bytes are in a sparse file on the node. A block of the old file is copied there only
-when it is needed."""
+"""The bytes of files. Written bytes are in a sparse file on the node. All others come from the old file."""
 
 from __future__ import annotations
 
+import bisect
 import contextlib
 import errno
 import itertools
@@ -23,8 +23,6 @@ if TYPE_CHECKING:
 MEASURE_EVERY_BYTES = 8 * 1024 * 1024
 # On a small disk, the node keeps at most this share for itself.
 RESERVE_SHARE_MAX = 0.1
-# Number of blocks that are requested together when a file is completed.
-BLOCKS_AHEAD = 16
 
 
 class Disk:
@@ -60,58 +58,58 @@ class Disk:
 class Content:
     """`origin` and `entry` describe the old file. A new file has an empty `entry`."""
 
-    __slots__ = ('_completed', '_copied', '_disk', '_entry', '_read_bytes', '_source', 'file', 'kept', 'origin', 'size')
+    __slots__ = ('_bounds', '_disk', '_entry', '_source', 'file', 'kept', 'origin', 'size')
 
     def __init__(self, source: Source, disk: Disk, origin: str, entry: JsonObject) -> None:
         self._source, self._disk, self.origin, self._entry = source, disk, origin, entry
         self.size: int = entry.get('bytes', 0)
-        # The old file provides the bytes before this offset, except in the copied blocks.
+        # The old file provides the bytes before this offset, except in the written ranges.
         self.kept = self.size
         self.file: str | None = None
-        self._copied: set[int] = set()
-        self._completed = self._read_bytes = 0
+        # The starts and the ends of the written ranges, in ascending order.
+        self._bounds: list[int] = []
 
     def read(self, offset: int, size: int) -> bytes:
-        end = min(offset + size, self.size)
+        source, end = self._source, min(offset + size, self.size)
+        pieces = list(self._list_old_pieces(offset, min(end, self.kept)))
+        ask_together([partial(source.fetch, self.origin, self._entry, at // source.block_bytes) for at, _ in pieces])
+        old = [source.read(self.origin, self._entry, start, stop - start) for start, stop in pieces]
         if self.file is None:
-            pieces = self._fetch(offset, end)
-            self._read_bytes += size
-            return b''.join(self._source.read(self.origin, self._entry, start, stop - start) for start, stop in pieces)
-        self._copy(offset, end)
+            return b''.join(old)
         with open(self.file, 'rb', buffering=0) as file:
-            return os.pread(file.fileno(), size, offset)
+            data = bytearray(os.pread(file.fileno(), size, offset))
+        for index, (start, stop) in enumerate(pieces):
+            data[start - offset : stop - offset] = old[index]
+        return bytes(data)
 
     def write(self, offset: int, data: bytes) -> None:
         end = offset + len(data)
-        pieces = list(self._list_old_pieces(offset, end))
-        for start, stop in pieces:
-            if (start, stop) != self._find_block(start):
-                self._copy(start, stop)
         self._disk.write(self._provide_file(), offset, data)
-        self._copied.update(start // self._source.block_bytes for start, _ in pieces)
+        # An odd index lies within a range, which then absorbs the new one.
+        first, last = bisect.bisect_left(self._bounds, offset), bisect.bisect_right(self._bounds, end)
+        self._bounds[first:last] = [offset][first % 2 :] + [end][last % 2 :]
         self.size = max(self.size, end)
 
     def truncate(self, size: int) -> None:
         os.truncate(self._provide_file(), size)
+        first = bisect.bisect_left(self._bounds, size)
+        self._bounds[first:] = [size][: first % 2]
         self.size, self.kept = size, min(self.kept, size)
 
-    def count_unread_bytes(self) -> int:
-        """Returns about how many bytes `complete` would fetch that no program has used."""
-        return self.kept - len(self._copied) * self._source.block_bytes - self._read_bytes
+    def list_ranges(self) -> list[tuple[int, int]]:
+        """Returns the start and the end of each written range."""
+        return [(self._bounds[at], self._bounds[at + 1]) for at in range(0, len(self._bounds), 2)]
 
-    def complete(self) -> str:
-        """Copies all that remains of the old file. Returns the file on the node."""
-        while self._completed < self.kept:
-            end = self._completed + BLOCKS_AHEAD * self._source.block_bytes
-            self._copy(self._completed, end)
-            self._completed = end
-        return self._provide_file()
+    def count_blocks(self) -> int:
+        """Returns the used space in units of 512 bytes."""
+        old = min(self._entry.get('blocks', 0), self.kept and (self.kept + 4095) // 4096 * 8)
+        return self._entry.get('blocks', 0) if self.file is None else old + os.stat(self.file).st_blocks
 
     def discard(self) -> None:
         if self.file is not None:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self.file)
-        self.file, self.size, self.kept = None, 0, 0
+        self.file, self.size, self.kept, self._bounds = None, 0, 0, []
 
     def _provide_file(self) -> str:
         if self.file is None:
@@ -120,27 +118,12 @@ class Content:
             self.file = file
         return self.file
 
-    def _find_block(self, offset: int) -> tuple[int, int]:
-        """Returns the range of the old bytes in the block of an offset."""
-        start = offset - offset % self._source.block_bytes
-        return start, min(start + self._source.block_bytes, self.kept)
-
     def _list_old_pieces(self, start: int, end: int) -> Iterator[tuple[int, int]]:
-        """Divides a range at the ends of blocks, and returns the pieces that only the old file has."""
-        while start < min(end, self.kept):
-            stop = min(end, self._find_block(start)[1])
-            if start // self._source.block_bytes not in self._copied:
+        """Returns the pieces of a range that no item has written. Each lies within one block."""
+        block_bytes = self._source.block_bytes
+        while start < end:
+            index = bisect.bisect_right(self._bounds, start)
+            stop = min(end, start - start % block_bytes + block_bytes, *self._bounds[index : index + 1])
+            if index % 2 == 0:
                 yield start, stop
             start = stop
-
-    def _fetch(self, start: int, end: int) -> list[tuple[int, int]]:
-        source, pieces = self._source, list(self._list_old_pieces(start, end))
-        ask_together([partial(source.fetch, self.origin, self._entry, at // source.block_bytes) for at, _ in pieces])
-        return pieces
-
-    def _copy(self, start: int, end: int) -> None:
-        for offset, _ in self._fetch(start, end):
-            first, stop = self._find_block(offset)
-            data = self._source.read(self.origin, self._entry, first, stop - first)
-            self._disk.write(self._provide_file(), first, data)
-            self._copied.add(first // self._source.block_bytes)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import errno
+import fcntl
 import itertools
 import os
 import stat
 
 from . import protocol as fuse
+from .attributes import Attributes
+from .locks import Lock, Locks
 from .outcomes import Failure, Refusal
 from .tree import NAME_BYTES_MAX
 
@@ -24,6 +27,7 @@ class Operations:
 
     def __init__(self, overlay: Overlay, owner: tuple[int, int]) -> None:
         self._overlay, self._tree, self._owner = overlay, overlay.tree, owner
+        self.locks, self._attributes = Locks(), Attributes(overlay)
         self._handles = itertools.count()
         self._listings: dict[int, list[bytes]] = {}
         self._handlers: dict[int, Callable[[Node, bytes], bytes | None]] = {
@@ -43,17 +47,27 @@ class Operations:
             16: self._write,
             17: self._statfs,
             18: self._release,
-            21: self._setxattr,
+            21: self._attributes.set,
+            22: self._attributes.get,
+            23: self._attributes.list,
+            24: self._attributes.remove,
+            25: lambda node, body: self.locks.drop(node, owner=fuse.FLUSH_IN.unpack_from(body)[0]),
             26: lambda _, body: fuse.pack_init(body),
             27: lambda *_: fuse.OPEN_OUT.pack(next(self._handles), 0),
             28: self._readdir,
             29: self._releasedir,
+            31: self._getlk,
+            32: lambda node, body: self._setlk(node, body, False),
+            33: lambda node, body: self._setlk(node, body, True),
             35: self._create,
             39: self._ioctl,
             45: self._rename2,
         }
 
-    def handle(self, opcode: int, number: int, body: bytes) -> bytes:
+    def handle(self, opcode: int, number: int, user: int, body: bytes) -> bytes:
+        if opcode == fuse.GETXATTR and user != self._owner[0]:
+            # The kernel asks for an ACL when the init walks to a mount point.
+            raise Failure(errno.ENODATA)
         if opcode not in self._handlers:
             # The kernel then uses its default, and does not send this request again.
             raise Failure(errno.ENOSYS)
@@ -64,6 +78,7 @@ class Operations:
         node = self._tree.find(folder, name)
         if node is not None:
             return fuse.pack_entry(node, self._owner)
+        self._overlay.log.misses[folder, name] += 1
         if self._tree.is_always_missing(folder, name):
             return fuse.MISSING_ENTRY
         raise Failure(errno.ENOENT)
@@ -73,33 +88,36 @@ class Operations:
 
     def _setattr(self, node: Node, body: bytes) -> bytes:
         """The owner cannot change, because the namespace has no other user."""
-        valid, size, seconds, ns, mode = fuse.SETATTR_IN.unpack_from(body)
+        valid, size, access_s, seconds, access_ns, ns, mode = fuse.SETATTR_IN.unpack_from(body)
         self._tree.refresh(node)
         if valid & fuse.SET_SIZE:
             self._overlay.truncate(node, size)
         if valid & fuse.SET_MODE:
             self._overlay.set_mode(node, mode)
-        if valid & fuse.SET_MTIME:
-            self._overlay.set_time(node, None if valid & fuse.SET_MTIME_NOW else seconds * fuse.NS_PER_S + ns)
+        if valid & fuse.SET_ATIME:
+            self._overlay.set_time(node, 'access', access_s * fuse.NS_PER_S + access_ns)
+        if valid & fuse.SET_MTIME and not valid & fuse.SET_SIZE:
+            self._overlay.set_time(node, 'time', seconds * fuse.NS_PER_S + ns)
         return self._getattr(node, body)
 
     def _symlink(self, folder: Node, body: bytes) -> bytes:
         name, target = fuse.read_names(body)
-        node = self._overlay.create(folder, name, stat.S_IFLNK | 0o777)
+        node = self._overlay.create(folder, name, stat.S_IFLNK | 0o777, 0)
         node.target = target
         return fuse.pack_entry(node, self._owner)
 
     def _mknod(self, folder: Node, body: bytes) -> bytes:
-        [mode], [name] = fuse.MKNOD_IN.unpack_from(body), fuse.read_names(body, fuse.MKNOD_IN.size)
-        return fuse.pack_entry(self._overlay.create(folder, name, mode), self._owner)
+        (mode, umask), [name] = fuse.MKNOD_IN.unpack_from(body), fuse.read_names(body, fuse.MKNOD_IN.size)
+        return fuse.pack_entry(self._overlay.create(folder, name, mode, umask), self._owner)
 
     def _mkdir(self, folder: Node, body: bytes) -> bytes:
-        [mode], [name] = fuse.MKDIR_IN.unpack_from(body), fuse.read_names(body, fuse.MKDIR_IN.size)
-        return fuse.pack_entry(self._overlay.create(folder, name, stat.S_IFDIR | mode), self._owner)
+        (mode, umask), [name] = fuse.MKDIR_IN.unpack_from(body), fuse.read_names(body, fuse.MKDIR_IN.size)
+        return fuse.pack_entry(self._overlay.create(folder, name, stat.S_IFDIR | mode, umask), self._owner)
 
     def _create(self, folder: Node, body: bytes) -> bytes:
-        (flags, mode), [name] = fuse.CREATE_IN.unpack_from(body), fuse.read_names(body, fuse.CREATE_IN.size)
-        node = self._overlay.create(folder, name, mode)
+        (flags, mode, umask), [name] = fuse.CREATE_IN.unpack_from(body), fuse.read_names(body, fuse.CREATE_IN.size)
+        is_appender = flags & (os.O_APPEND | os.O_EXCL | os.O_TRUNC) == os.O_APPEND
+        node = self._overlay.create(folder, name, mode, umask, is_appender)
         return fuse.pack_entry(node, self._owner) + self._open_handle(node, flags & ~os.O_TRUNC)
 
     def _link(self, folder: Node, body: bytes) -> bytes:
@@ -125,23 +143,38 @@ class Operations:
         return self._open_handle(node, *fuse.OPEN_IN.unpack_from(body))
 
     def _open_handle(self, node: Node, flags: int) -> bytes:
-        """The handle of a file only says whether it can write."""
-        return fuse.OPEN_OUT.pack(self._overlay.open(node, flags), fuse.KEEP_CACHE)
+        """The lowest bit of a handle says whether it can write. A flush only releases locks, and costs a request."""
+        handle = 2 * next(self._handles) + self._overlay.open(node, flags)
+        return fuse.OPEN_OUT.pack(handle, fuse.KEEP_CACHE | (fuse.NO_FLUSH if node.zone == 'software' else 0))
 
     def _release(self, node: Node, body: bytes) -> None:
-        self._overlay.close(node, bool(*fuse.NUMBER_IN.unpack_from(body)))
+        [handle] = fuse.NUMBER_IN.unpack_from(body)
+        self.locks.drop(node, handle=handle)
+        self._overlay.close(node, bool(handle & 1))
+
+    def _getlk(self, node: Node, body: bytes) -> bytes:
+        other = self.locks.find_conflict(node, Lock(*fuse.LOCK_IN.unpack_from(body)))
+        return fuse.LOCK_OUT.pack(
+            *(other.start, other.end, other.kind, other.pid) if other else (0, 0, fcntl.F_UNLCK, 0)
+        )
+
+    def _setlk(self, node: Node, body: bytes, may_wait: bool) -> None:
+        lock = Lock(*fuse.LOCK_IN.unpack_from(body))
+        if lock.kind == fcntl.F_WRLCK:
+            self._overlay.lock(node)
+        self.locks.set(node, lock, may_wait)
 
     def _read(self, node: Node, body: bytes) -> bytes:
-        _, offset, size = fuse.TRANSFER_IN.unpack_from(body)
+        _, offset, size, _ = fuse.TRANSFER_IN.unpack_from(body)
         return self._overlay.read(node, offset, size)
 
     def _write(self, node: Node, body: bytes) -> bytes:
-        _, offset, size = fuse.TRANSFER_IN.unpack_from(body)
-        self._overlay.write(node, offset, body[fuse.TRANSFER_IN.size :])
+        _, offset, size, flags = fuse.TRANSFER_IN.unpack_from(body)
+        self._overlay.write(node, offset, body[fuse.TRANSFER_IN.size :], bool(flags & os.O_APPEND))
         return fuse.WRITE_OUT.pack(size)
 
     def _readdir(self, folder: Node, body: bytes) -> bytes:
-        handle, offset, size = fuse.TRANSFER_IN.unpack_from(body)
+        handle, offset, size, _ = fuse.TRANSFER_IN.unpack_from(body)
         # A program can remove names while it lists them, so the offsets refer to the first state.
         if offset == 0 or handle not in self._listings:
             self._listings[handle] = self._pack_names(folder)
@@ -153,7 +186,7 @@ class Operations:
 
     def _pack_names(self, folder: Node) -> list[bytes]:
         types = {'.': stat.S_IFDIR, '..': stat.S_IFDIR, **self._tree.list(folder)}
-        numbers = {name: child.number for name, child in folder.children.items() if child is not None}
+        numbers = {name: child.inode for name, child in folder.children.items() if child is not None}
         return [
             fuse.pack_name(name, numbers.get(name, fuse.UNKNOWN_NUMBER), file_type, position)
             for position, (name, file_type) in enumerate(types.items(), 1)
@@ -166,12 +199,6 @@ class Operations:
         disk = os.statvfs(self._tree.disk.folder)
         counts = (disk.f_blocks, disk.f_bfree, disk.f_bavail, disk.f_files, disk.f_ffree)
         return fuse.STATFS_OUT.pack(*counts, disk.f_bsize, NAME_BYTES_MAX, disk.f_frsize)
-
-    def _setxattr(self, node: Node, body: bytes) -> None:
-        if node.zone == 'work' and body.startswith(b'user.', fuse.SETXATTR_IN.size):
-            raise Refusal('unsupported', node.path, 'sets an extended attribute')
-        # `cp -p` first tries an access control list, and uses `chmod` after this error.
-        raise Failure(errno.EOPNOTSUPP)
 
     def _ioctl(self, *_: object) -> None:
         raise Failure(errno.ENOTTY)

@@ -20,11 +20,15 @@ class Failure(Exception):
 
 
 class Refusal(Exception):
-    """The job cannot continue on this copy. The arguments are the fields of `CopyRefusal`."""
+    """The part cannot continue on this copy. The arguments are the fields of `CopyRefusal`."""
 
     def __init__(self, kind: str, path: str = '', detail: str = '') -> None:
         fields = {'kind': kind, 'path': path[:PATH_CHARS_MAX], 'detail': detail}
         self.fields = {name: value for name, value in fields.items() if value}
+
+
+class Blocked(Exception):
+    """The request waits for a lock, and runs again when one was released."""
 
 
 class Pending(Exception):

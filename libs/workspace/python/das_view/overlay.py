@@ -6,16 +6,16 @@ from __future__ import annotations
 import errno
 import os
 import stat
-from functools import partial
+import time
 
+from .attributes import read_heritage, to_mode
+from .log import Log
+from .node import NO_HERITAGE, is_discarded_zone, is_writable_zone
 from .outcomes import Failure, Refusal
-from .source import ask_together
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
-
-    from das_sandbox.json_types import JsonObject
 
     from .node import Node
     from .tree import Tree
@@ -24,42 +24,46 @@ if TYPE_CHECKING:
 class Overlay:
     def __init__(self, tree: Tree) -> None:
         self.tree = tree
-        # The `PathFacts` that each changed path had before this part.
-        self.before: dict[str, JsonObject] = {}
-        # The old files that this part has opened for reading.
-        self.opened: set[str] = set()
+        self.log = Log(tree)
         self.has_ended = False
 
     def begin_part(self) -> list[Node]:
-        """Forgets the changes, except in cache folders. Returns the folders whose attributes have expired."""
-        for path in self.before:
-            parent, name = os.path.split(path)
-            folder, node = self.tree.resolve(parent), self.tree.resolve(path)
+        """Forgets the changes of the work. Returns the folders whose attributes have expired."""
+        log, tree = self.log, self.tree
+        changed = [os.path.split(node.path) for node in log.changed if node.zone == 'work' and node.names > 0]
+        for folder, name in (*log.names, *((tree.resolve(parent), name) for parent, name in changed)):
+            node = folder and folder.children.get(name)
             if node is not None and node.is_folder:
                 # A process can be in this folder, and the submitter now has it too.
-                node.is_new = node.is_changed = False
+                node.is_new, node.content.origin = False, node.path
             elif folder is not None:
-                self.tree.forget(folder, name)
-        self.before, self.opened, self.has_ended = {}, set(), False
-        return self.tree.begin_part()
+                tree.forget(folder, name)
+        for node in log.moved:
+            if node.zone == 'work':
+                node.content.origin = node.path
+        for node in log.changed:
+            node.changes.clear()
+        self.log, self.has_ended = Log(tree), False
+        return tree.begin_part()
 
     def open(self, node: Node, flags: int) -> bool:
         """Returns whether the handle can write."""
         access = flags & os.O_ACCMODE
         is_writer = access != os.O_RDONLY
-        if is_writer and not node.is_writable:
-            raise Refusal('write', node.path)
+        if is_writer:
+            self._check_zone(node.path, node.zone)
         # The kernel sends no request to read an empty file.
         if node.entry.get('kind') == 'other' or (node.is_private and node.content.size == 0):
             raise Refusal('read', node.path)
         if flags & os.O_TRUNC:
             self.truncate(node, 0)
         if is_writer:
-            self._check_time(node.path, node.zone)
-            self._note(node)
+            self.log.changed[node] = None
         # The kernel can answer the reads from its cache, so the open counts.
-        if access != os.O_WRONLY and node.entry and (node.content.kept > 0 or not node.is_changed):
-            self.opened.add(node.content.origin)
+        if access != os.O_WRONLY and node.zone == 'work':
+            self.log.read.add(node)
+            if not flags & os.O_NOATIME and not is_writer:
+                node.note_access()
         node.handles += 1
         node.writers += is_writer
         return is_writer
@@ -74,71 +78,110 @@ class Overlay:
             raise Refusal('read', node.path)
         return node.content.read(offset, size)
 
-    def write(self, node: Node, offset: int, data: bytes) -> None:
-        self._check_change(node)
+    def write(self, node: Node, offset: int, data: bytes, is_append: bool) -> None:
+        self.change(node, 'append' if is_append and offset == node.content.size else 'rewrite')
         node.content.write(offset, data)
         node.touch()
-        self._note_change(node)
 
     def truncate(self, node: Node, size: int) -> None:
-        self._check_change(node)
+        self.change(node, 'rewrite')
         node.content.truncate(size)
         node.touch()
-        self._note_change(node)
 
     def set_mode(self, node: Node, mode: int) -> None:
-        if stat.S_IMODE(mode) != stat.S_IMODE(node.mode):
-            self._check_change(node)
+        # Another part can have changed the mode of the work.
+        if stat.S_IMODE(mode) != stat.S_IMODE(node.mode) or node.zone == 'work':
+            self.change(node, 'mode')
             node.mode = stat.S_IFMT(node.mode) | stat.S_IMODE(mode)
-            self._note_change(node)
 
-    def set_time(self, node: Node, modified_ns: int | None) -> None:
-        """None is the current time."""
-        self._check_change(node)
-        node.touch()
-        if modified_ns is not None:
-            node.modified_ns = modified_ns
-        self._note_change(node)
+    def set_time(self, node: Node, kind: str, time_ns: int) -> None:
+        self.change(node, kind)
+        setattr(node, 'accessed_ns' if kind == 'access' else 'modified_ns', time_ns)
 
-    def create(self, folder: Node, name: str, mode: int) -> Node:
-        path, facts = self._claim_free(folder, name)
-        node = self.tree.create(path, facts['zone'], mode)
-        self._set_name(folder, name, node, facts)
+    def change(self, node: Node, kind: str) -> None:
+        """Checks and records a change within a node."""
+        if not is_writable_zone(node.zone) and not node.mode & stat.S_IWUSR:
+            # Without the right to write, the submitter is most likely not the owner.
+            raise Failure(errno.EPERM)
+        if node.names > 0 or not is_writable_zone(node.zone):
+            self._check_zone(node.path, node.zone)
+        if node.zone == 'work' and node.has_twins:
+            raise Refusal('unsupported', node.path, 'changes a file that has several hard links')
+        if node.zone == 'work' and kind != 'append' and not (node.is_new and node.is_folder):
+            self.log.expect(node)
+        self.log.changed[node] = None
+        self.tree.renew(node)
+        node.changes.add(kind)
+        node.changed_ns = time.time_ns()
+
+    def lock(self, node: Node) -> None:
+        """Is called for an exclusive lock, which other machines cannot see. The executor knows what the items name."""
+        if node.zone == 'work':
+            self.log.expect(node)
+            self.log.locked.update([node] if node.entry else [])
+        elif not is_discarded_zone(node.zone):
+            raise Refusal('shared', node.path)
+
+    def create(self, folder: Node, name: str, mode: int, umask: int, is_appender: bool = False) -> Node:
+        path, zone = self._claim_free(folder, name)
+        acl, group = heritage = read_heritage(self.tree.source, folder) if zone == 'work' else NO_HERITAGE
+        if not stat.S_ISLNK(mode):
+            mode &= ~0o777 | (to_mode(acl) if acl else ~umask)
+        node = self.tree.create(path, zone, mode | (stat.S_ISGID if stat.S_ISDIR(mode) and group is not None else 0))
+        node.heritage, node.device = heritage, folder.device
+        if zone == 'work':
+            node.content.origin = self.log.expect_free(folder, name)
+            # A further lookup was a test whether the file exists, for example to write a header.
+            if node.origin and (node.is_folder or (is_appender and self.log.misses[folder, name] <= 1)):
+                self.log.mergeable[node] = node.origin
+            if node.is_folder and mode & 0o1700 != 0o700:
+                self.change(node, 'mode')
+        self._set_name(folder, name, node, zone)
         return node
 
     def link(self, node: Node, folder: Node, name: str) -> None:
-        _, facts = self._claim_free(folder, name)
-        if not node.is_writable:
-            raise Refusal('unsupported', node.path, 'creates a hard link')
-        self._check_move(node, facts)
-        self._note(node)
-        node.names += 1
-        # The stricter zone applies to a write through either name.
-        node.zone = 'work' if facts['zone'] == 'work' else node.zone
-        self._set_name(folder, name, node, facts)
+        path, zone = self._claim_free(folder, name)
+        if node.zone != zone or (zone == 'work' and not (node.is_new and stat.S_ISREG(node.mode))):
+            raise Refusal('unsupported', node.path, 'creates a hard link to an existing file')
+        self._check_move(node, folder, zone)
+        if zone == 'work':
+            self.log.expect(node)
+            self.log.expect_free(folder, name)
+        node.names, node.path = node.names + 1, path
+        self._set_name(folder, name, node, zone)
 
     def remove(self, folder: Node, name: str) -> None:
         node = self._require(folder, name)
-        facts = self._claim(folder, name)
-        self._check_empty(node)
-        self._set_name(folder, name, None, facts)
+        self._check_removal(node)
+        if node.zone == 'work':
+            self.log.remove(node)
+        self._note_unlink(node)
+        self._set_name(folder, name, None, node.zone)
 
     def rename(self, folder: Node, name: str, new_folder: Node, new_name: str) -> None:
         node, replaced = self._require(folder, name), self.tree.find(new_folder, new_name)
-        facts, new_facts = self._claim(folder, name), self._claim(new_folder, new_name)
+        zone = replaced.zone if replaced else self._claim_free(new_folder, new_name)[1]
+        path, old_zone = os.path.join(new_folder.path, new_name), node.zone
+        self._check_zone(node.path, old_zone)
+        self._check_move(node, new_folder, zone)
         if replaced is not None:
-            self._check_empty(replaced)
-        self._check_move(node, new_facts)
-        path = os.path.join(new_folder.path, new_name)
-        inner = dict(list_descendants(node, path))
-        claim = partial(self._claim_path, is_temporary=new_facts['zone'] == 'temporary')
-        ask_together([partial(claim, inner_path) for inner_path in inner])
-        for inner_path, inner_node in inner.items():
-            self._move(inner_node, inner_path, claim(inner_path))
-        self._move(node, path, new_facts)
-        node.names += 1
-        self._set_name(new_folder, new_name, node, new_facts)
-        self._set_name(folder, name, None, facts)
+            if replaced.inode == node.inode:
+                raise Refusal('unsupported', path, 'renames a file to another of its hard links')
+            self._check_removal(replaced)
+            self._note_unlink(replaced)
+        if zone == 'work':
+            self.log.rename(node, new_folder, path, replaced)
+            self.log.expect_free(new_folder, new_name)
+        for inner_path, inner in ((path, node), *list_descendants(node, path)):
+            inner.path = inner_path
+            self.log.moved.append(inner)
+            self.log.mergeable.pop(inner, None)
+            if inner.is_new:
+                inner.content.origin = ''
+        node.zone, node.names, node.changed_ns = zone, node.names + 1, time.time_ns()
+        self.tree.renew(node)
+        self._set_name(new_folder, new_name, node, zone)
+        self._set_name(folder, name, None, old_zone)
 
     def _require(self, folder: Node, name: str) -> Node:
         node = self.tree.find(folder, name)
@@ -146,79 +189,61 @@ class Overlay:
             raise Failure(errno.ENOENT)
         return node
 
-    def _claim_free(self, folder: Node, name: str) -> tuple[str, JsonObject]:
+    def _claim_free(self, folder: Node, name: str) -> tuple[str, str]:
+        """Returns the path and the zone of a name that an item may add."""
         if self.tree.find(folder, name) is not None:
             raise Failure(errno.EEXIST)
-        return os.path.join(folder.path, name), self._claim(folder, name)
+        path = os.path.join(folder.path, name)
+        zone = self.tree.source.stat(path)['zone']
+        # The submitter will never have a new folder of state.
+        zone = folder.zone if zone == 'work' and folder.is_new else zone
+        self._check_zone(path, zone)
+        return path, zone
 
-    def _claim(self, folder: Node, name: str) -> JsonObject:
-        return self._claim_path(os.path.join(folder.path, name), folder.is_new and folder.zone == 'temporary')
-
-    def _claim_path(self, path: str, is_temporary: bool) -> JsonObject:
-        """Returns the facts of a path whose name an item may add or remove. A new temporary folder needs no question."""
-        facts = {'zone': 'temporary'} if is_temporary else self.before.get(path) or self.tree.source.stat(path)
-        if facts['zone'] not in ('work', 'state', 'cache') and (facts['zone'] != 'temporary' or 'entry' in facts):
+    def _check_zone(self, path: str, zone: str) -> None:
+        if not is_writable_zone(zone):
             raise Refusal('write', path)
-        self._check_time(path, facts['zone'])
-        return facts
-
-    def _check_time(self, path: str, zone: str) -> None:
         if self.has_ended and zone == 'work':
             raise Refusal('unsupported', path, 'changes a file after its part has ended')
 
-    def _check_empty(self, node: Node) -> None:
+    def _check_removal(self, node: Node) -> None:
+        self._check_zone(node.path, node.zone)
         if node.is_folder and self.tree.list(node):
             raise Failure(errno.ENOTEMPTY)
 
-    def _check_change(self, node: Node) -> None:
-        if not node.is_writable:
-            # Without the right to write, the submitter is most likely not the owner.
-            raise Refusal('write', node.path) if node.mode & stat.S_IWUSR else Failure(errno.EPERM)
-        if node.zone == 'work' and not node.is_folder and node.entry.get('links', 1) > 1:
-            raise Refusal('unsupported', node.path, 'changes a file that has several hard links')
-        if node.names > 0:
-            self._check_time(node.path, node.zone)
-
-    def _check_move(self, node: Node, new_facts: JsonObject) -> None:
-        if node.is_lasting and (node.is_folder or new_facts['zone'] != node.zone):
-            # The kernel would keep the new name beyond the part. Programs copy the file after this error.
+    def _check_move(self, node: Node, folder: Node, zone: str) -> None:
+        if node.zone == 'work' and zone != 'work':
+            raise Refusal('unsupported', node.path, 'moves a file of the work to a place whose changes do not return')
+        if node.zone != 'work' and zone == 'work' and (node.is_folder or not node.is_new or node.names > 1):
+            raise Refusal('unsupported', node.path, 'moves settings or a cache into the work')
+        if zone != 'work':
+            return
+        if node.device != folder.device:
             raise Failure(errno.EXDEV)
-        if node.is_folder and not node.is_new:
-            raise Refusal('unsupported', node.path, 'renames a folder')
-        self._check_change(node)
+        # The file service creates an entry in its last folder.
+        if node.is_new and node.heritage != read_heritage(self.tree.source, folder):
+            raise Refusal('unsupported', node.path, 'moves a new file between folders with different default rights')
 
-    def _remember(self, path: str, facts: JsonObject) -> None:
-        if facts['zone'] not in ('state', 'cache'):
-            self.before.setdefault(path, facts)
+    def _note_unlink(self, node: Node) -> None:
+        if node.has_twins:
+            self.tree.unlinked[node.entry['version']] += 1
 
-    def _note(self, node: Node) -> None:
-        """Makes the end of the part examine a node. The path of a new node was noted when it got its name."""
-        if node.entry and node.names > 0:
-            self._remember(node.path, {'zone': node.zone, 'entry': node.entry})
-            self.tree.renew(node)
-
-    def _note_change(self, node: Node) -> None:
-        node.is_changed = True
-        self._note(node)
-
-    def _move(self, node: Node, path: str, facts: JsonObject) -> None:
-        node.path, node.zone = path, facts['zone']
-        # An old file in a temporary folder is no private file of the submitter.
-        node.is_new = node.is_new or node.zone == 'temporary'
-        self._remember(path, facts)
-        self.tree.renew(node)
-
-    def _set_name(self, folder: Node, name: str, node: Node | None, facts: JsonObject) -> None:
-        self._remember(os.path.join(folder.path, name), facts)
+    def _set_name(self, folder: Node, name: str, node: Node | None, zone: str) -> None:
+        before = folder.children.get(name)
+        if zone == 'work':
+            self.log.names[folder, name] = None
+        else:
+            self.log.discarded_names.setdefault((folder, name), before)
+        folder.other_links += bool(node and node.is_folder) - bool(before and before.is_folder)
         self.tree.forget(folder, name)
         # Only a name of the submitter needs a mark that it was removed.
-        if node is not None or ('entry' in facts and not folder.is_new):
+        if node is not None or not folder.is_new:
             folder.children[name] = node
         folder.touch()
 
 
 def list_descendants(folder: Node, path: str) -> Iterator[tuple[str, Node]]:
-    """Returns the nodes below a new folder, with the paths that they have if the folder is at `path`."""
+    """Returns the known nodes below a folder, with the paths that they have if the folder is at `path`."""
     remaining = [(path, folder)]
     while remaining:
         parent, node = remaining.pop()

@@ -11,9 +11,9 @@ if TYPE_CHECKING:
     from .node import Node
 
 VERSION = (7, 31)
-# ASYNC_READ, ATOMIC_O_TRUNC, BIG_WRITES, PARALLEL_DIROPS, MAX_PAGES and CACHE_SYMLINKS. Without the flags for locks,
-# the kernel handles them itself.
-FEATURES = 1 << 0 | 1 << 3 | 1 << 5 | 1 << 18 | 1 << 22 | 1 << 23
+# ASYNC_READ, POSIX_LOCKS, ATOMIC_O_TRUNC, BIG_WRITES, DONT_MASK, FLOCK_LOCKS, PARALLEL_DIROPS, POSIX_ACL, MAX_PAGES,
+# CACHE_SYMLINKS and HANDLE_KILLPRIV_V2. Without the last one, the kernel asks for an attribute before each write.
+FEATURES = sum(1 << bit for bit in (0, 1, 3, 5, 6, 10, 18, 20, 22, 23, 28))
 WRITE_BYTES_MAX = 1024 * 1024
 REQUEST_BYTES_MAX = WRITE_BYTES_MAX + 4096
 BACKGROUND_REQUESTS_MAX = 256
@@ -22,26 +22,28 @@ PREFERRED_BYTES = 64 * 1024
 FOREVER_S = 10**9
 NS_PER_S = 10**9
 
-# FORGET, INTERRUPT and BATCH_FORGET. The tree decides itself when it drops a node. An interrupted request continues,
-# because programs do not expect EINTR from a file.
-WITHOUT_REPLY = (2, 36, 42)
+# FORGET and BATCH_FORGET. The tree decides itself when it drops a node.
+WITHOUT_REPLY = (2, 42)
+GETXATTR, INTERRUPT = 22, 36
 NOTIFY_INVAL_INODE = 2
-KEEP_CACHE = 2
-SET_MODE, SET_SIZE, SET_MTIME, SET_MTIME_NOW = 1 << 0, 1 << 3, 1 << 5, 1 << 8
+KEEP_CACHE, NO_FLUSH = 1 << 1, 1 << 5
+SET_MODE, SET_SIZE, SET_ATIME, SET_MTIME = 1 << 0, 1 << 3, 1 << 4, 1 << 5
 RENAME_NOREPLACE = 1
 
 # The formats skip the fields that the view does not use.
-IN_HEADER = Struct('=4xIQQ16x')  # opcode, unique, nodeid
+IN_HEADER = Struct('=4xIQQI12x')  # opcode, unique, nodeid, uid
 INIT_IN = Struct('=8xII')  # max_readahead, flags
-SETATTR_IN = Struct('=I12xQ16xq12xI4xI')  # valid, size, mtime, mtimensec, mode
-MKNOD_IN = Struct('=I12x')  # mode
-MKDIR_IN = Struct('=I4x')  # mode
-CREATE_IN = Struct('=II8x')  # flags, mode
+SETATTR_IN = Struct('=I12xQ8xqq8xII4xI')  # valid, size, atime, mtime, atimensec, mtimensec, mode
+MKNOD_IN = Struct('=I4xI4x')  # mode, umask
+MKDIR_IN = Struct('=II')  # mode, umask
+CREATE_IN = Struct('=III4x')  # flags, mode, umask
 OPEN_IN = Struct('=I4x')  # flags
 NUMBER_IN = Struct('=Q')  # a node or a handle
 RENAME2_IN = Struct('=QI4x')  # newdir, flags
-TRANSFER_IN = Struct('=QQI20x')  # fh, offset, size
-SETXATTR_IN = Struct('=8x')
+TRANSFER_IN = Struct('=QQI12xI4x')  # fh, offset, size, flags
+XATTR = Struct('=II')  # size, flags
+FLUSH_IN = Struct('=16xQ')  # lock_owner
+LOCK_IN = Struct('=QQQQIII4x')  # fh, owner, start, end, type, pid, is_flock
 
 OUT_HEADER = Struct('=IiQ')
 INIT_OUT = Struct('=IIIIHHIIH34x')
@@ -49,6 +51,7 @@ ENTRY_OUT = Struct('=Q8xQQ8x')  # nodeid, entry_valid, attr_valid
 ATTR_OUT = Struct('=Q8x')  # attr_valid
 ATTR = Struct('=QQQqqqIIIIIII4xI4x')
 OPEN_OUT = Struct('=QI4x')  # fh, open_flags
+LOCK_OUT = Struct('=QQII')  # start, end, type, pid
 WRITE_OUT = Struct('=I4x')
 STATFS_OUT = Struct('=QQQQQIII28x')
 DIRENT = Struct('=QQII')
@@ -79,10 +82,10 @@ def pack_init(body: bytes) -> bytes:
 
 def pack_attributes(node: Node, owner: tuple[int, int]) -> bytes:
     size = len(os.fsencode(node.target)) if stat.S_ISLNK(node.mode) else node.content.size
-    seconds, ns = divmod(node.modified_ns, NS_PER_S)
-    links = node.names and min(node.names - 1 + (node.entry.get('links') or 1 + node.is_folder), 0xFFFFFFFF)
-    times = (seconds, seconds, seconds, ns, ns, ns)
-    return ATTR.pack(node.number, size, (size + 511) // 512, *times, node.mode, links, *owner, PREFERRED_BYTES)
+    times = [divmod(ns, NS_PER_S) for ns in (node.accessed_ns, node.modified_ns, node.changed_ns)]
+    parts = [seconds for seconds, _ in times] + [ns for _, ns in times]
+    links = node.names and max(1, min(node.names + node.other_links, 0xFFFFFFFF))
+    return ATTR.pack(node.inode, size, node.content.count_blocks(), *parts, node.mode, links, *owner, PREFERRED_BYTES)
 
 
 def pack_entry(node: Node, owner: tuple[int, int]) -> bytes:

@@ -9,9 +9,9 @@ import select
 from functools import partial
 
 from . import protocol as fuse
-from .changes import PartEnd
+from .changes import list_writes
 from .operations import Operations
-from .outcomes import Failure, Pending, Refusal
+from .outcomes import Blocked, Failure, Pending, Refusal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -40,6 +40,8 @@ class Server:
         self._operations = Operations(overlay, owner)
         self._buffer = memoryview(bytearray(fuse.REQUEST_BYTES_MAX))
         self._waiting: dict[object, list[tuple[Step, Fail]]] = {}
+        # The requests that wait for a lock, by their IDs.
+        self._blocked: dict[int, tuple[Step, Fail]] = {}
         os.set_blocking(device, False)
 
     def serve(self, init: int) -> None:
@@ -67,14 +69,31 @@ class Server:
             if fault.errno == errno.ENODEV:
                 raise EOFError from fault
             raise
-        opcode, unique, number = fuse.IN_HEADER.unpack_from(self._buffer)
-        if opcode not in fuse.WITHOUT_REPLY:
-            body = bytes(self._buffer[fuse.IN_HEADER.size : size])
-            self._run(
-                lambda: self._tell_kernel(fuse.pack_reply(unique, 0, self._operations.handle(opcode, number, body))),
-                lambda code: self._tell_kernel(fuse.pack_reply(unique, code)),
-            )
+        opcode, unique, number, user = fuse.IN_HEADER.unpack_from(self._buffer)
+        body = bytes(self._buffer[fuse.IN_HEADER.size : size])
+        if opcode == fuse.INTERRUPT:
+            # Other requests continue, because programs do not expect EINTR from a file.
+            blocked = self._blocked.pop(fuse.NUMBER_IN.unpack_from(body)[0], None)
+            if blocked:
+                blocked[1](errno.EINTR)
+        elif opcode not in fuse.WITHOUT_REPLY:
+            self._answer(unique, partial(self._operations.handle, opcode, number, user, body))
+        while self._operations.locks.take_release():
+            for step, fail in [self._blocked.pop(one) for one in list(self._blocked)]:
+                self._run(step, fail)
         return True
+
+    def _answer(self, unique: int, handle: Callable[[], bytes]) -> None:
+        def fail(code: int) -> None:
+            self._tell_kernel(fuse.pack_reply(unique, code))
+
+        def step() -> None:
+            try:
+                self._tell_kernel(fuse.pack_reply(unique, 0, handle()))
+            except Blocked:
+                self._blocked[unique] = (step, fail)
+
+        self._run(step, fail)
 
     def _tell_kernel(self, message: bytes) -> None:
         # The kernel no longer knows the request or the node.
@@ -98,20 +117,16 @@ class Server:
                 break
         self._overlay.has_ended = True
 
-        def reply(changes: list[JsonObject]) -> None:
-            self._executor.send({'reply': request, 'value': {'changes': changes}})
-
         def fail(_: int) -> None:
             # Each failure here is a refusal, which the executor already knows.
-            reply([])
+            self._executor.send({'reply': request, 'value': {}})
 
-        def compare() -> None:
+        def reply() -> None:
             for name in os.listdir(self._shared_memory):
                 raise Refusal('leftover', '/dev/shm/' + name)
-            end = PartEnd(self._overlay)
-            self._run(lambda: reply(end.complete()), fail)
+            self._executor.send({'reply': request, 'value': list_writes(self._overlay.log)})
 
-        self._run(compare, fail)
+        self._run(reply, fail)
 
     def _run(self, step: Step, fail: Fail) -> None:
         """Runs a step that sends its own reply, or calls `fail` with an error number."""

@@ -3,6 +3,7 @@ answer, or sends the question and raises Pending."""
 
 from __future__ import annotations
 
+import binascii
 import errno
 import itertools
 import os
@@ -46,6 +47,13 @@ class Source:
         if 'error' in listing:
             raise Failure.from_name(listing['error'])
         return {name: self._keep_facts(os.path.join(path, name), facts) for name, facts in listing['names']}
+
+    def read_attributes(self, path: str) -> dict[str, bytes | None]:
+        """Returns the extended attributes of a path. The value is None if it stays with the submitter."""
+        answer = self._ask(('attributes', path), {'ask': 'attributes', 'path': path})
+        return {
+            one['name']: binascii.a2b_base64(one['value']) if 'value' in one else None for one in answer['attributes']
+        }
 
     def fetch(self, path: str, entry: JsonObject, block: int) -> str:
         """Returns the file of a block in the cache."""

@@ -6,6 +6,7 @@ import errno
 import itertools
 import os
 import stat
+from collections import Counter
 
 from .content import Content
 from .node import TYPES, Node, is_lasting_zone
@@ -39,6 +40,8 @@ class Tree:
         self._numbers = itertools.count(1)
         self._nodes: dict[int, Node] = {}
         self._expiring: set[Node] = set()
+        # The number of names that this part has removed of each file with several hard links, by its version.
+        self.unlinked: Counter[str] = Counter()
         self.root = self._add('/', 'private', stat.S_IFDIR | 0o555, {})
 
     def get(self, number: int) -> Node:
@@ -65,26 +68,28 @@ class Tree:
             return known and self.refresh(known)
         if len(os.fsencode(name)) > NAME_BYTES_MAX:
             raise Failure(errno.ENAMETOOLONG)
-        node = self._load(folder, os.path.join(folder.path, name), known)
+        node = self._load(folder, name, known)
         if known is not None and known is not node:
             self.forget(folder, name)
         if node is not None:
             folder.children[name] = node
             self.renew(node)
-        return node
+        return node and self.refresh(node)
 
     def is_always_missing(self, folder: Node, name: str) -> bool:
         """Returns whether the kernel may remember that `find` has found nothing."""
         if folder.is_new or name in folder.children:
             return False
-        return is_lasting_zone(self.source.stat(os.path.join(folder.path, name))['zone'])
+        return is_lasting_zone(self.source.stat(os.path.join(folder.origin, name))['zone'])
 
     def refresh(self, node: Node) -> Node:
-        """Updates a folder of an earlier part. A process can be in it, and then never looks up its name."""
+        """Updates the count of links, and a folder of an earlier part. A process in it never looks up its name."""
+        if node.has_twins:
+            node.other_links = node.entry['links'] - 1 - self.unlinked[node.entry['version']]
         if node.is_folder and node.names > 0 and not self._is_current(node):
-            facts = self.source.stat(node.path)
+            facts = self.source.stat(node.origin)
             if find_kind(facts) == 'folder':
-                node.adopt(facts)
+                node.adopt(facts, node.origin)
             self.renew(node)
         return node
 
@@ -92,7 +97,7 @@ class Tree:
         """Returns the names in a folder with their file types. The type is 0 if only a lookup can find it."""
         if self.refresh(folder).is_private:
             raise Refusal('read', folder.path)
-        listing = {} if folder.is_new else self.source.list(folder.path)
+        listing = {} if folder.is_new else self.source.list(folder.origin)
         types = {
             name: 0 if find_kind(facts) == 'other' else TYPES.get(find_kind(facts), 0)
             for name, facts in listing.items()
@@ -136,6 +141,7 @@ class Tree:
                 self._drop(node)
         self.part += 1
         self.source.forget()
+        self.unlinked.clear()
         return [node for node in nodes if node.is_folder]
 
     def _drop(self, node: Node) -> None:
@@ -153,10 +159,11 @@ class Tree:
         self._nodes[node.number] = node
         return node
 
-    def _load(self, folder: Node, path: str, known: Node | None) -> Node | None:
+    def _load(self, folder: Node, name: str, known: Node | None) -> Node | None:
+        path, origin = os.path.join(folder.path, name), os.path.join(folder.origin, name)
         if path in self._made_up:
             return self._make_up(path, self._made_up[path])
-        facts = {'zone': folder.zone, 'error': 'ENOENT'} if folder.is_new else self.source.stat(path)
+        facts = {'zone': folder.zone, 'error': 'ENOENT'} if folder.is_new else self.source.stat(origin)
         kind = find_kind(facts)
         if path in self._above_made_up and kind != 'folder':
             if kind:
@@ -166,7 +173,7 @@ class Tree:
         if not kind:
             return None
         node = known if known and is_same(known, facts['entry']) else self._add(path, '', 0, facts['entry'])
-        node.adopt(facts)
+        node.adopt(facts, origin)
         node.is_pinned = node.is_folder and path in self._pinned
         return node
 

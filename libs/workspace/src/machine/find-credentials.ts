@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync, readdirSync, statSync } from 'node:fs';
+import { closeSync, constants, openSync, readSync, readdirSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import { credentialPlaces, isCredential } from '../core/copies/credentials.js';
@@ -36,6 +36,16 @@ function addTargets(given: readonly (string | undefined)[], home: string): strin
   return [...new Set([...places, ...places.map(resolveLinks), ...keys])];
 }
 
+/** Calls `open` with flags that keep the access time, which `find -atime` uses. Only the owner of a file may use them. */
+export function readQuietly<T>(open: (flags: number) => T): T {
+  try {
+    return open(constants.O_RDONLY | constants.O_NOATIME);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
+    return open(constants.O_RDONLY);
+  }
+}
+
 /** Returns the part of an open file that is searched for secrets. @throws file system errors. */
 export function readHead(descriptor: number, bytes: number): string {
   const head = Buffer.allocUnsafe(bytes > searchedBytesMax ? 4_096 : bytes);
@@ -45,7 +55,7 @@ export function readHead(descriptor: number, bytes: number): string {
 /** Applies the test for credentials to a file that is no software. @throws file system errors. */
 export function isCredentialFile(path: string): boolean {
   const stats = tryRead(() => statSync(path));
-  const file = stats?.isFile() === true ? tryRead(() => openSync(path, 'r')) : undefined;
+  const file = stats?.isFile() === true ? tryRead(() => readQuietly((flags) => openSync(path, flags))) : undefined;
   if (stats === undefined || file === undefined) return false;
   try {
     return isCredential(path, { bytes: stats.size, isSoftware: false, readHead: () => readHead(file, stats.size) });

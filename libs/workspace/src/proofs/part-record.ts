@@ -36,38 +36,38 @@ export class PartRecord {
     private readonly isJobOpen: () => Promise<boolean>,
   ) {}
 
-  get #path(): string {
+  get path(): string {
     return join(this.folder, this.name);
   }
 
   /** Returns which process has created the name of the attempt, if any. */
   async readDecision(): Promise<'recorded' | 'fenced' | undefined> {
-    const stats = await stat(this.#path).catch(ignoreMissing);
+    const stats = await stat(this.path).catch(ignoreMissing);
     return stats && (stats.size > 0 ? 'recorded' : 'fenced');
   }
 
   /** Returns the size of the results that have arrived (bytes). */
   async countSavedBytes(): Promise<number> {
-    return (await stat(this.#path + draft).catch(ignoreMissing))?.size ?? 0;
+    return (await stat(this.path + draft).catch(ignoreMissing))?.size ?? 0;
   }
 
   /** Adds results. The offset 0 begins a new draft. */
   async save(offset: number, bytes: Uint8Array): Promise<void> {
     if (offset === 0) await mkdir(this.folder, { recursive: true, mode: 0o700 });
     if (offset === 0) await this.discard();
-    await writeFile(this.#path + draft, bytes, { flag: 'a', mode: 0o600 });
+    await writeFile(this.path + draft, bytes, { flag: 'a', mode: 0o600 });
   }
 
   /** Stores the plan and the results durably. Returns false if the attempt is fenced, or if its job has ended. */
   async record(plan: unknown): Promise<boolean> {
-    const file = await open(this.#path + draft, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
+    const file = await open(this.path + draft, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
     if (file === undefined) return false;
     await file
       .appendFile(`\n${JSON.stringify(plan)}`)
       .then(() => file.sync())
       .finally(() => file.close());
     // The end of a job erases the proof, and then the drafts. So it either prevents the link, or finds the record.
-    const isRecorded = (await this.isJobOpen()) && (await tryCreate(link(this.#path + draft, this.#path)));
+    const isRecorded = (await this.isJobOpen()) && (await tryCreate(link(this.path + draft, this.path)));
     if (isRecorded) await flushFolder(this.folder);
     await this.discard();
     return isRecorded;
@@ -75,29 +75,29 @@ export class PartRecord {
 
   /** Marks the replay as ended. `failure` describes the state of the files if a step could not be made. */
   finish(failure = ''): Promise<void> {
-    return replaceFile(this.#path + outcome, failure);
+    return replaceFile(this.path + outcome, failure);
   }
 
   /** Returns undefined until the replay has ended. */
   async readOutcome(): Promise<{ readonly failure?: string } | undefined> {
-    const failure = await readFile(this.#path + outcome, 'utf8').catch(ignoreMissing);
+    const failure = await readFile(this.path + outcome, 'utf8').catch(ignoreMissing);
     return failure === undefined ? undefined : { ...(failure !== '' && { failure }) };
   }
 
   async read(): Promise<{ readonly results: Buffer; readonly plan: unknown }> {
-    const bytes = await readFile(this.#path);
+    const bytes = await readFile(this.path);
     const end = bytes.lastIndexOf('\n');
     return { results: bytes.subarray(0, end), plan: JSON.parse(bytes.toString('utf8', end + 1)) };
   }
 
   /** Deletes the results that have no record. */
   discard(): Promise<void> {
-    return rm(this.#path + draft, { force: true });
+    return rm(this.path + draft, { force: true });
   }
 
   /** The record goes first, because a record without an outcome would be replayed. */
   async delete(): Promise<void> {
-    for (const ending of ['', outcome]) await rm(this.#path + ending, { force: true });
+    for (const ending of ['', outcome]) await rm(this.path + ending, { force: true });
   }
 }
 

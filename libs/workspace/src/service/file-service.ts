@@ -5,7 +5,8 @@ import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
 import { readSalt } from '../proofs/salt.js';
-import { StagingJournal, removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
@@ -39,6 +40,7 @@ interface Handlers {
   readonly settings: CopySettings;
   readonly rules: JobRules;
   readonly reader: Reader;
+  readonly attributes: AttributeReader;
   readonly writer: Writer;
 }
 
@@ -82,7 +84,8 @@ export class FileService {
   /** Waits for the changes that are being applied, and deletes all other staged files. Later changes are not accepted. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#handlers?.catch(() => undefined))?.writer.close();
+    const handlers = await this.#handlers?.catch(() => undefined);
+    await Promise.all([handlers?.writer.close(), handlers?.attributes.close()]);
   }
 
   /** After a failure, such as a full disk, the next request tries again. */
@@ -101,7 +104,8 @@ export class FileService {
       settings: describeJob(this.proof),
       rules,
       reader: new Reader(inspector),
-      writer: new Writer(inspector, new StagingJournal(proofs), clock, this.returns),
+      attributes: new AttributeReader(inspector),
+      writer: new Writer(inspector, proofs, clock, this.returns),
     };
   }
 
@@ -115,6 +119,8 @@ export class FileService {
         return handlers.reader.stat(request);
       case 'list':
         return handlers.reader.list(request, caller);
+      case 'attributes':
+        return handlers.attributes.read(request);
       case 'read': {
         const { reply, bytes } = handlers.reader.read(request);
         this.#servedBytes.set(node, this.getServedBytes(node) + bytes);

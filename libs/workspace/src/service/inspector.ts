@@ -3,7 +3,7 @@ import { type BigIntStats, accessSync, constants, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
 import { decideAccess } from '../core/copies/zones.js';
-import { readHead } from '../machine/find-credentials.js';
+import { readHead, readQuietly } from '../machine/find-credentials.js';
 import { readUser } from '../machine/read-user.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
@@ -72,8 +72,13 @@ export class Inspector {
     const entry: FileEntry = {
       kind: getKind(stats),
       bytes: Math.min(Number(stats.size), Number.MAX_SAFE_INTEGER),
-      mode: this.#readMode(walker, path, stats),
+      mode: (Number(stats.mode) & 0o7000) | this.#readMode(walker, path, stats),
       modifiedNs: `${stats.mtimeNs}`,
+      accessedNs: `${stats.atimeNs}`,
+      changedNs: `${stats.ctimeNs}`,
+      blocks: Number(stats.blocks),
+      device: Number(stats.dev),
+      group: Number(stats.gid),
       links: Number(stats.nlink),
       version: this.toVersion(stats),
     };
@@ -121,7 +126,7 @@ function hasRight(address: Buffer, right: number): boolean {
 /** A file that the submitter cannot read has no secret that the service could send. */
 function tryReadHead(walker: Walker, path: string, bytes: number): string {
   try {
-    return walker.open(path, constants.O_RDONLY, (file) => readHead(file, bytes));
+    return readQuietly((flags) => walker.open(path, flags, (file) => readHead(file, bytes)));
   } catch (error) {
     if (!pathErrors.has(getCode(error))) throw error;
     return '';

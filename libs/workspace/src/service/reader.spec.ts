@@ -60,19 +60,31 @@ describe('a node', () => {
       ],
     }));
 
-  it('lists all names of a work folder, also those that are not UTF-8', async () => {
+  it('lists all names of a work folder in their real order, also those that are not UTF-8', async () => {
     fs.writeFileSync(Buffer.concat([Buffer.from(home.at('p/')), Buffer.of(0xe9)]), 'latin');
+    const order = execFileSync('ls', ['-AU', home.at('p')], { encoding: 'latin1' }).replace('\xe9', '\udce9');
+    expect(order).toContain('\udce9');
     expect(await list('p')).toMatchObject({
-      names: [{ name: '.env' }, { name: 'a.txt' }, { name: '\udce9' }],
+      names: order
+        .trim()
+        .split('\n')
+        .map((name) => ({ name })),
     });
     expect(await home.read('p/\udce9')).toBe('latin');
+  });
+
+  it('keeps the access time of a file that it only searches for secrets', async () => {
+    fs.utimesSync(home.at('p/.env'), 5, 5);
+    await home.read('p/.env');
+    expect(await home.stat('p/.env')).toMatchObject({ entry: { accessedNs: '5000000000' } });
   });
 
   it('misses no name if a file is deleted between two pages', async () => {
     home.write(Object.fromEntries(Array.from({ length: 257 }, (_, at) => [`p/d/${1000 + at}`, ''])));
     expect(await list('p/d')).toMatchObject({ next: 256 });
-    fs.rmSync(home.at('p/d/1000'));
-    expect(await list('p/d', 256)).toMatchObject({ names: [{ name: '1256' }] });
+    const order = execFileSync('ls', ['-U', home.at('p/d')], { encoding: 'utf8' }).split('\n');
+    fs.rmSync(home.at(`p/d/${order[0]}`));
+    expect(await list('p/d', 256)).toMatchObject({ names: [{ name: order[256] }] });
   });
 });
 

@@ -1,4 +1,4 @@
-import { constants, fstatSync, readSync, readdirSync } from 'node:fs';
+import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeExactly } from '@das/bundles';
 import {
@@ -21,9 +21,18 @@ type Reply<Answer> = Extract<FileReply, { answer: Answer }>;
 const openListingsMax = 64;
 const closedZones: ReadonlySet<Zone> = new Set(['hidden', 'private']);
 
-/** Returns the names in a folder. @throws file system errors. */
-export const listNames = (walker: Walker, folder: string): string[] =>
-  readdirSync(walker.enter(folder), 'buffer').map(decodeExactly);
+/** Returns the names in a folder, in the order of the file system. `readdirSync` would sort them. @throws file system errors. */
+export function listNames(walker: Walker, folder: string): string[] {
+  const listing = opendirSync(walker.enter(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 1_024 });
+  const names: string[] = [];
+  try {
+    for (let entry = listing.readSync(); entry !== null; entry = listing.readSync())
+      names.push(decodeExactly(entry.name as unknown as Buffer));
+    return names;
+  } finally {
+    listing.closeSync();
+  }
+}
 
 /** Answers the requests that change nothing. The calls are synchronous, because that is several times faster and a request is small. */
 export class Reader {
@@ -74,7 +83,7 @@ export class Reader {
   }
 
   #listPage(walker: Walker, path: string, from: number, key: string): Reply<'list'> {
-    const all = (from > 0 ? this.#listings.get(key) : undefined) ?? listNames(walker, path).sort();
+    const all = (from > 0 ? this.#listings.get(key) : undefined) ?? listNames(walker, path);
     const next = from + fileMessagePaths;
     const names = all
       .slice(from, next)

@@ -1,14 +1,10 @@
 import type { CopyRefusal } from '@das/contracts';
+import { RefusalError } from '../core/replay/dry-run.js';
 
 /** These errors mean that a path has changed since it was inspected. */
 const changeCodes: ReadonlySet<string> = new Set(['EEXIST', 'ELOOP', 'ENOENT', 'ENOTDIR', 'ENOTEMPTY']);
 
-/** Stops the work on a request, which is then answered with the refusal. */
-export class RefusalError extends Error {
-  constructor(readonly refusal: CopyRefusal) {
-    super(`the file service refuses the request (${refusal.kind})`);
-  }
-}
+export { RefusalError };
 
 /** Returns the name of a system error, or an empty text. */
 export const getCode = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';

@@ -11,7 +11,7 @@ import {
 import type { Proof } from '../core/proof.js';
 import type { PartRecord, PartRecords } from '../proofs/part-record.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
-import { completeReplay } from './complete-replay.js';
+import { completeReplay } from './replay.js';
 
 type Request<Ask> = Extract<FileRequest, { readonly ask: Ask }>;
 
@@ -81,7 +81,7 @@ export class Returns {
   async #complete(record: PartRecord): Promise<Pick<Returned, 'failure'>> {
     let outcome = await record.readOutcome();
     if (outcome === undefined) {
-      const failure = await completeReplay(this.proof, this.proofs, (await record.read()).plan);
+      const failure = await completeReplay(this.proofs, (await record.read()).plan);
       // Another process can have ended the replay first, and the files can have changed since then.
       if ((await record.readOutcome()) === undefined) await record.finish(failure);
       outcome = await record.readOutcome();

@@ -1,22 +1,27 @@
-import { type Hash, createHash } from 'node:crypto';
-import { constants, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
+import { constants, statfsSync, unlinkSync, writeSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
-import { type Target, findConflict } from '../core/copies/conflicts.js';
+import { tryOr } from '@das/kernel';
 import { getParent } from '../core/path-names.js';
-import type { StagingJournal } from '../proofs/staging-journal.js';
-import { type Inspection, type Inspector, getKind } from './inspector.js';
+import { planReplay } from '../core/replay/plan.js';
+import type { Range, Step } from '../core/replay/steps.js';
+import type { Stage, StagingJournal } from '../proofs/staging-journal.js';
+import type { Helper, SealedChange } from './helper.js';
+import type { Inspector } from './inspector.js';
+import { openDisk } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
 import { type Walker, withWalker } from './walker.js';
 
-/** Limits the memory for the changes of all attempts (bytes). It suffices for about 100,000 files. */
-const listBytesMax = 64 * 1024 * 1024;
+/** Limits the memory for the logs of all attempts (bytes). It suffices for about 100,000 new files. */
+const listBytesMax = 128 * 1024 * 1024;
+/** The memory for one range of a file (bytes). */
+const rangeBytes = 64;
 /** Staged files leave this much of a disk free (bytes), or a twentieth of a small disk. */
 const reserveBytes = 256 * 1024 * 1024;
 
 /** The size of the staged changes of all attempts (bytes). */
 export interface StagingLoad {
   listBytes: number;
-  /** Content that has been announced, but has not arrived yet. */
+  /** Space that changes have announced, but do not use yet. */
   awaitedBytes: number;
 }
 
@@ -27,94 +32,129 @@ export interface StagingContext {
   readonly load: StagingLoad;
 }
 
-/** A change, and for a file the temporary file with its content. */
-export interface StagedChange {
-  readonly change: FileChange;
-  readonly content?: { readonly path: string; readonly hash: Hash; awaitedBytes: number };
+interface StagedFile {
+  readonly path: string;
+  readonly ranges: Range[];
+  receivedBytes: number;
 }
 
-/** Estimates the memory of a change (bytes). */
-const estimateBytes = (path: string): number => 512 + 2 * path.length;
+const refuse = (detail: string, path?: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
 
-const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
+/** A change of an existing file also needs space in that file, and a write needs space for the old bytes. */
+function measureSpace(change: FileChange): number {
+  if (!('dataBytes' in change)) return 0;
+  return change.dataBytes * (change.kind === 'create' ? 1 : change.kind === 'write' && change.keptBytes > 0 ? 3 : 2);
+}
 
-/** The changes of one attempt, before they are visible. All methods except {@link discard} throw RefusalError. */
+/** The log of one attempt and its staged files, before they are visible. All methods except {@link discard} throw RefusalError. */
 export class StagedPart {
-  readonly changes = new Map<string, StagedChange>();
+  stage: Stage;
+  readonly #log: FileChange[] = [];
+  readonly #files = new Map<number, StagedFile>();
+  readonly #load: StagingLoad = { listBytes: 0, awaitedBytes: 0 };
+  /** The result of the first check. The log is complete then. */
+  #steps: Step[] | undefined;
 
-  constructor(private readonly context: StagingContext) {}
-
-  /** Checks a change, and creates its temporary file in the innermost folder above it that exists. */
-  add(walker: Walker, change: FileChange, history: Target['history']): void {
-    const { path } = change;
-    const { load, journal } = this.context;
-    if (this.changes.has(path)) throw refuse('returns a path twice', path);
-    if (load.listBytes > listBytesMax) throw refuse('changes too many files at once', path);
-    const { freeIn: folder = getParent(path) } = this.check(walker, change, history);
-    load.listBytes += estimateBytes(path);
-    this.changes.set(path, { change });
-    if (change.kind !== 'file') return;
-    actOn(path, () => {
-      if (change.bytes + load.awaitedBytes > readFreeBytes(walker.enter(folder)))
-        throw new RefusalError({ kind: 'submitterDisk', path, detail: 'ENOSPC' });
-      const content = { path: journal.createPath(folder), hash: createHash('sha256'), awaitedBytes: change.bytes };
-      load.awaitedBytes += change.bytes;
-      this.changes.set(path, { change, content });
-      walker.open(content.path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, () => undefined);
-    });
+  constructor(private readonly context: StagingContext) {
+    this.stage = context.journal.createStage();
   }
 
-  /** Adds the next piece to the content of a file. */
-  append(walker: Walker, path: string, piece: Buffer): void {
-    const content = this.changes.get(path)?.content;
-    if (content === undefined || piece.length > content.awaitedBytes)
-      throw refuse('returns more content than it has announced', path);
-    actOn(path, () =>
-      walker.open(content.path, constants.O_WRONLY | constants.O_APPEND, (file) => writeFileSync(file, piece)),
+  add(change: FileChange): void {
+    if (this.#steps !== undefined) throw refuse('returns a change after its content', change.path);
+    this.#count('listBytes', 256 + 2 * JSON.stringify(change).length);
+    this.#log.push(change);
+  }
+
+  /** Adds the next piece to the content of a change. */
+  write(walker: Walker, index: number, offset: number, piece: Buffer): void {
+    this.#steps ??= this.check();
+    const [change, file] = [this.#log[index], this.#files.get(index)];
+    if (file === undefined || change === undefined || !('dataBytes' in change))
+      throw refuse('returns content without a file');
+    const [start, size] = file.ranges.at(-1) ?? [0, 0];
+    const isTooLong =
+      file.receivedBytes + piece.length > change.dataBytes ||
+      ('bytes' in change && offset + piece.length > change.bytes);
+    if (isTooLong || offset < start + size) throw refuse('returns more content than it has announced', change.path);
+    const position = change.kind === 'create' ? offset : file.receivedBytes;
+    actOn(change.path, () =>
+      walker.open(file.path, constants.O_WRONLY, (descriptor) => {
+        for (let done = 0; done < piece.length;) done += writeSync(descriptor, piece, done, undefined, position + done);
+      }),
     );
-    content.hash.update(piece);
-    content.awaitedBytes -= piece.length;
-    this.context.load.awaitedBytes -= piece.length;
+    if (size > 0 && offset === start + size) file.ranges.splice(-1, 1, [start, size + piece.length]);
+    else if (piece.length > 0) {
+      this.#count('listBytes', rangeBytes);
+      file.ranges.push([offset, piece.length]);
+    }
+    file.receivedBytes += piece.length;
+    this.#count('awaitedBytes', -piece.length);
   }
 
-  /** Compares a change with the disk as it is now, and returns what it has found there. */
-  check(walker: Walker, change: FileChange, history: Target['history']): Inspection {
-    const { inspector } = this.context;
-    const found = actOn(change.path, () => inspector.inspect(walker, change.path, true));
-    const { zone, stats, freeIn } = found;
-    const parent = getParent(change.path);
-    const conflict = findConflict(change, {
-      zone,
-      entry: stats && { kind: getKind(stats), links: Number(stats.nlink), version: inspector.toVersion(stats) },
-      isOwn: stats !== undefined && inspector.isOwn(stats),
-      canBeCreated: freeIn === parent || (freeIn !== undefined && this.changes.get(parent)?.change.kind === 'folder'),
-      history,
+  /** Tries all that can fail without a change of the real files, and makes the staged files durable. */
+  async seal(helper: Helper): Promise<void> {
+    const steps = (this.#steps ??= this.check());
+    const origins = new Map(steps.flatMap((step) => (step.kind === 'write' ? [[step.path, step.origin]] : [])));
+    const changes = [...this.#files].map(([index, { path: staged, ranges, receivedBytes }]): SealedChange => {
+      const change = this.#log[index]!;
+      if ('dataBytes' in change && receivedBytes < change.dataBytes)
+        throw refuse('returns an incomplete file', change.path);
+      const origin = change.kind === 'link' ? this.#files.get(change.file)?.path : origins.get(change.path);
+      return { ...change, staged, ranges, origin };
     });
-    if (conflict !== undefined) throw new RefusalError(conflict);
-    return found;
+    if (changes.length > 0) await helper.ask('seal', { changes });
+    this.#count('awaitedBytes', -this.#load.awaitedBytes);
   }
 
-  /** Checks that all content has arrived. */
-  checkComplete(): void {
-    for (const [path, { content }] of this.changes)
-      if (content?.awaitedBytes) throw refuse('returns an incomplete file', path);
+  /** Compares the log with the disk as it is now, and returns the steps of its replay. The first call creates the staged files. */
+  check(): Step[] {
+    const places = new Map<number, string>();
+    const staged = new Set([...this.#files.values()].map(({ path }) => path));
+    return withWalker((walker) => {
+      const steps = planReplay(this.#log, openDisk(this.context.inspector, walker, staged), (index, folder) => {
+        if (!this.#files.has(index)) places.set(index, this.stage.toPath(folder, index));
+        return this.#files.get(index) ?? { path: places.get(index)!, ranges: [] };
+      });
+      for (const [index, path] of places) this.#createFile(walker, index, path);
+      return steps;
+    });
   }
 
-  /** Forgets all changes. `isPublished`: their temporary files have become the real ones. */
-  discard(isPublished = false): void {
-    const { load } = this.context;
+  /** Forgets the log. `isRecorded`: the staged files now belong to its replay. */
+  discard(isRecorded = false): void {
+    this.#count('awaitedBytes', -this.#load.awaitedBytes);
+    this.#count('listBytes', -this.#load.listBytes);
     withWalker((walker) => {
-      for (const [path, { content }] of this.changes) {
-        load.listBytes -= estimateBytes(path);
-        load.awaitedBytes -= content?.awaitedBytes ?? 0;
-        try {
-          if (content !== undefined && !isPublished) unlinkSync(walker.locate(content.path));
-        } catch {
-          // The file was already deleted, or the journal leads to it later.
-        }
-      }
+      // A file may not exist yet. After another error, the journal leads to it later.
+      for (const { path } of isRecorded ? [] : this.#files.values())
+        tryOr(() => unlinkSync(walker.locate(path)), undefined);
     });
-    this.changes.clear();
+    if (!isRecorded) tryOr(() => this.stage.cancel(), undefined);
+    this.stage = this.context.journal.createStage();
+    this.#files.clear();
+    this.#log.length = 0;
+    this.#steps = undefined;
+  }
+
+  #createFile(walker: Walker, index: number, path: string): void {
+    const change = this.#log[index]!;
+    actOn(change.path, () => {
+      if (measureSpace(change) + this.context.load.awaitedBytes > readFreeBytes(walker.enter(getParent(path))))
+        throw new RefusalError({ kind: 'submitterDisk', path: change.path, detail: 'ENOSPC' });
+      this.#count('awaitedBytes', measureSpace(change));
+      this.context.journal.addFolder(getParent(path));
+      this.#files.set(index, { path, ranges: [], receivedBytes: 0 });
+      if ('dataBytes' in change)
+        walker.open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, () => undefined);
+    });
+  }
+
+  #count(kind: keyof StagingLoad, bytes: number): void {
+    const { load } = this.context;
+    if (kind === 'listBytes' && bytes > 0 && load.listBytes > listBytesMax)
+      throw refuse('changes too many files at once');
+    load[kind] += bytes;
+    this.#load[kind] += bytes;
   }
 }
 

@@ -1,5 +1,7 @@
 import fs from 'node:fs';
 import type { FileChange, FileReply } from '@das/contracts';
+import { PartRecord } from '../proofs/part-record.js';
+import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import type { FileCall } from './file-service.js';
 import { tidyProofs } from './tidy-proofs.js';
@@ -16,22 +18,35 @@ afterEach(() => (jest.restoreAllMocks(), home.service.close()));
 type Edit = FileChange & { readonly text?: string };
 type Call = Partial<FileCall>;
 const file = (path: string, text = 'new', more: object = {}): Edit => ({
-  kind: 'file',
+  kind: 'create',
   path: home.at(path),
-  mode: 0o644,
+  set: { mode: 0o644 },
+  attributes: [],
   bytes: text.length,
+  dataBytes: text.length,
   text,
   ...more,
 });
-const folder = (path: string, mode = 0o755): Edit => ({ kind: 'folder', path: home.at(path), mode });
-const asSeen = async (path: string) => ({ path: home.at(path), seen: await home.getVersion(path) });
-const removal = async (path: string): Promise<Edit> => ({ kind: 'removal', ...(await asSeen(path)) });
-const toPiece = (path: string, text: string) => ({ path, content: Buffer.from(text).toString('base64') });
+const folder = (path: string): Edit => ({ kind: 'folder', path: home.at(path), mode: 0o755 });
+const rename = (from: string, path: string): Edit => ({ kind: 'rename', from: home.at(from), path: home.at(path) });
+const removal = (path: string, isFolder = false): Edit => ({ kind: 'remove', path: home.at(path), isFolder });
+const free = (path: string): Edit => ({ kind: 'expect', path: home.at(path) });
+const asSeen = async (path: string): Promise<Edit> => ({
+  kind: 'expect',
+  path: home.at(path),
+  seen: await home.getVersion(path),
+});
+const rewrite = (path: string, text = 'new'): Edit => file(path, text, { kind: 'write', keptBytes: 0, set: {} });
+const toPiece = (change: number, text: string, offset = 0) => ({
+  change,
+  offset,
+  content: Buffer.from(text).toString('base64'),
+});
 const readText = (path: string): string => fs.readFileSync(home.at(path), 'utf8');
 const getOutcome = (reply: FileReply): string => (reply.answer === 'refused' ? reply.refusal.kind : reply.answer);
 
 async function stage(changes: Edit[], call: Call = {}, step = 0): Promise<string> {
-  const pieces = changes.flatMap(({ path, text }) => (text === undefined ? [] : toPiece(path, text)));
+  const pieces = changes.flatMap(({ text }, index) => (text ? toPiece(index, text) : []));
   if (step === 0) await home.ask({ ask: 'save', offset: 0, content: 'eA==' }, call);
   return getOutcome(await home.ask({ ask: 'stage', step, changes, pieces }, call));
 }
@@ -42,23 +57,19 @@ const send = async (changes: Edit[], call: Call = {}) => (await stage(changes, c
 describe('the changes of a part', () => {
   it('appear together at apply, with their modes and times', async () => {
     home.write({ 'p/gone/a': '' });
-    const tool = file('p/out/sub/tool', 'x', { mode: 0o755, modifiedNs: '1500000000500000000' });
-    const changes = [folder('p/out', 0o555), folder('p/out/sub'), tool, file('p/old', 'new', await asSeen('p/old'))];
-    expect(await stage([...changes, await removal('p/gone/a'), await removal('p/gone')])).toBe('done');
-    expect(await home.ask({ ask: 'list', path: home.at('p'), from: 0 })).toMatchObject({
-      names: [{ name: 'gone' }, { name: 'old' }],
-    });
+    const tool = file('p/out/sub/tool', 'x', { set: { mode: 0o755, modifiedNs: '1500000000500000000' } });
+    const changes = [folder('p/out'), folder('p/out/sub'), tool, rewrite('p/old')];
+    expect(await stage([...changes, removal('p/gone/a'), removal('p/gone', true)])).toBe('done');
+    expect(await home.ask({ ask: 'list', path: home.at('p'), from: 0 })).toMatchObject({ names: [{}, {}] });
     expect(readText('p/old')).toBe('old');
     expect(await apply()).toBe('done');
     expect([home.listAll(), readText('p/old')]).toEqual([['old', 'out', 'out/sub', 'out/sub/tool'], 'new']);
     expect(fs.statSync(tool.path)).toMatchObject({ mode: 0o100755, mtimeMs: 1_500_000_000_500, nlink: 1 });
-    expect(fs.statSync(home.at('p/out')).mode).toBe(0o40555);
-    fs.chmodSync(home.at('p/out'), 0o755);
   });
 
   it('count once if their requests are repeated, also at the same time', async () => {
-    await stage([file('p/a', 'ab', { bytes: 4 })]);
-    const more = () => home.ask({ ask: 'stage', step: 1, changes: [], pieces: [toPiece(home.at('p/a'), 'cd')] });
+    await stage([file('p/a', 'ab', { bytes: 4, dataBytes: 4 })]);
+    const more = () => home.ask({ ask: 'stage', step: 1, changes: [], pieces: [toPiece(0, 'cd', 2)] });
     await Promise.all([more(), more()]);
     expect(await Promise.all([apply({}, 2), apply({}, 2)])).toEqual(['done', 'done']);
     expect([home.listAll(), readText('p/a')]).toEqual([['a', 'old'], 'abcd']);
@@ -70,24 +81,30 @@ describe('the changes of a part', () => {
     expect(await send([file('p/a')])).toBe('done');
   });
 
-  it('are all dropped if one file has appeared meanwhile', async () => {
-    await stage([folder('p/out'), file('p/out/a'), file('p/b'), await removal('p/old')]);
+  it('are all dropped if one file has appeared since', async () => {
+    await stage([free('p/b'), folder('p/out'), file('p/out/a'), file('p/b'), removal('p/old')]);
     home.write({ 'p/b': 'mine' });
     expect([await apply(), await apply()]).toEqual(['changed', 'changed']);
     expect([home.listAll(), readText('p/b')]).toEqual([['b', 'old'], 'mine']);
   });
 
+  it('are all dropped if the person has edited a file', async () => {
+    await stage([await asSeen('p/old'), file('p/a'), rewrite('p/old')]);
+    home.write({ 'p/old': 'mine' });
+    expect([await apply(), home.listAll(), readText('p/old')]).toEqual(['changed', ['old'], 'mine']);
+  });
+
   it('delete no folder that has other content', async () => {
     home.write({ 'p/d/a': '', 'p/d/.env': '' });
-    expect(await send([await removal('p/d/a'), await removal('p/d')])).toBe('changed');
+    expect(await send([removal('p/d/a'), removal('p/d', true)])).toBe('changed');
     expect(home.listAll('p/d')).toEqual(['.env', 'a']);
   });
 
   it('share a folder with other parts, but no file', async () => {
-    const parts = ['a', 'b', 'b'].map((name, at) =>
-      send([folder('p/out'), file(`p/out/${name}`, `${at}`)], ofItem(at)),
+    const parts = ['p/out/a', 'p/out/b', 'p/out/b'].map((path, at) =>
+      send([free(path), folder('p/out'), file(path, `${at}`)], ofItem(at)),
     );
-    expect((await Promise.all(parts)).sort()).toEqual(['done', 'done', 'shared']);
+    expect((await Promise.all(parts)).sort()).toEqual(['changed', 'done', 'done']);
     expect(home.listAll()).toEqual(['old', 'out', 'out/a', 'out/b']);
   });
 });
@@ -109,6 +126,13 @@ describe('a hostile node', () => {
     },
   );
 
+  it('cannot rename a credential, or a folder that contains one', async () => {
+    home.write({ 'p/d/id': `-----BEGIN PRIVATE KEY-----\n${`${'A'.repeat(64)}\n`.repeat(4)}`, '.ssh/id': '' });
+    const logs = [rename('p/d/id', 'p/x'), rename('p/d', 'p/x'), rename('.ssh/id', 'p/x'), rename('.ssh', 'p/x')];
+    for (const [at, change] of logs.entries()) expect(await send([change], ofItem(at))).toBe('write');
+    expect(home.listAll()).toEqual(['d', 'd/id', 'old']);
+  });
+
   it('cannot write through a link, also one that appears after the check', async () => {
     home.write({ 'diary/a': '', 'p/link': '-> diary', 'p/d/a': '' });
     expect(await send([file('p/link/x')])).toBe('changed');
@@ -120,9 +144,10 @@ describe('a hostile node', () => {
   });
 
   it.each<[string, () => Edit[], string]>([
-    ['more than the disk has', () => [file('p/a', '', { bytes: 2 ** 52 })], 'submitterDisk'],
+    ['more than the disk has', () => [file('p/a', '', { bytes: 2 ** 52, dataBytes: 2 ** 52 })], 'submitterDisk'],
     ['more than it has announced', () => [file('p/a', 'long', { bytes: 1 })], 'unsupported'],
-    ['less than it has announced', () => [file('p/a', 'short', { bytes: 9 })], 'unsupported'],
+    ['less than it has announced', () => [file('p/a', 'short', { bytes: 9, dataBytes: 9 })], 'unsupported'],
+    ['a file of the home', () => [rename('p/old', 'old')], 'write'],
     ['a path twice', () => [file('p/a'), folder('p/a')], 'unsupported'],
   ])('cannot return %s', async (_, createChanges, outcome) => {
     expect(await send(createChanges())).toBe(outcome);
@@ -143,8 +168,8 @@ describe('a hostile node', () => {
 });
 
 describe('no staged file remains', () => {
-  it.each(['writeFileSync', 'fchmodSync', 'linkSync'] as const)('if the disk is full in %s', async (call) => {
-    const changes = [folder('p/out'), file('p/out/a'), file('p/old', 'new', await asSeen('p/old'))];
+  it.each(['writeSync', 'fsyncSync'] as const)('if the disk is full in %s', async (call) => {
+    const changes = [folder('p/out'), file('p/out/a'), rewrite('p/old')];
     jest.spyOn(fs, call).mockImplementation(() => {
       throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
     });
@@ -159,6 +184,30 @@ describe('no staged file remains', () => {
     await stage([file('p/a')]);
     await home.clock.advanceAsync(attemptIdleMs);
     expect([home.listAll(), await apply()]).toEqual([['old'], 'restart']);
+  });
+
+  it.each([
+    ['before', ['old']],
+    ['after', ['a', 'old']],
+  ])('if the service is killed just %s the record', async (moment, names) => {
+    // The service runs in a process whose start time then changes.
+    const { readFileSync } = fs;
+    const read = (path: string, encoding: 'utf8') =>
+      path === '/proc/self/stat' ? '1 (das) S' : readFileSync(path, encoding);
+    jest.spyOn(fs, 'readFileSync').mockImplementation(read as typeof readFileSync);
+    await stage([file('p/a')]);
+    jest.restoreAllMocks();
+    const { record } = PartRecord.prototype;
+    let found: string[] = [];
+    jest.spyOn(PartRecord.prototype, 'record').mockImplementation(async function (this: PartRecord, plan) {
+      if (moment === 'after') await record.call(this, plan);
+      removeStagedLeftovers(home.proofs);
+      found = home.listAll();
+      return moment === 'after';
+    });
+    await apply();
+    expect([found.length, home.listAll()]).toEqual([names.length, names]);
+    expect(fs.readdirSync(`${home.proofs.path}/replays`)).toEqual(['lock']);
   });
 
   it('if the service closes', async () => {

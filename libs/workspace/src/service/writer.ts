@@ -1,13 +1,13 @@
-import type { CopyRefusal, FileChange, FileReply, FileRequest, JobAttempt } from '@das/contracts';
-import { type Cancel, type Clock, deleteOldest } from '@das/kernel';
-import type { Target } from '../core/copies/conflicts.js';
-import type { StagingJournal } from '../proofs/staging-journal.js';
+import { type CopyRefusal, type FileReply, type FileRequest, type JobAttempt, limits } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
+import type { ProofFolder } from '../proofs/proof-folder.js';
+import { StagingJournal } from '../proofs/staging-journal.js';
 import type { Inspector } from './inspector.js';
-import { flushContents, flushNames, publish } from './publish.js';
 import { toRefusal } from './refusal.js';
+import { Replayer } from './replay.js';
 import type { Returns } from './returns.js';
-import { type StagedChange, StagedPart, type StagingContext } from './staged-part.js';
-import { type Walker, withWalker } from './walker.js';
+import { StagedPart, type StagingContext } from './staged-part.js';
+import { withWalker } from './walker.js';
 
 type Stage = Extract<FileRequest, { ask: 'stage' }>;
 type Save = Extract<FileRequest, { ask: 'save' }>;
@@ -17,8 +17,6 @@ type Apply = Extract<FileRequest, { ask: 'apply' }>;
 export const attemptIdleMs = 120_000;
 /** Above this number, the attempt that has been idle longest is forgotten early. */
 const attemptsMax = 10_000;
-/** Number of returned paths that are remembered. The versions still protect older ones from a lost update. */
-const returnedMax = 200_000;
 
 interface Attempt {
   readonly ref: JobAttempt;
@@ -34,16 +32,17 @@ interface Attempt {
 export class Writer {
   readonly #context: StagingContext;
   readonly #attempts = new Map<string, Attempt>();
-  readonly #returned = new Map<string, { readonly part: string; readonly digest: string | undefined }>();
+  readonly #replayer: Replayer;
   readonly #endings = new Set<Promise<unknown>>();
 
   constructor(
     inspector: Inspector,
-    journal: StagingJournal,
+    proofs: ProofFolder,
     private readonly clock: Clock,
     private readonly returns: Returns,
   ) {
-    this.#context = { inspector, journal, load: { listBytes: 0, awaitedBytes: 0 } };
+    this.#context = { inspector, journal: new StagingJournal(proofs), load: { listBytes: 0, awaitedBytes: 0 } };
+    this.#replayer = new Replayer(proofs);
   }
 
   /** Answers the requests of an attempt in order. After a refusal, all its requests get that refusal. */
@@ -66,6 +65,7 @@ export class Writer {
   async close(): Promise<void> {
     for (const key of this.#attempts.keys()) this.#forget(key);
     await Promise.all(this.#endings);
+    await this.#replayer.close();
     this.#context.journal.clear();
   }
 
@@ -108,54 +108,25 @@ export class Writer {
   async #stage(attempt: Attempt, { step, changes, pieces }: Stage): Promise<FileReply> {
     if (step > attempt.steps) return restart(attempt);
     if (step < attempt.steps) return { answer: 'done' };
+    for (const change of changes) attempt.staged.add(change);
     withWalker((walker) => {
-      for (const change of changes) this.#add(attempt, walker, change);
-      for (const { path, content } of pieces) attempt.staged.append(walker, path, Buffer.from(content, 'base64'));
+      for (const { change, offset, content } of pieces)
+        attempt.staged.write(walker, change, offset, Buffer.from(content, 'base64'));
     });
     attempt.steps += 1;
     return { answer: 'done' };
   }
 
-  #add({ staged }: Attempt, walker: Walker, change: FileChange): void {
-    // The content has not arrived yet, so it can still be the same as before.
-    staged.add(walker, change, this.#returned.has(change.path) ? 'repeated' : 'new');
-  }
-
   async #apply(attempt: Attempt, request: Apply): Promise<FileReply> {
     const { staged, ref } = attempt;
-    const [{ part }, record] = [ref, this.returns.records.get(ref)];
     const known = await this.returns.findReply(ref, request);
     if (known !== undefined || request.steps !== attempt.steps) return { ...restart(attempt), ...known };
-    staged.checkComplete();
-    const changes = [...staged.changes.values()].map((one) => ({ ...one, digest: one.content?.hash.digest('hex') }));
-    await flushContents(changes);
-    const check = (walker: Walker) =>
-      changes.map((one) => ({ ...one, old: staged.check(walker, one.change, this.#findHistory(one, part)).stats }));
-    withWalker(check);
-    if (!(await record.record(null))) return { ...restart(attempt), answer: 'fenced' };
-    try {
-      withWalker((walker) => publish(walker, check(walker)));
-    } catch (error) {
-      await record.delete();
-      throw error;
-    }
+    const record = this.returns.records.get(ref);
+    const { isRecorded, failure } = await this.#replayer.commit(staged, record);
+    if (!isRecorded) return { ...restart(attempt), answer: 'fenced' };
     staged.discard(true);
-    for (const { change, digest } of changes)
-      if (change.kind === 'file') this.#returned.set(change.path, { part, digest });
-    deleteOldest(this.#returned, returnedMax);
-    await flushNames(changes);
-    await record.finish();
-    return { answer: 'done' };
-  }
-
-  /** A part whose node has died between `apply` and its commit runs again, and returns the same paths. */
-  #findHistory(
-    { change, digest }: StagedChange & { readonly digest: string | undefined },
-    part: string,
-  ): Target['history'] {
-    const earlier = this.#returned.get(change.path);
-    if (earlier === undefined) return 'new';
-    return earlier.part === part || earlier.digest === digest ? 'repeated' : 'returned';
+    await record.finish(failure);
+    return { answer: 'done', failure: failure?.slice(0, limits.messageChars) };
   }
 }
 

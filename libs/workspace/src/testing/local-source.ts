@@ -1,28 +1,37 @@
 import { createHash } from 'node:crypto';
 import {
+  type BigIntStats,
   chmodSync,
   closeSync,
-  copyFileSync,
   existsSync,
   lstatSync,
-  mkdirSync,
   openSync,
   readSync,
   readdirSync,
   readlinkSync,
-  rmSync,
-  rmdirSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { type CopyRefusal, type FileEntry, type PathFacts, type Zone, fileBlockBytes } from '@das/contracts';
-import type { Block, Listing, ViewChange, ViewSource } from '../view/ports.js';
+import {
+  type CopyRefusal,
+  type FileAttribute,
+  type FileEntry,
+  type PathFacts,
+  type Zone,
+  fileBlockBytes,
+} from '@das/contracts';
+import { Helper } from '../service/helper.js';
+import type { Block, Listing, ViewSource } from '../view/ports.js';
 
 const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex');
+/** Returns the version of an entry. */
+export const toVersion = ({ dev, ino, size, mode, ctimeNs }: BigIntStats): string =>
+  toDigest([dev, ino, size, mode, ctimeNs].join());
 const getCode = (error: unknown): string => (error as { code: string }).code;
 
 /** The files of this machine as those of a submitter. */
 export class LocalSource implements ViewSource {
+  readonly helper = new Helper();
   readonly refusals: CopyRefusal[] = [];
   /** The path and the index of each block that the view has requested. */
   readonly fetched: string[] = [];
@@ -31,7 +40,7 @@ export class LocalSource implements ViewSource {
 
   constructor(
     readonly cache: string,
-    private readonly findZone: (path: string) => Zone,
+    readonly findZone: (path: string) => Zone,
   ) {}
 
   async stat(path: string): Promise<PathFacts> {
@@ -48,6 +57,10 @@ export class LocalSource implements ViewSource {
     if (!existsSync(path)) return { error: 'ENOENT' };
     const names = readdirSync(path).map(async (name) => [name, await this.stat(join(path, name))] as const);
     return { names: new Map(await Promise.all(names)) };
+  }
+
+  async readAttributes(path: string): Promise<FileAttribute[]> {
+    return (await this.helper.ask('attributes', { path })).attributes;
   }
 
   async fetch(path: string, { version }: FileEntry, block: number): Promise<Block> {
@@ -73,25 +86,15 @@ function readEntry(path: string): FileEntry {
   return {
     kind,
     bytes: Number(stats.size),
-    mode: Number(stats.mode) & 0o777,
+    mode: Number(stats.mode) & 0o7777,
     modifiedNs: String(stats.mtimeNs),
+    accessedNs: String(stats.atimeNs),
+    changedNs: String(stats.ctimeNs),
+    blocks: Number(stats.blocks),
+    device: Number(stats.dev),
+    group: Number(stats.gid),
     links: Number(stats.nlink),
     ...(kind === 'link' && { target: readlinkSync(path) }),
-    version: toDigest([path, stats.ino, stats.size, stats.mode, stats.ctimeNs].join()),
+    version: toVersion(stats),
   };
-}
-
-/** Applies changes in their order. @throws Error if a path is not what the view has seen, or if the order is wrong. */
-export function applyChanges(changes: readonly ViewChange[]): void {
-  const findVersion = (path: string) =>
-    lstatSync(path, { throwIfNoEntry: false }) ? readEntry(path).version : undefined;
-  for (const { change } of changes)
-    if (findVersion(change.path) !== change.seen) throw new Error(`${change.path} has changed`);
-  for (const { change, content } of changes) {
-    const { kind, path, seen } = change;
-    if (kind === 'folder' && seen === undefined) mkdirSync(path);
-    if (kind !== 'folder' && seen !== undefined) (lstatSync(path).isDirectory() ? rmdirSync : rmSync)(path);
-    if (kind === 'file') copyFileSync(content!, path);
-    if (kind !== 'removal') chmodSync(path, change.mode);
-  }
 }

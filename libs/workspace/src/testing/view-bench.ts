@@ -7,6 +7,7 @@ import { type Command, type LaunchContext, isInsideFolder } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ViewLauncher, type ViewLauncherOptions, type ViewProcess } from '../view/view-launcher.js';
+import { LocalReplay } from './local-replay.js';
 import { LocalSource } from './local-source.js';
 
 export const python = '/usr/bin/python3';
@@ -15,7 +16,15 @@ export const hostUid = 61_235;
 /** `self`: the node is the user of the test. The other two need root. */
 export type NodeKind = 'self' | 'root' | 'ordinary';
 
-const zones = { project: 'work', tools: 'software', tmp: 'temporary', notes: 'private', '.ssh': 'hidden' } as const;
+const zones = {
+  project: 'work',
+  tools: 'software',
+  '.config': 'state',
+  '.cache': 'cache',
+  data: 'readable',
+  notes: 'private',
+  '.ssh': 'hidden',
+} as const;
 /** Runs each line of descriptor 3, and ends its output with a line that has the exit code. */
 const shellLoop = 'while IFS= read -r line <&3; do eval "$line" >&3 2>&3; printf "\\n@%s\\n" $? >&3; done';
 
@@ -37,6 +46,7 @@ export class ViewBench {
   readonly project = join(this.home, 'project');
   readonly scratch = join(this.root, 'scratch');
   readonly source = new LocalSource(join(this.root, 'cache'), (path) => this.#findZone(path));
+  readonly replay = new LocalReplay(this.root, this.source);
   readonly #workers: ViewProcess[] = [];
 
   constructor(private readonly kind: NodeKind = 'self') {
@@ -109,6 +119,7 @@ export class ViewBench {
   async close(): Promise<void> {
     for (const worker of this.#workers) worker.signal('SIGKILL');
     await Promise.all(this.#workers.map(({ exited }) => exited));
+    await Promise.all([this.replay.close(), this.source.helper.close()]);
     for (const { channel, stdout, stderr } of this.#workers)
       for (const stream of [channel, stdout, stderr]) stream.destroy();
   }
@@ -116,7 +127,7 @@ export class ViewBench {
   #findZone(path: string): Zone {
     if (path.includes('/__pycache__')) return 'cache';
     if (!isInsideFolder(path, this.root)) return 'software';
-    if (path.includes('/project/.')) return 'private';
+    if (path.includes('/project/.git')) return 'private';
     return Object.entries(zones).find(([name]) => isInsideFolder(path, join(this.home, name)))?.[1] ?? 'private';
   }
 

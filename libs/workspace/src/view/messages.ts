@@ -44,7 +44,7 @@ export type Request =
 
 /** A request of the daemon to its source. */
 export type Question =
-  | { readonly ask: 'stat' | 'list'; readonly path: string }
+  | { readonly ask: 'stat' | 'list' | 'attributes'; readonly path: string }
   | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly block: number }
   | { readonly ask: 'refuse'; readonly refusal: CopyRefusal };
 

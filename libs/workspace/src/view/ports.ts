@@ -1,4 +1,4 @@
-import type { CopyRefusal, FileChange, FileEntry, PathFacts } from '@das/contracts';
+import type { CopyRefusal, FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts';
 
 /** The names of a folder, or the name of the error with which the submitter could not list it. */
 export type Listing = { readonly names: ReadonlyMap<string, PathFacts> } | { readonly error: string };
@@ -13,6 +13,7 @@ export type Block = { readonly file: string } | { readonly error: string };
 export interface ViewSource {
   stat(path: string): Promise<PathFacts>;
   list(path: string): Promise<Listing>;
+  readAttributes(path: string): Promise<readonly FileAttribute[]>;
   /** Fetches the block with this index. The cache may delete its file later, so a view that finds no file retries. */
   fetch(path: string, entry: FileEntry, block: number): Promise<Block>;
   /** Is called before the program learns that its call has failed, so the part cannot commit even if the program ignores the error. */
@@ -22,19 +23,22 @@ export interface ViewSource {
 /** A change of a part. */
 export interface ViewChange {
   readonly change: FileChange;
-  /** For a file: the path of its content on the node. It stays valid until the next part begins. */
-  readonly content?: string | undefined;
-  /** The part has read the old file at this path, or has kept some of its content. */
-  readonly wasRead: boolean;
+  /** A file on the node, with the start and the end of each written range. It stays valid until the next part begins. */
+  readonly content?: { readonly file: string; readonly ranges: ReadonlyArray<readonly [number, number]> } | undefined;
 }
 
 /** The writes of one part. */
 export interface PartWrites {
-  /** A folder precedes its content, and a folder is removed after its content. */
+  /** The log, in the order of its replay. */
   readonly changes: readonly ViewChange[];
-  /** The part has left new files in $TMPDIR. */
-  readonly hasLeftFiles: boolean;
+  /** The existing files of the work that an item has locked exclusively. */
+  readonly locked: readonly string[];
+  /** The changed paths of state. These changes do not return. */
+  readonly statePaths: readonly string[];
 }
+
+/** The writes of a part that has changed nothing, or that has ended with a refusal. */
+export const noWrites: PartWrites = { changes: [], locked: [], statePaths: [] };
 
 /** The root folder of one worker. */
 export interface View {

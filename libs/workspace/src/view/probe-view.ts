@@ -35,6 +35,7 @@ const emptySource: ViewSource = {
   stat: async () => ({ zone: 'software', error: 'ENOENT' }),
   list: async () => ({ error: 'ENOENT' }),
   fetch: async () => ({ error: 'ENOENT' }),
+  readAttributes: async () => [],
   refuse: () => undefined,
 };
 

@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { readdir, realpath } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
@@ -9,7 +9,8 @@ import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
 import type { Notice, Question, Request, StartFailure, ViewPlan } from './messages.js';
-import type { PartWrites, View, ViewSource } from './ports.js';
+import { type PartWrites, type View, type ViewSource, noWrites } from './ports.js';
+import { listTempFiles } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
 
 const errorChars = 500;
@@ -30,7 +31,7 @@ export class RunningView implements LaunchedProcess, View {
   #onStarted = (): void => undefined;
   #failure: StartFailure | undefined;
   #exit: Exit | undefined;
-  #tempNames = new Set<string>();
+  #tempFiles = new Set<string>();
 
   constructor(
     child: ChildProcess,
@@ -93,14 +94,19 @@ export class RunningView implements LaunchedProcess, View {
 
   /** Returns no changes after a refusal. @throws ViewEndedError. */
   async endPart(): Promise<PartWrites> {
-    const [reply, names] = await Promise.all([
+    const [reply, files] = await Promise.all([
       this.#daemon.request({ ask: 'endPart' }),
-      // An item can remove the folder.
-      readdir(this.tempFolder).catch(() => []),
+      listTempFiles(this.tempFolder),
     ]);
-    const hasLeftFiles = names.some((name) => !this.#tempNames.has(name));
-    this.#tempNames = new Set(names);
-    return { changes: (reply as Pick<PartWrites, 'changes'>).changes, hasLeftFiles };
+    const { lostPath, ...writes } = { ...noWrites, ...(reply as Partial<PartWrites & { readonly lostPath: string }>) };
+    const hasLeftFiles = files.some((file) => !this.#tempFiles.has(file));
+    this.#tempFiles = new Set(files);
+    const statePaths = [...writes.statePaths, ...(hasLeftFiles ? ['$TMPDIR'] : [])];
+    if (lostPath === undefined || statePaths.length === 0) return { ...writes, statePaths };
+    // The state can have the only copy of that file, as after `mv FILE $TMPDIR/`.
+    const detail = `changes ${statePaths[0]!.slice(-100)}, which does not return, and also removes or overwrites a file`;
+    this.source.refuse({ kind: 'unsupported', path: lostPath, detail });
+    return noWrites;
   }
 
   async #changeMounts(request: Request): Promise<void> {
@@ -141,6 +147,7 @@ async function answer(source: ViewSource, question: Question): Promise<object> {
   }
   if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.block);
   if (question.ask === 'stat') return source.stat(question.path);
+  if (question.ask === 'attributes') return { attributes: await source.readAttributes(question.path) };
   const listing = await source.list(question.path);
   return 'names' in listing ? { names: [...listing.names] } : listing;
 }

@@ -1,10 +1,9 @@
 // @tier always
-import { linkSync, mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileBlockBytes } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { until } from '@das/testing';
-import { applyChanges } from '../testing/local-source.js';
 import { ViewBench } from '../testing/view-bench.js';
 
 let bench: ViewBench;
@@ -25,13 +24,8 @@ function write(name: string, text: string | Buffer, mode = 0o644): string {
 
 async function endPart(): Promise<unknown[]> {
   const { changes } = await shell.view.endPart();
-  return changes.map(({ change, content, wasRead }) =>
-    [
-      change.kind,
-      relative(bench.project, change.path),
-      content ? readFileSync(content, 'utf8') : [],
-      wasRead ? 'read' : [],
-    ].flat(),
+  return changes.flatMap(({ change }) =>
+    change.kind === 'expect' ? [] : `${change.kind} ${relative(bench.project, change.path)}`,
   );
 }
 
@@ -57,7 +51,7 @@ describe('the zones of a view', () => {
     ['cat ../notes/diary', 'read', '../notes/diary'],
     ['cat ../notes/empty', 'read', '../notes/empty'],
     ['ls ../notes', 'read', '../notes'],
-    ['ls ../tmp', 'read', '../tmp'],
+    ['echo x > ../data/new', 'write', '../data/new'],
     ['echo x > ../notes/new', 'write', '../notes/new'],
     ['echo x >> ../tools/lib', 'write', '../tools/lib'],
     ['chmod +x ../tools/lib', 'write', '../tools/lib'],
@@ -84,10 +78,9 @@ describe('the zones of a view', () => {
   });
 
   it('permits temporary files, links and pipes that are gone when the part ends', async () => {
-    const line =
-      'mkdir ../tmp/d && echo x > ../tmp/d/a && ln -s ../tmp/d s && mkfifo p && ln s/a b && rm -r s p ../tmp/d';
+    const line = 'mkdir d && echo x > d/a && ln -s d s && mkfifo p && ln s/a b && rm -r s p d';
     expect(await run(line)).toBe('');
-    expect(await endPart()).toEqual([['file', 'b', 'x\n']]);
+    expect(await endPart()).toEqual(['create b']);
   });
 
   it('sees in each part what the submitter has changed in a work folder', async () => {
@@ -103,59 +96,15 @@ describe('the zones of a view', () => {
 });
 
 describe('the end of a part', () => {
-  it('returns the changes in an order in which they can be applied, and says which old files were read', async () => {
+  it('has a short log, in which a file is removed only after the new files exist', async () => {
     for (const name of ['edited', 'log', 'replaced', 'same', 'old/a']) write(name, 'old\n');
     await run(
-      'sed -i s/old/new/ edited; echo 2 >> log; echo 3 > replaced; cat same; rm -r old; mkdir -p t/u; echo 4 > t/u/f; mv t out',
+      'rm -r old; sed -i s/old/new/ edited; echo 2 >> log; echo 3 > replaced; cat same; mkdir -p t/u; echo 4 > t/u/f; mv t out',
     );
-    expect(await endPart()).toEqual([
-      ['file', 'edited', 'new\n', 'read'],
-      ['file', 'log', 'old\n2\n', 'read'],
-      ['folder', 'out'],
-      ['folder', 'out/u'],
-      ['file', 'out/u/f', '4\n'],
-      ['file', 'replaced', '3\n'],
-      ['removal', 'old/a'],
-      ['removal', 'old'],
-    ]);
+    expect((await endPart()).join(', ')).toBe(
+      'create edited, folder out, folder out/u, create out/u/f, remove old/a, remove old, append log, write replaced',
+    );
     expect(readFileSync(join(bench.project, 'log'), 'utf8')).toBe('old\n');
-  });
-
-  it('returns the time at which an item has written a file', async () => {
-    await run('echo x > first; cp -p first second');
-    const { changes } = await shell.view.endPart();
-    const [first, second] = changes.map(({ change }) => change.kind === 'file' && change.modifiedNs);
-    expect([first, second]).toEqual([expect.stringMatching(/^\d+$/), first]);
-  });
-
-  it('returns a time that an item has set, and names that are not UTF-8', async () => {
-    await run(`touch -d @5 "$(printf 'a\\377')"`);
-    const { changes } = await shell.view.endPart();
-    expect(changes[0]?.change).toEqual({
-      kind: 'file',
-      path: `${bench.project}/a\udcff`,
-      mode: 0o644,
-      bytes: 0,
-      modifiedNs: '5000000000',
-    });
-  });
-
-  it.each([
-    ['echo x > ../tmp/a', 'leftover', '../tmp/a'],
-    ['ln -s a s', 'unsupported', 's', 'creates a link'],
-    ['ln a h', 'unsupported', 'a', 'creates a hard link'],
-    ['mkfifo p', 'unsupported', 'p', 'leaves a pipe or a socket'],
-    ['mv d e', 'unsupported', 'd', 'renames a folder'],
-    ['rm a; mkdir a', 'unsupported', 'a', 'replaces a file by a folder'],
-    ['echo x >> twin', 'unsupported', 'twin', 'changes a file that has several hard links'],
-    ['exec 7> open', 'unsupported', 'open', 'leaves a file open for writing'],
-  ])('%s is a refusal', async (line, ...refusal) => {
-    write('a', 'x');
-    linkSync(write('d/b', 'x'), join(bench.project, 'twin'));
-    await run(line);
-    expect(await endPart()).toEqual([]);
-    await run('exec 7>&-');
-    expect(takeRefusals()).toEqual([refusal]);
   });
 
   it('refuses a file that remains in /dev/shm', async () => {
@@ -170,13 +119,6 @@ describe('the end of a part', () => {
     await run('echo x > late');
     expect(takeRefusals()).toEqual([['unsupported', 'late', 'changes a file after its part has ended']]);
   });
-
-  it('reports new files in $TMPDIR once', async () => {
-    await run('mktemp');
-    expect((await shell.view.endPart()).hasLeftFiles).toBe(true);
-    await shell.view.beginPart();
-    expect((await shell.view.endPart()).hasLeftFiles).toBe(false);
-  });
 });
 
 describe('the blocks of a file', () => {
@@ -184,17 +126,16 @@ describe('the blocks of a file', () => {
     const path = write('huge', '');
     truncateSync(path, 100 * 2 ** 30);
     await run('ls -l; tail -c 1 huge; echo x >> huge');
-    await endPart();
+    expect(await endPart()).toEqual(['append huge']);
     expect(listFetched('huge')).toEqual([`${path}:409599`]);
-    expect(takeRefusals()).toEqual([['unsupported', 'huge', 'moves or changes a large file that it does not read']]);
   });
 
   it('keep their bytes around a write that crosses their border', async () => {
     const bytes = Buffer.from(Array.from({ length: 3 * fileBlockBytes + 5 }, (_, index) => index % 251));
     const path = write('large', bytes);
     await run(`printf abcd | dd of=large bs=4 seek=${fileBlockBytes - 2} oflag=seek_bytes conv=notrunc`);
-    expect(listFetched('large')).toHaveLength(2);
-    applyChanges((await shell.view.endPart()).changes);
+    expect(listFetched('large')).toEqual([]);
+    await bench.replay.apply((await shell.view.endPart()).changes);
     bytes.write('abcd', fileBlockBytes - 2);
     expect(readFileSync(path).equals(bytes)).toBe(true);
   });
@@ -218,8 +159,5 @@ describe('the blocks of a file', () => {
     write('away', 'x');
     bench.source.beforeFetch = (path) => path.endsWith('/away') && Promise.reject(new Error('away'));
     expect(await run('cat away')).toContain('Input/output error');
-    await run('chmod +x away');
-    expect(await endPart()).toEqual([]);
-    expect(takeRefusals()).toEqual([['unsupported', 'away', 'moves or changes a file that cannot be read']]);
   });
 });

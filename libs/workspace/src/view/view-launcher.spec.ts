@@ -55,7 +55,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
       expect(await run(line)).toMatch(/denied|not permitted|Read-only/);
     expect(await run('grep " /sys" /proc/mounts | grep -c " rw"')).toBe('0\n\n@1');
     expect(await run('ls /proc/self/fd | xargs; echo x > /dev/null; echo x > new')).toBe('0 1 2 3 4');
-    expect((await view.endPart()).changes).toMatchObject([{ change: { kind: 'file', bytes: 2 } }]);
+    expect((await view.endPart()).changes).toMatchObject([{}, { change: { kind: 'create', bytes: 2 } }]);
   });
 
   it('has pseudo-terminals of its own', async () => {

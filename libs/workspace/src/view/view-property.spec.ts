@@ -1,81 +1,155 @@
 // @tier always
-import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { lstatSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { fileBlockBytes } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import fc from 'fast-check';
-import { applyChanges } from '../testing/local-source.js';
 import { ViewBench, connect, python } from '../testing/view-bench.js';
 
-const args = ['-I', '-S', '-c', readFileSync(join(__dirname, '../testing/file_operations.py'), 'utf8')];
-const frequent =
-  'create replace append patch read list stat truncate chmod touch unlink mkdir rmdir rename rename'.split(' ');
-const path = fc.constantFrom('a', 'large', 'd', 'd/a', 'empty', 'n', 'n/a', 'n/n', 'm', 'm/a');
-const operation = fc.tuple(
-  fc.constantFrom(...frequent, ...frequent, 'link', 'symlink'),
-  path,
-  path,
-  fc.constantFrom(0, 1, 5, fileBlockBytes - 2, fileBlockBytes, 2 * fileBlockBytes + 9),
-  fc.constantFrom(0o755, 0o700, 0o744),
-);
-const parts = fc.array(fc.array(operation, { maxLength: 25, size: 'max' }), { minLength: 3, maxLength: 3 });
-const large = Buffer.from(Array.from({ length: 2 * fileBlockBytes + 3 }, (_, index) => index % 251));
+type Operation = readonly [name: string, path: string, other?: string, offset?: number, mode?: number];
+type Run = (folder: string, operations: readonly Operation[]) => Promise<unknown[]>;
 
-function createTree(parent: string): string {
-  const folder = mkdtempSync(join(parent, 'case-'));
-  for (const name of ['d', 'empty']) mkdirSync(join(folder, name));
-  for (const name of ['a', 'd/a'])
-    writeFileSync(join(folder, name), `old ${name}`, { mode: name === 'a' ? 0o644 : 0o444 });
-  writeFileSync(join(folder, 'large'), large);
-  return folder;
+const args = ['-I', '-S', '-c', readFileSync(join(__dirname, '../testing/file_operations.py'), 'utf8')];
+const changing = 'create replace append append patch truncate chmod touch unlink mkdir rmdir rename rename'.split(' ');
+const frequent = [...changing, 'read', 'list', 'stat', 'attributes', 'symlink'];
+const common = ['a', 'large', 'd', 'd/a', 'empty', 'n', 'n/a', 'n/n', 'm', 'm/a', 'shared/n'];
+const path = fc.constantFrom(...common, ...common, ...common, 'twin', 'shared/twin', 'shared/n/a');
+const listOperations = (names: readonly string[], maxLength: number) =>
+  fc.array(
+    fc.tuple(
+      fc.constantFrom(...names),
+      path,
+      path,
+      fc.constantFrom(0, 1, 5, fileBlockBytes - 2, fileBlockBytes, 2 * fileBlockBytes + 9),
+      fc.constantFrom(0o755, 0o700, 0o744),
+    ),
+    { maxLength, size: 'max' },
+  );
+
+let bench: ViewBench;
+let real: ChildProcess;
+let runReally: Run;
+
+function toRun(channel: Duplex): Run {
+  const send = connect(channel, channel);
+  return async (folder, operations) => {
+    const whole = operations.map(([name, one, other = '', offset = 0, mode = 0]) => [name, one, other, offset, mode]);
+    return JSON.parse((await send(JSON.stringify([folder, whole])))[0]!.slice(1)) as unknown[];
+  };
 }
 
-const describeTree = (folder: string): unknown[] =>
-  readdirSync(folder).map((name) => {
-    const [inner, stats] = [join(folder, name), lstatSync(join(folder, name))];
-    const content = stats.isFile()
-      ? createHash('sha1').update(readFileSync(inner)).digest('hex')
-      : stats.isDirectory() && describeTree(inner);
-    return [name, stats.mode, content];
-  });
-
-it('file operations have the same results in a view and in a real folder, unless the view records a refusal', async () => {
-  needs('fuse', 'python');
-  const bench = new ViewBench();
+/** Returns a function that runs one part. Its result has no changes after a refusal. */
+async function startView() {
   const { channel, view } = await bench.launch({ file: python, args });
-  const real = spawn(python, args, { stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
-  const realChannel = real.stdio[3] as Duplex;
-  const [runInView, runReally] = [connect(channel, channel), connect(realChannel, realChannel)];
-  let comparedChanges = 0;
+  const run = toRun(channel);
+  return async (folder: string, operations: readonly Operation[]) => {
+    await view.beginPart();
+    const results = await run(folder, operations);
+    const { changes } = await view.endPart();
+    return { results, changes: bench.source.refusals.splice(0).length > 0 ? undefined : changes };
+  };
+}
 
-  async function compare(steps: readonly unknown[], copy: string, original: string): Promise<void> {
-    for (const operations of steps) {
-      await view.beginPart();
-      const results = await runInView(JSON.stringify([copy, operations]));
-      const { changes } = await view.endPart();
-      if (bench.source.refusals.splice(0).length > 0) return;
-      expect(results).toEqual(await runReally(JSON.stringify([original, operations])));
-      applyChanges(changes);
-      expect(describeTree(copy)).toEqual(describeTree(original));
-      comparedChanges += changes.length;
-    }
-  }
+/** Runs `use` with two equal folders. Only the first one is work. */
+async function withFolders<T>(use: (copy: string, original: string) => Promise<T>): Promise<T> {
+  const folders = [mkdtempSync(join(bench.project, 'case-')), mkdtempSync(join(bench.root, 'case-'))] as const;
+  for (const folder of folders)
+    expect(await runReally(folder, [['setup', '', '', 2 * fileBlockBytes + 3]])).toEqual([null]);
+  const result = await use(...folders);
+  for (const folder of folders) rmSync(folder, { recursive: true });
+  return result;
+}
 
-  try {
-    const property = fc.asyncProperty(parts, async (steps) => {
-      const [copy, original] = [createTree(bench.project), createTree(bench.root)];
-      await compare(steps, copy, original);
-      for (const folder of [copy, original]) rmSync(folder, { recursive: true });
+async function expectEqualTrees(copy: string, original: string): Promise<void> {
+  const [expected] = await runReally(original, [['tree', '.']]);
+  expect(expected).toBeInstanceOf(Array);
+  expect(await runReally(copy, [['tree', '.']])).toEqual([expected]);
+}
+
+beforeAll(() => {
+  needs('fuse', 'python');
+  bench = new ViewBench();
+  real = spawn(python, args, { stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
+  runReally = toRun(real.stdio[3] as Duplex);
+});
+afterAll(async () => {
+  real?.kill();
+  await Promise.all([real && once(real, 'close'), bench?.close()]);
+});
+
+it('operations in a view and a replay that crashes equal those in a real folder, unless the view refuses', async () => {
+  const runPart = await startView();
+  const operations = listOperations([...frequent, ...frequent, ...frequent, 'link', 'label'], 20);
+  const parts = fc.array(fc.tuple(operations, fc.option(fc.nat(30), { freq: 2 })), { minLength: 3, maxLength: 3 });
+  let replayed = 0;
+  const property = fc.asyncProperty(parts, (all) =>
+    withFolders(async (copy, original) => {
+      for (const [some, calls] of all) {
+        const { results, changes } = await runPart(copy, some);
+        if (changes === undefined) return;
+        expect(results).toEqual(await runReally(original, some));
+        const outcome = await bench.replay.apply(changes, (plan) => calls !== null && bench.replay.crash(plan, calls));
+        // An ordinary user cannot prepare a write into a file that the part first makes writable.
+        if (typeof outcome === 'object' && outcome.detail === 'EACCES') return;
+        expect(outcome).toBeUndefined();
+        await expectEqualTrees(copy, original);
+        replayed += changes.length;
+      }
+    }),
+  );
+  await fc.assert(property, { numRuns: 60 });
+  // A view that refuses everything must not pass.
+  expect(replayed).toBeGreaterThan(200);
+});
+
+it('the second of two concurrent parts changes nothing, or has the effect of its calls after the first', async () => {
+  const views = [await startView(), await startView()] as const;
+  const outcomes = new Set<unknown>();
+  const property = fc.asyncProperty(listOperations(changing, 6), listOperations(changing, 6), (one, other) =>
+    withFolders(async (copy, original) => {
+      const [first, second] = [await views[0](copy, one), await views[1](copy, other)];
+      if (!first.changes || !second.changes || (await bench.replay.apply(first.changes))) return;
+      await runReally(original, one);
+      const outcome = await bench.replay.apply(second.changes);
+      outcomes.add(typeof outcome);
+      const made = other.filter((_, at) => second.results[at] === null);
+      if (outcome === undefined) await runReally(original, made);
+      await expectEqualTrees(copy, original);
+    }),
+  );
+  await fc.assert(property, { numRuns: 80 });
+  expect(outcomes).toEqual(new Set(['undefined', 'object']));
+});
+
+it('a replay is completed after a crash at each of its calls', async () => {
+  const runPart = await startView();
+  const operations: Operation[] = [
+    ['rename', 'a', 'm'],
+    ['rename', 'large', 'a'],
+    ['rename', 'm', 'large'],
+    ['patch', 'a', '', 5],
+    ['append', 'large', '', 1],
+    ['append', 'log'],
+    ['mkdir', 'n'],
+    ['rename', 'd', 'n/d'],
+    ['unlink', 'n/d/a'],
+    ['create', 'n/d/a'],
+    ['symlink', 'd', 'a'],
+    ['rmdir', 'empty'],
+    ['chmod', 'n', '', 0, 0o700],
+  ];
+  let calls = 0;
+  for (let hasCrashed = true; hasCrashed; calls += 1)
+    await withFolders(async (copy, original) => {
+      const { changes } = await runPart(copy, operations);
+      await runReally(original, operations);
+      expect(
+        await bench.replay.apply(changes!, (plan) => (hasCrashed = bench.replay.crash(plan, calls))),
+      ).toBeUndefined();
+      await expectEqualTrees(copy, original);
     });
-    await fc.assert(property, { numRuns: 80 });
-    // A view that refuses everything must not pass.
-    expect(comparedChanges).toBeGreaterThan(30);
-  } finally {
-    real.kill();
-    await Promise.all([once(real, 'close'), bench.close()]);
-  }
+  expect(calls).toBeGreaterThan(operations.length);
 });

@@ -3,7 +3,19 @@ import { type KnownFile, type WantedBlock, planPack } from './packs.js';
 
 const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): KnownFile => ({
   path,
-  entry: { kind, bytes, mode: 0o644, modifiedNs: '0', links: 1, version: path },
+  entry: {
+    kind,
+    bytes,
+    mode: 0o644,
+    modifiedNs: '0',
+    accessedNs: '0',
+    changedNs: '0',
+    blocks: 0,
+    device: 0,
+    group: 0,
+    links: 1,
+    version: path,
+  },
 });
 const toName = ({ path, block }: WantedBlock): string => `${path}#${block}`;
 const plan = (file: KnownFile, block: number, neighbours: KnownFile[], cached: string[] = []): string[] =>

@@ -52,11 +52,19 @@ export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder
     read: explainAccess(refusal, folders),
     write: explainAccess(refusal, folders),
     changed: [`${shown} has changed while an item used it`, 'Give each item its own file'],
-    shared: [`several items change ${shown}`, 'Give each item its own file'],
+    shared:
+      detail === 'open'
+        ? [`an item overwrites ${shown}, which another process has open`, 'Give each item its own file']
+        : [`an item locks ${shown}, and other machines cannot see that lock`, inPlace],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
     unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, inPlace],
     untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],
-    submitterDisk: [`this machine cannot store ${shown} (${detail})`, 'Make room on the disk'],
+    submitterDisk: /^E(ACCES|PERM|ROFS)$/.test(detail)
+      ? [`you lack the right to change ${shown} (${detail})`, 'Check its mode and its owner, and those of its folder']
+      : [
+          `this machine cannot store ${shown} (${detail})`,
+          /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on the disk' : inPlace,
+        ],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
   };
   const [message, hint] = texts[kind];
