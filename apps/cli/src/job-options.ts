@@ -71,6 +71,10 @@ export const withItemsHelp = 'write each result with the fields of its item';
 export const scriptFlags: Flags = {
   common: {
     '--param <k=v>': ['parameter of the script, as JSON or text; @FILE reads a JSON object; can be repeated', collect],
+    '--include <path>': [
+      'file, folder or quoted pattern that other machines may read, or with PATH:rw change; a sandbox gets it read-only, from below the folder of the script or command; can be repeated',
+      collect,
+    ],
     '-o, --output <file>': outputHelp,
   },
   results: {
@@ -82,10 +86,6 @@ export const scriptFlags: Flags = {
     '--overwrite': 'replace files in --output-dir that have other content',
   },
   code: {
-    '--include <path>': [
-      'file, folder or quoted pattern that other machines may use; a sandbox gets it read-only, from below the folder of the script or command; can be repeated',
-      collect,
-    ],
     '--entry <file>': 'script to run in a folder or archive (default: main, job, __main__, index, or the only one)',
     '--set language=<name>': 'language of the script: python, javascript or wasm (default: by the file extension)',
   },

@@ -82,7 +82,7 @@ export async function printJob(
   const client = await context.createClient();
   const found = await client.call(api.getJob, { job: id });
   const repeats = await readRepeatNotes(client, found);
-  const view = repeats.length === 0 ? found : { ...found, repeats };
+  const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readFolderReads(found, context.io)) };
   const isCommand = (view.command ?? view.outputFormat) !== undefined;
   const submission =
     isCommand && context.options.json !== true ? await client.call(api.getSubmission, { job: view.id }) : undefined;
@@ -90,6 +90,13 @@ export async function printJob(
   if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view, submission));
   const text = `${formatJob({ ...view, running: [] }, submission)}\n\n${formatRunningItems(view.id, list)}`;
   await context.print({ ...view, running: list.items }, text);
+}
+
+/** Returns the folders outside the work and the software that each copy has read. Only the submitter's machine knows them. */
+async function readFolderReads({ workspace }: JobView, { env }: Context['io']) {
+  if (workspace === undefined) return {};
+  const foldersRead = new (await import('@das/workspace')).ProofFolder(env).getGrants(workspace).listReads();
+  return Object.keys(foldersRead).length === 0 ? {} : { foldersRead };
 }
 
 /** `das job stack ID [ITEM]`: prints where a running item is now. */

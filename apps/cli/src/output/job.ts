@@ -104,8 +104,23 @@ export const indentTraceback = (traceback = ''): string[] =>
     .filter((line) => line.trim() !== '')
     .map((line) => `    ${line}`);
 
+/** The facts about a job that the client adds. */
+interface JobExtras {
+  readonly repeats?: readonly string[];
+  /** The folders outside the work and the software that each copy has read. */
+  readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
+}
+
+/** `--json` lists all folders that a node has read. */
+const foldersShownMax = 20;
+
+function formatFoldersRead([node, folders]: [string, readonly string[]]): string {
+  const more = folders.length > foldersShownMax ? ` and ${folders.length - foldersShownMax} more (see --json)` : '';
+  return `${node}: ${formatShellWords(folders.slice(0, foldersShownMax))}${more}`;
+}
+
 /** Returns the complete description of a job. `submission` contains its command, if it runs one. */
-export function formatJob(job: JobView & { readonly repeats?: readonly string[] }, submission?: Submission): string {
+export function formatJob(job: JobView & JobExtras, submission?: Submission): string {
   const defined = Object.entries(job.functions).filter(([, isDefined]) => isDefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['job', job.id],
@@ -127,6 +142,13 @@ export function formatJob(job: JobView & { readonly repeats?: readonly string[] 
     ['process', job.command && formatCommandRun(job.command)],
     ['runs', job.workspace && 'in the environment of its submitter'],
     ['nodes', job.nodes?.map(formatParticipant).join(`\n${' '.repeat(12)}`) || undefined],
+    [
+      'also read',
+      job.foldersRead &&
+        Object.entries(job.foldersRead)
+          .map(formatFoldersRead)
+          .join(`\n${' '.repeat(12)}`),
+    ],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],

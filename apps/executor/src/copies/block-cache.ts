@@ -10,6 +10,9 @@ export const toBlockKey = (owner: string, version: string, block: number): strin
     .update(JSON.stringify([owner, version, block]))
     .digest('hex');
 
+/** Names a block that leaves the cache with its scope, or when the node starts again. */
+export const toScopedKey = (key: string, scope: string): string => `${key}.${scope}`;
+
 /** A file occupies at least this much of a disk (bytes). */
 const fileBytesMin = 4_096;
 
@@ -19,6 +22,7 @@ const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id',
 export class BlockCache {
   /** The key of each block, with its size (bytes). Only `#shrink` evicts, because it must wait until the files are deleted. */
   readonly #keys = new LRUCache<string, string>({ maxSize: Number.MAX_SAFE_INTEGER });
+  readonly #storing = new Set<Promise<void>>();
   #writes = 0;
 
   private constructor(
@@ -56,6 +60,21 @@ export class BlockCache {
 
   /** Stores a block. On a full disk, first gives up half of the cache. @throws file system errors; nothing of the block is left then. */
   async store(key: string, content: Uint8Array): Promise<void> {
+    const storing = this.#store(key, content);
+    this.#storing.add(storing);
+    await storing.finally(() => this.#storing.delete(storing));
+  }
+
+  /** Deletes the blocks of a scope. @throws file system errors. */
+  async removeScope(scope: string): Promise<void> {
+    await Promise.allSettled(this.#storing);
+    for (const key of [...this.#keys.keys()].filter((one) => one.endsWith(`.${scope}`))) {
+      this.#keys.delete(key);
+      await rm(join(this.folder, key), { force: true });
+    }
+  }
+
+  async #store(key: string, content: Uint8Array): Promise<void> {
     await this.#shrink(this.bytesMax - content.length);
     await this.#write(key, content).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
@@ -80,7 +99,7 @@ export class BlockCache {
     const blocks = [];
     for (const name of await readdir(this.folder)) {
       const file = join(this.folder, name);
-      if (name.endsWith('.partial')) await rm(file);
+      if (name.includes('.')) await rm(file);
       else if (name !== 'boot') blocks.push({ name, facts: await stat(file) });
     }
     blocks.sort((one, other) => one.facts.mtimeMs - other.facts.mtimeMs);

@@ -1,4 +1,5 @@
 import type { CopySettings, JobAttempt } from '@das/contracts';
+import { createId } from '@das/platform/basics';
 import { KnownPaths } from './known-paths.js';
 
 /** The state that the parts of one job share on this node. */
@@ -10,6 +11,12 @@ export class CopyJob {
   readonly committed: JobAttempt[] = [];
   /** The causes for which parts have gone home, and which have a note. */
   readonly causes = new Set<string>();
+  /** The workers of an earlier edition have outdated answers, so they get no further part. */
+  edition = 0;
+  /** The software that items change in place, until the file service knows it. */
+  readonly changing = new Set<string>();
+  /** Marks the blocks that leave the cache with the job. */
+  readonly scope = createId();
   readonly #pending = new Map<string, Promise<unknown>>();
 
   /**

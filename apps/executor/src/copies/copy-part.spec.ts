@@ -75,6 +75,7 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
     note: (_, message) => void machines.notes.push(message),
   });
   await part.readSettings();
+  const edition = await part.source.renew();
   const changes: ViewChange[] = [];
   const locked: string[] = [];
   const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, statePaths: [] }) };
@@ -102,6 +103,7 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
   };
   return {
     part,
+    edition,
     signal,
     read,
     write,
@@ -139,6 +141,43 @@ it('keeps answers about software for the job, and about the project for one part
   await readBoth();
   for (const name of ['project/a.txt', 'bin/a.py']) writeFileSync(join(machines.home, name), 'new');
   expect(await readBoth()).toEqual(['new', 'bin/a.py']);
+});
+
+it('forgets a folder of software on all nodes when a part goes home to change it', async () => {
+  const [machines, writer, other] = [await createMachines(), new CopyJob(), new CopyJob()];
+  const read = async (job: CopyJob) => {
+    const { edition, read } = await startPart(machines, job);
+    return [edition, await read('bin/a.py')];
+  };
+  expect(await read(other)).toEqual([0, 'bin/a.py']);
+  const { part } = await startPart(machines, writer);
+  const path = join(machines.home, 'bin/b.py');
+  await part.source.stat(path);
+  part.source.refuse({ kind: 'write', path });
+  await flushPromises();
+  expect(await read(other)).toEqual([1, 'bin/a.py']);
+  // The part in place makes its change later.
+  writeFileSync(join(machines.home, 'bin/a.py'), 'new');
+  await machines.restart();
+  expect(await read(other)).toEqual([1, 'new']);
+});
+
+it('fetches no file that the items neither read nor name, and keeps only software after the job', async () => {
+  const [machines, job] = [await createMachines(), new CopyJob()];
+  const { part, read } = await startPart(machines, job, ['none']);
+  const folder = join(machines.node, 'cache');
+  const listCached = () =>
+    readdirSync(folder)
+      .flatMap((name) => (name === 'boot' ? [] : readFileSync(join(folder, name), 'utf8')))
+      .sort();
+  await part.source.list(machines.folder);
+  for (const name of ['project/a.txt', 'bin/a.py']) await read(name);
+  expect(listCached()).toEqual(['bin/a.py', 'bin/b.py', 'project/a.txt']);
+  await machines.cache.removeScope(job.scope);
+  expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
+  await read('project/a.txt');
+  await BlockCache.open(folder, 1e9);
+  expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
 });
 
 it('fetches nothing for a second job', async () => {

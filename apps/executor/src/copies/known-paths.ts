@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import type { PathFacts } from '@das/contracts';
+import type { PathFacts, Zone } from '@das/contracts';
 import type { KnownFile, Listing } from '@das/workspace';
 
 interface KnownFolder {
@@ -34,25 +34,27 @@ export class KnownPaths {
 
   /** Keeps the first answer about a path, because a view may have shown it to a program. */
   addFacts(path: string, facts: PathFacts): PathFacts {
-    if ((this.#bytes += measureFacts(path, facts)) > bytesMax) {
-      this.#folders.clear();
-      this.#bytes = 0;
-    }
+    if ((this.#bytes += measureFacts(path, facts)) > bytesMax) this.clear();
     const { names } = this.#open(dirname(path));
     const first = names.get(basename(path)) ?? facts;
     names.set(basename(path), first);
     return first;
   }
 
+  clear(): void {
+    this.#folders.clear();
+    this.#bytes = 0;
+  }
+
   addListing(path: string, listing: Listing): void {
     this.#open(path).listing = listing;
   }
 
-  /** Yields the known files in the folder of a path. */
-  *listNeighbours(path: string): Generator<KnownFile> {
+  /** Yields the known files of a zone in the folder of a path. */
+  *listNeighbours(path: string, wanted: Zone | undefined): Generator<KnownFile> {
     const folder = dirname(path);
     for (const [name, { entry, zone }] of this.#folders.get(folder)?.names ?? [])
-      if (entry !== undefined && zone !== 'private') yield { path: join(folder, name), entry };
+      if (entry !== undefined && zone === wanted) yield { path: join(folder, name), entry };
   }
 
   #open(path: string): KnownFolder {

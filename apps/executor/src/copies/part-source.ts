@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { CopyRefusal, FileAttribute, FileEntry, PathFacts, Zone } from '@das/contracts';
+import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, type Zone, fileMessagePaths } from '@das/contracts';
 import {
   type Block,
   type Listing,
@@ -9,7 +9,7 @@ import {
   measureBlock,
   planPack,
 } from '@das/workspace';
-import { type BlockCache, toBlockKey } from './block-cache.js';
+import { type BlockCache, toBlockKey, toScopedKey } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import type { ServiceLine } from './service-line.js';
@@ -17,12 +17,14 @@ import type { ServiceLine } from './service-line.js';
 /** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
 const listingBytesMax = 128 * 1024 * 1024;
 
-const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'cache';
+const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'state' || zone === 'cache';
 
 /** The files of the submitter, as one part sees them. Asks the file service for all that the job and the cache of the node lack. */
 export class PartSource implements ViewSource {
   fetchedBytes = 0;
   readonly #own = new KnownPaths();
+  #edition = 0;
+  #named: ReadonlySet<string> = new Set();
   #foreseeing: Promise<unknown> | undefined;
 
   constructor(
@@ -32,8 +34,19 @@ export class PartSource implements ViewSource {
     private readonly owner: string,
   ) {}
 
+  /** Returns the edition for the worker of this part. Forgets the answers of the job if items have begun to change more software. */
+  async renew(): Promise<number> {
+    const changing = [...this.job.changing].slice(0, fileMessagePaths);
+    const { edition } = await this.line.ask({ ask: 'edition', changing }, 'edition');
+    for (const path of changing) this.job.changing.delete(path);
+    if (edition > this.job.edition) this.job.software.clear();
+    this.job.edition = Math.max(edition, this.job.edition);
+    return (this.#edition = edition);
+  }
+
   /** Asks for the input files of the part in one request. They then also travel in packs. */
   foresee(paths: string[]): void {
+    this.#named = new Set(paths);
     if (paths.length > 0) this.#foreseeing = this.#askFacts(paths).catch(() => undefined);
   }
 
@@ -57,18 +70,32 @@ export class PartSource implements ViewSource {
 
   async fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
     const wanted = { path, entry, block };
-    const file = await this.cache.find(this.#toKey(wanted));
+    const isSoftware = this.#find(path.split('/__pycache__/')[0]!)?.zone === 'software';
+    const file = await this.cache.find(this.#toKey(wanted, isSoftware));
     // The packs of a folder overlap, but the blocks of large files can travel side by side.
     const topic = measureBlock(wanted) === entry.bytes ? dirname(path) : path;
-    return file === undefined ? this.job.takeTurn(`read ${topic}`, () => this.#fetchMissing(wanted)) : { file };
+    return file === undefined
+      ? this.job.takeTurn(`read ${topic}`, () => this.#fetchMissing(wanted, isSoftware))
+      : { file };
   }
 
-  /** Adds what the hint needs to know about the path. */
   refuse(refusal: CopyRefusal): void {
-    const isAccess = refusal.kind === 'read' || refusal.kind === 'write';
-    const facts = isAccess ? this.#find(refusal.path ?? '') : undefined;
-    const isListing = refusal.kind === 'read' && facts?.entry?.kind === 'folder';
-    this.line.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...facts?.secret });
+    this.#refuse(refusal);
+  }
+
+  /** Adds what the hint needs to know about the path. The part now runs in place, where it can change what this node knows. */
+  #refuse(refusal: CopyRefusal): Error {
+    const { kind, path = '' } = refusal;
+    const facts = this.#find(path);
+    if (kind === 'changed' && holdsForJob(facts?.zone)) this.job.software.clear();
+    if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
+      this.job.changing.add(path);
+      // Other nodes learn it at once. If this request fails, the next part repeats it.
+      this.renew().catch(() => undefined);
+    }
+    const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
+    const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
+    return this.line.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...secret });
   }
 
   #find(path: string): PathFacts | undefined {
@@ -76,7 +103,8 @@ export class PartSource implements ViewSource {
   }
 
   #choose(zone: Zone | undefined): KnownPaths {
-    return holdsForJob(zone) ? this.job.software : this.#own;
+    // An answer of an earlier edition must not outlive its part.
+    return holdsForJob(zone) && this.#edition === this.job.edition ? this.job.software : this.#own;
   }
 
   #remember(path: string, facts: PathFacts): PathFacts {
@@ -86,7 +114,8 @@ export class PartSource implements ViewSource {
   async #learn(path: string): Promise<PathFacts> {
     const folder = dirname(path);
     const parent = this.#find(folder);
-    const isNew = parent?.entry?.kind === 'folder' && holdsForJob(parent.zone) && !this.job.software.hasVisited(folder);
+    const isNew =
+      parent?.entry?.kind === 'folder' && holdsForJob(parent.zone) && !this.#choose(parent.zone).hasVisited(folder);
     if (isNew) await this.#glanceAt(folder);
     return this.#find(path) ?? this.#inferMissing(path) ?? (await this.#askFacts([path]))[0]!;
   }
@@ -109,7 +138,7 @@ export class PartSource implements ViewSource {
     const reply = await this.line.tryAsk({ ask: 'list', path: folder, from: 0 });
     if (reply.answer !== 'list' || reply.error !== undefined) return;
     const names = new Map(reply.names.map(({ name, facts }) => [name, this.#remember(join(folder, name), facts)]));
-    if (reply.next === undefined) this.job.software.addListing(folder, { names });
+    if (reply.next === undefined) this.#choose('software').addListing(folder, { names });
   }
 
   async #askFacts(paths: string[]): Promise<PathFacts[]> {
@@ -132,17 +161,19 @@ export class PartSource implements ViewSource {
     throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
 
-  async #fetchMissing(wanted: WantedBlock): Promise<Block> {
-    const key = this.#toKey(wanted);
+  async #fetchMissing(wanted: WantedBlock, isSoftware: boolean): Promise<Block> {
+    const key = this.#toKey(wanted, isSoftware);
     const zone = this.#find(wanted.path)?.zone;
     if (!this.cache.has(key)) {
-      const neighbours = this.#choose(zone).listNeighbours(wanted.path);
-      const { error, refusal } = await this.#askBlocks(
-        planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one))),
+      // Other files must not reach this node unless an item reads them.
+      const neighbours = [...this.#choose(zone).listNeighbours(wanted.path, zone)].filter(
+        ({ path }) => isSoftware || (zone === 'work' && this.#named.has(path)),
       );
+      const pack = planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one, isSoftware)));
+      const { error, refusal } = await this.#askBlocks(pack, isSoftware);
       // Items in place rewrite these files at any time, and programs do without them.
       if (refusal?.kind === 'changed' && zone === 'cache') return { error: 'ESTALE' };
-      if (refusal !== undefined) throw this.line.refuse(refusal);
+      if (refusal !== undefined) throw this.#refuse(refusal);
       if (error !== undefined) return { error };
     }
     const file = await this.cache.find(key);
@@ -151,25 +182,27 @@ export class PartSource implements ViewSource {
   }
 
   /** Stores the blocks that arrive. Returns the answer about the first one. */
-  async #askBlocks(pack: readonly WantedBlock[]) {
+  async #askBlocks(pack: readonly WantedBlock[], isSoftware: boolean) {
     const request = pack.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
     const { blocks } = await this.line.ask({ ask: 'read', blocks: request }, 'read');
     if (blocks.length !== pack.length) throw this.line.rejectReply();
-    await Promise.all(pack.map((wanted, at) => this.#store(wanted, blocks[at]?.content)));
+    await Promise.all(pack.map((wanted, at) => this.#store(wanted, isSoftware, blocks[at]?.content)));
     return blocks[0]!;
   }
 
-  async #store(wanted: WantedBlock, content: string | undefined): Promise<void> {
+  async #store(wanted: WantedBlock, isSoftware: boolean, content: string | undefined): Promise<void> {
     if (content === undefined) return;
     const bytes = Buffer.from(content, 'base64');
     if (bytes.length !== measureBlock(wanted)) throw this.line.refuse({ kind: 'changed', path: wanted.path });
     this.fetchedBytes += bytes.length;
-    await this.cache.store(this.#toKey(wanted), bytes).catch(({ code }: NodeJS.ErrnoException) => {
+    await this.cache.store(this.#toKey(wanted, isSoftware), bytes).catch(({ code }: NodeJS.ErrnoException) => {
       throw this.line.refuse({ kind: 'nodeDisk', detail: code });
     });
   }
 
-  #toKey({ entry, block }: WantedBlock): string {
-    return toBlockKey(this.owner, entry.version, block);
+  /** Only software and its bytecode stay in the cache after the job. */
+  #toKey({ entry, block }: WantedBlock, isSoftware: boolean): string {
+    const key = toBlockKey(this.owner, entry.version, block);
+    return isSoftware ? key : toScopedKey(key, this.job.scope);
   }
 }

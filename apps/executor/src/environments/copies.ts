@@ -1,5 +1,5 @@
 import { type Assignment, type JobSpec, type CopySettings, hasBegunItems } from '@das/contracts';
-import { type Clock, type JobId, deleteOldest } from '@das/kernel';
+import type { Clock, JobId } from '@das/kernel';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
 import { type ViewSource, explainRefusal, lowerProcessLimit } from '@das/workspace';
 import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
@@ -62,9 +62,12 @@ export class Copies implements Environments {
     }
   }
 
-  /** Drops the variables of a job that has ended. */
+  /** Drops the variables of a job that has ended, and its files other than software. */
   forget(job: JobId): void {
+    const scope = this.#jobs.get(job)?.scope;
     this.#jobs.delete(job);
+    // The next start of the node deletes the blocks that remain after an error.
+    if (scope !== undefined) this.#cache?.then((cache) => cache.removeScope(scope)).catch(() => undefined);
   }
 
   async #findObstacle(): Promise<string | undefined> {
@@ -78,6 +81,7 @@ export class Copies implements Environments {
     const { python, folders } = this.context;
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
+    const edition = await copy.source.renew();
     // The namespace of a view counts its own processes, so this limit works without control groups.
     const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
     const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
@@ -85,6 +89,7 @@ export class Copies implements Environments {
     const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
+      edition,
       interpreter: own.binding.interpreter ?? (await findCommandPython(copy.source, settings)),
       launcher: copy.createLauncher((source, ...start) =>
         new ViewLauncher({ python, settings, source }).launch(...start),
@@ -92,14 +97,14 @@ export class Copies implements Environments {
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
-    return { ...own, script: withViewVariables(own.script, gpus > 0), binding, copy, recover: () => copy.recover() };
+    return { ...own, script: withViewVariables(own.script, gpus > 0, settings), binding, copy, recover: () => copy.recover() };
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
     const { node, note, relay } = this.context;
     const job = this.#jobs.get(spec.job) ?? new CopyJob();
     this.#jobs.set(spec.job, job);
-    deleteOldest(this.#jobs, jobsMax);
+    for (const old of [...this.#jobs.keys()].slice(0, -jobsMax)) this.forget(old);
     return new CopyPart({
       spec,
       assignment,
@@ -120,12 +125,16 @@ export class Copies implements Environments {
 }
 
 /** The worker of a command replaces the variables with which the view has started it. */
-function withViewVariables(script: JobEnvironment['script'], hasGpus: boolean): JobEnvironment['script'] {
+function withViewVariables(
+  script: JobEnvironment['script'],
+  hasGpus: boolean,
+  settings: CopySettings,
+): JobEnvironment['script'] {
   const { workspace } = script;
   if (workspace?.variables === undefined) return script;
   return {
     ...script,
-    workspace: { ...workspace, isCopy: true, variables: addViewVariables(workspace.variables, hasGpus) },
+    workspace: { ...workspace, isCopy: true, variables: addViewVariables(workspace.variables, hasGpus, settings) },
   };
 }
 

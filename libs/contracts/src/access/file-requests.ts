@@ -45,7 +45,7 @@ const path = z
  * - `hidden`: nothing.
  * - `private`: `stat` and `readlink`.
  * - `software`: also read. The answers hold for the whole job, and the content stays in the cache of the node.
- * - `readable`: also read. The answers hold for the whole job.
+ * - `readable`: also read. The answers hold for one part.
  * - `work`: read and write. The answers hold for one part, and the changes return.
  * - `state`: read and write. Nothing returns, and a note says so.
  * - `cache`: read and write. Nothing returns.
@@ -150,6 +150,8 @@ export type FileChange = z.infer<typeof fileChangeSchema>;
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   /** `publicKey`: X25519, for the variables. */
   z.object({ ask: z.literal('describe'), publicKey: z.base64().max(100), arch: z.string().max(32) }),
+  /** Precedes each part. `changing`: software that items change in place. Its folders become `readable` for all nodes. */
+  z.object({ ask: z.literal('edition'), changing: several(path) }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
   z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
@@ -206,6 +208,8 @@ export type CopySettings = z.infer<typeof copySettingsSchema>;
 export const fileReplySchema = z.discriminatedUnion('answer', [
   /** The JSON of {@link CopySettings}, encrypted for the key of the request. */
   z.object({ answer: z.literal('describe'), publicKey: z.base64().max(100), sealed: content }),
+  /** If the number has changed, the node must forget the answers that hold for the whole job. */
+  z.object({ answer: z.literal('edition'), edition: z.int().min(0) }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({
     answer: z.literal('list'),

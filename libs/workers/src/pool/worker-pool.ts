@@ -19,6 +19,8 @@ import { isPermanentStartFailure } from './probe-worker.js';
 export interface Binding {
   readonly job: string;
   readonly generation: number;
+  /** A worker on a copy gets only parts of the edition of the software that it has seen. @default 0 */
+  readonly edition?: number | undefined;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
   /** Returns the folders of the job before each start of a worker. If it is set, the job gets no worker that was started in advance. */
@@ -108,8 +110,8 @@ export class WorkerPool {
    * @throws NotStartedError after several failed starts; NodeIncompatibleError if the node has too few GPUs.
    */
   async acquire(binding: Binding): Promise<PooledWorker> {
-    const { gpus = 0 } = binding;
-    const name = `${binding.job}/${binding.generation}${gpus === 0 ? '' : `/${gpus}`}`;
+    const { gpus = 0, edition = 0 } = binding;
+    const name = [binding.job, binding.generation, gpus, edition].join('/');
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     const nowMs = this.options.clock.monotonic();
     if (binding.own === undefined) kind.jobMs = nowMs;

@@ -5,11 +5,17 @@ import { tryOr } from '@das/kernel';
 
 /**
  * - `items`: the texts of items that can name a path outside the project. The Python client writes this file too.
- * - `places`: the places that the first file service has found for the job.
+ * - `places`: the places that the first file service has found for the job, and then the software that items change.
  * - `granted`: the places that items have added, and the new names that nodes have used.
  * - `reads`: the folders outside the work and the software that nodes have read.
  */
 type GrantFile = 'items' | 'places' | 'granted' | 'reads';
+
+/** A line of the file `reads`. */
+export interface FolderRead {
+  readonly node: string;
+  readonly folder: string;
+}
 
 /** The part of a proof that grows while its job runs (ADR 105). Each file has one JSON value per line. All methods throw file system errors. */
 export class GrantFolder {
@@ -38,6 +44,14 @@ export class GrantFolder {
     const bytes = buffer.lastIndexOf('\n') + 1;
     const lines = buffer.toString('utf8', 0, bytes).split('\n').filter(Boolean);
     return { values: lines.flatMap((line) => tryOr(() => [JSON.parse(line) as T], [])), end: from + bytes };
+  }
+
+  /** Returns the sorted folders outside the work and the software that each node has read. */
+  listReads(): Record<string, string[]> {
+    const reads = new Map<string, Set<string>>();
+    for (const { node, folder } of this.read<FolderRead>('reads').values)
+      reads.set(node, (reads.get(node) ?? new Set<string>()).add(folder));
+    return Object.fromEntries([...reads].map(([node, folders]) => [node, [...folders].sort()]));
   }
 
   /** A retry has the items of an earlier job. Their paths stay resolved, because its nodes can have changed the links. */

@@ -10,6 +10,7 @@ import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
+import { ReadLog } from './read-log.js';
 import { Reader } from './reader.js';
 import { RefusalError, toRefusal } from './refusal.js';
 import { Returns } from './returns.js';
@@ -103,7 +104,7 @@ export class FileService {
     return {
       settings: describeJob(this.proof),
       rules,
-      reader: new Reader(inspector),
+      reader: new Reader(inspector, new ReadLog(rules.grants)),
       attributes: new AttributeReader(inspector),
       writer: new Writer(inspector, proofs, clock, this.returns),
     };
@@ -115,14 +116,16 @@ export class FileService {
     switch (request.ask) {
       case 'describe':
         return describe(handlers.settings, request);
+      case 'edition':
+        return { answer: 'edition', edition: handlers.rules.markChanging(request.changing) };
       case 'stat':
         return handlers.reader.stat(request);
       case 'list':
-        return handlers.reader.list(request, caller);
+        return handlers.reader.list(request, caller, node);
       case 'attributes':
         return handlers.attributes.read(request);
       case 'read': {
-        const { reply, bytes } = handlers.reader.read(request);
+        const { reply, bytes } = handlers.reader.read(request, node);
         this.#servedBytes.set(node, this.getServedBytes(node) + bytes);
         return reply;
       }

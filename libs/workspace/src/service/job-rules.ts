@@ -1,7 +1,7 @@
 import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type PathRules, type Role, roles } from '../core/copies/zones.js';
-import { listAncestors, listNamesBelow } from '../core/path-names.js';
+import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { type Places, findItemPlaces, findPlaces } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/read-stamps.js';
@@ -14,6 +14,9 @@ type Granted = Places & { readonly itemBytes?: number; readonly since?: number }
 
 /** Limits the memory for the new names that nodes use outside the work folders. */
 const claimsMax = 500_000;
+
+/** Each changing folder restarts the workers on all copies. Beyond this number, all software counts as changing. */
+const changingMax = 16;
 
 const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
@@ -42,12 +45,12 @@ export class JobRules {
     const grants = proofs.getGrants(toWorkspaceId(proof.key));
     const granted = grants.read<Granted>('granted').values;
     const since = granted.find((line) => line.since !== undefined)?.since;
-    const [stored] = grants.read<Places>('places').values;
+    const [stored, ...changing] = grants.read<Places>('places').values;
     const fixed = stored ?? (await findPlaces(proof, proofs.home, new LinkResolver(since)));
     if (stored === undefined) grants.append('places', [fixed], true);
-    const rules = new JobRules(proof.folder, grants, fixed, granted);
+    const rules = new JobRules(proof.folder, grants, fixed, [...granted, ...changing]);
     rules.grantNewItems();
-    if (since === undefined) rules.#store({ since: grants.append('granted', []) }, true);
+    if (since === undefined) rules.#store({ since: grants.append('granted', []) });
     return rules;
   }
 
@@ -83,8 +86,18 @@ export class JobRules {
     return true;
   }
 
-  #store(line: Granted, flush = false): void {
-    this.grants.append('granted', [line], flush);
+  /** Lets the answers about the folders of these paths hold for one part. Returns a number that grows with each such folder. */
+  markChanging(paths: readonly string[]): number {
+    const { changing } = this.#places;
+    for (const path of paths)
+      if (!listAncestors(path).some((folder) => changing.has(folder)))
+        this.#store({ changing: [changing.size < changingMax ? getParent(path) : '/'] }, 'places');
+    return changing.size;
+  }
+
+  /** A retry inherits only the file `granted`. */
+  #store(line: Granted, file: 'granted' | 'places' = 'granted'): void {
+    this.grants.append(file, [line], line.since !== undefined);
     this.#apply(line);
   }
 

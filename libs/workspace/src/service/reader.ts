@@ -1,5 +1,5 @@
 import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { decodeExactly } from '@das/bundles';
 import {
   type FileReply,
@@ -11,6 +11,7 @@ import {
 } from '@das/contracts';
 import { LRUCache } from 'lru-cache';
 import type { Inspector } from './inspector.js';
+import type { ReadLog } from './read-log.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
@@ -39,7 +40,10 @@ export class Reader {
   /** The pages of a listing come from the same names. Otherwise, a deletion between two pages would hide another file. */
   readonly #listings = new LRUCache<string, readonly string[]>({ max: openListingsMax });
 
-  constructor(private readonly inspector: Inspector) {}
+  constructor(
+    private readonly inspector: Inspector,
+    private readonly log: ReadLog,
+  ) {}
 
   /** @throws file system errors. */
   stat({ paths }: Request<'stat'>): Reply<'stat'> {
@@ -50,11 +54,12 @@ export class Reader {
   }
 
   /** `caller` identifies who will ask for the next page. @throws file system errors and RefusalError. */
-  list({ path, from }: Request<'list'>, caller: string): Reply<'list'> {
+  list({ path, from }: Request<'list'>, caller: string, node: string): Reply<'list'> {
     return withWalker((walker) => {
       const { zone, secret, error } = this.inspector.look(walker, path);
       if (error !== undefined) return { answer: 'list', names: [], error };
       if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, detail: 'folder', ...secret });
+      this.log.add(node, path, zone);
       try {
         return this.#listPage(walker, path, from, `${caller}\0${path}`);
       } catch (thrown) {
@@ -65,12 +70,12 @@ export class Reader {
   }
 
   /** Returns the blocks, and the size of their content (bytes). */
-  read({ blocks }: Request<'read'>): { readonly reply: Reply<'read'>; readonly bytes: number } {
+  read({ blocks }: Request<'read'>, node: string): { readonly reply: Reply<'read'>; readonly bytes: number } {
     let bytes = 0;
     const answers = withWalker((walker) =>
       blocks.map((block): Reply<'read'>['blocks'][number] => {
         try {
-          const content = this.#readBlock(walker, block, fileMessageBytes - bytes);
+          const content = this.#readBlock(walker, block, fileMessageBytes - bytes, node);
           if (typeof content === 'string') return { error: content };
           bytes += content.length;
           return { content: content.toString('base64') };
@@ -100,6 +105,7 @@ export class Reader {
     walker: Walker,
     { path, version, block }: Request<'read'>['blocks'][number],
     bytesMax: number,
+    node: string,
   ): Buffer | string {
     const { zone, secret, stats } = this.inspector.look(walker, path, true);
     if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
@@ -113,6 +119,7 @@ export class Reader {
     const start = Math.min(block * fileBlockBytes, Number(stats.size));
     const bytes = Math.min(fileBlockBytes, Number(stats.size) - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
+    this.log.add(node, dirname(path), zone);
     return walker.open(path, constants.O_RDONLY, (file) => {
       const content = Buffer.allocUnsafe(bytes);
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;

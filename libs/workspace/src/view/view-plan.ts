@@ -17,12 +17,16 @@ const driverFolder = `${nodeFolder}/driver`;
 const nameServices = 'passwd: files\ngroup: files\nhosts: files dns\n';
 
 /** Adds the variables that name folders of the node. The launcher does this itself, so only variables that replace its own need it. */
-export function addViewVariables(variables: Command['env'], hasGpus: boolean): Command['env'] {
+export function addViewVariables(variables: Command['env'], hasGpus: boolean, settings: CopySettings): Command['env'] {
+  const { TMPDIR = '' } = settings.variables;
   const prependDriver = (name: string): string => [driverFolder, variables[name]].filter(Boolean).join(':');
   return {
     ...variables,
     DAS_WORKER_FOLDER: ownFolder,
-    TMPDIR: `${ownFolder}/${tempName}`,
+    // The file service does not serve the excepted folders.
+    TMPDIR: /^$|^\/(dev|run\/user)\//.test(TMPDIR) ? `${ownFolder}/${tempName}` : TMPDIR,
+    // Otherwise `git status` would rewrite the index, and each change in .git sends a part home.
+    GIT_OPTIONAL_LOCKS: '0',
     ...(hasGpus && { LD_LIBRARY_PATH: prependDriver('LD_LIBRARY_PATH') }),
     ...(hasGpus && variables['PATH'] !== undefined && { PATH: prependDriver('PATH') }),
   };
@@ -45,7 +49,7 @@ export async function createViewPlan(
     // The reaper and the next start of the node delete it, because its name begins like that of a worker's folder.
     store: `${context.folder}-view`,
     argv: [command.file, ...command.args],
-    env: addViewVariables(command.env, hasGpus),
+    env: addViewVariables(command.env, hasGpus, settings),
     folder: command.folder ?? ownFolder,
     umask: settings.umask,
     uid: settings.uid,

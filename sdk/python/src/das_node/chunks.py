@@ -19,6 +19,7 @@ from . import wire
 from .calls import Call, Moment
 from .definitions import Encoded
 from .errors import WorkerCrashed
+from .grants import list_row_texts
 from .pickling import PLAIN_TYPES, ChunkOutcome
 from .tally import Tally
 
@@ -120,7 +121,8 @@ class Chunker:
         for at in range(start, min(end, len(block.rows)), size):
             rows = block.rows[at : at + size]
             item = f'{text} {wire.CHUNK_MARK}{wire.encode_inline(pickle.dumps(rows, wire.PROTOCOL))}'
-            chunks.append(Chunk(self, block.moment, Encoded(item, objects, code), block.index + at, rows))
+            encoded = Encoded(item, objects, code, texts=list_row_texts(rows))
+            chunks.append(Chunk(self, block.moment, encoded, block.index + at, rows))
         return chunks
 
     def start(self) -> None:

@@ -34,6 +34,8 @@ class Encoded(NamedTuple):
     needs: tuple[Key, ...] = ()
     # For the function of a `map`: the variables as they were when it was called.
     snapshot: Snapshot | None = None
+    # For a call: the arguments that can name paths.
+    texts: tuple[str, ...] = ()
 
 
 Encode = Callable[[object, 'Snapshot', Optional[Key]], Encoded]

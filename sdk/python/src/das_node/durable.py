@@ -124,7 +124,8 @@ class DurableMap:
         pieces = [b''.join(lines[at : at + 100]) for at in range(0, len(lines), 100)]
         bundle, surroundings = self._moment
         parts = [('input', 'calls.ndjson', pieces)]
-        accepted = launcher.mode.submit_session(spec, bundle, surroundings, get_trace_headers(), parts)
+        texts = (text for item in items for text in item.texts)
+        accepted = launcher.mode.submit_session(spec, bundle, surroundings, get_trace_headers(), parts, texts)
         if accepted.service:
             accepted.service.outlive_process()
         self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, service=accepted.service))

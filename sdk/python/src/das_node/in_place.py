@@ -25,7 +25,7 @@ from .pickling import to_error
 from .script_files import read_script
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
 from .surroundings import Surroundings, describe_surroundings, read_surroundings
-from .workspace import Proof, end_proof, find_proof_folder, list_proofs, read_note, remove_proof
+from .workspace import Proof, end_proof, find_proof_folder, list_proofs, read_note, remove_workspace
 
 ENTRY_TEXT = b"""from das_node.frozen import install_finder
 from das_node.job import run_call
@@ -74,16 +74,22 @@ class InPlace:
         surroundings: Surroundings | None,
         trace: Mapping[str, str],
         items: Sequence[Part] = (),
+        texts: Iterable[str] = (),
     ) -> Accepted:
         fields = describe_surroundings(surroundings or self.capture(), self._variables)
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
         return self._submit(
-            {**merge_options(spec, self._options), 'code': code}, [*parts, *items], fields, trace, is_session=not items
+            {**merge_options(spec, self._options), 'code': code},
+            [*parts, *items],
+            fields,
+            trace,
+            texts,
+            is_session=not items,
         )
 
     def submit_script(
-        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         folder, filename, language, text = read_script(script, entry)
         fields = describe_surroundings(self.capture(), self._variables)
@@ -95,7 +101,7 @@ class InPlace:
             fields['interpreter'] = _find_node(fields['variables'].get('PATH'))
             del fields['modulePath']
         whole = {**self._options, **spec, 'code': {'language': language, 'filename': filename, 'text': text}}
-        return self._submit(whole, parts, fields, get_trace_headers(), is_session=False)
+        return self._submit(whole, parts, fields, get_trace_headers(), texts, is_session=False)
 
     def _submit(
         self,
@@ -103,6 +109,7 @@ class InPlace:
         parts: Sequence[Part],
         fields: Mapping[str, Any],
         trace: Mapping[str, str],
+        texts: Iterable[str],
         *,
         is_session: bool,
     ) -> Accepted:
@@ -115,6 +122,7 @@ class InPlace:
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
         proof = Proof(folder, content, is_session=is_session)
         try:
+            proof.grant(texts)
             view = submit_job(connection, spec, parts, {**trace, **proof.headers})
             proof.bind(view['id'])
         except BaseException as error:
@@ -151,5 +159,4 @@ def _end_missed_proofs(connection: Connection, folder: Path, owner: Mapping[str,
                 end_proof(folder, path.name, job)
         except Refused as error:
             if error.code == 'JOB_NOT_FOUND':
-                remove_proof(path)
-                shutil.rmtree(folder / 'ended' / f'{path.name}.journals', ignore_errors=True)
+                remove_workspace(path)

@@ -28,7 +28,10 @@ SANDBOX_KEYWORDS = {
 
 
 class Mode(Protocol):
-    """Creates the jobs of a `Cluster`. `spec` has the fields of a submission that do not depend on the mode."""
+    """Creates the jobs of a `Cluster`. `spec` has the fields of a submission that do not depend on the mode.
+
+    `texts` are those of the items that can name paths.
+    """
 
     def capture(self) -> Surroundings | None:
         """Returns what a call inherits if it is made now. It is the same object while nothing changes."""
@@ -49,11 +52,12 @@ class Mode(Protocol):
         surroundings: Surroundings | None,
         trace: Mapping[str, str],
         items: Sequence[Part] = (),
+        texts: Iterable[str] = (),
     ) -> Accepted:
         """Creates the job of a session. With `items`, it is an ordinary job, which outlives this process."""
 
     def submit_script(
-        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         """Creates a job from a file, or from the file `entry` of a folder. `parts` has the items."""
 

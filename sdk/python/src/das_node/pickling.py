@@ -16,6 +16,7 @@ from . import wire
 from .configured import read_configuration, warn_of_setters
 from .definitions import Encoded, Snapshot, Watched
 from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
+from .grants import list_texts
 from .inherited import describe_filters
 from .lost_state import read_news
 from .models import Failure
@@ -153,10 +154,11 @@ def encode_call(
     may_share: bool = False,
 ) -> Encoded:
     """Returns the item of a call. With `may_share`, it can refer to the memory of this process."""
+    texts = list_texts((*args, *kwargs.values()))
     if not kwargs and PLAIN_TYPES.issuperset(map(type, args)):
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
-            return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code)
+            return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code, texts=texts)
     value = (args, kwargs)
     if function.snapshot:
         encoded = encode(value, store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot, may_share=may_share)
@@ -165,7 +167,9 @@ def encode_call(
     text, objects, code, stored_bytes, *_ = encoded
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
-    return Encoded(f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes)
+    return Encoded(
+        f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes, texts=texts
+    )
 
 
 def store_shared(item: Encoded, store: Objects) -> Encoded:

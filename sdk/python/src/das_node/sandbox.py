@@ -67,6 +67,7 @@ class Sandbox:
         surroundings: Surroundings | None,
         trace: Mapping[str, str],
         items: Sequence[Part] = (),
+        texts: Iterable[str] = (),
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
         whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
@@ -79,7 +80,7 @@ class Sandbox:
             raise NoPython(error.args[0], hint=hint, problem=error.problem) from None
 
     def submit_script(
-        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         code, code_parts = self._attach_script(script, entry)
         whole = {**self._options, **spec, 'code': code}

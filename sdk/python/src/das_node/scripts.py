@@ -15,6 +15,7 @@ from typing import Any
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, publish
 from .file_service import FileService
+from .grants import list_texts
 from .models import ENDED, JobView
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
@@ -142,11 +143,13 @@ def run_script(connection: Connection, mode: Mode, script: Path, entry: str | No
     """Submits a script, an archive or a folder. `entry` names the script among several files."""
     spec: dict[str, Any] = {}
     parts: list[Part] = []
+    listed: list[Any] = []
     if isinstance(items, range) and items.step == 1 and items:
         spec['input'] = {'range': [items.start, items.stop]}
     elif items is not None:
         spec['input'] = {'format': 'ndjson'}
-        text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in items).encode()
+        listed = list(items)
+        text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in listed).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
-    accepted = mode.submit_script(spec, script, entry, parts)
+    accepted = mode.submit_script(spec, script, entry, parts, list_texts(listed))
     return Job(connection, accepted.view, is_own=True, service=accepted.service)

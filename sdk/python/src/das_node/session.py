@@ -79,6 +79,8 @@ class Session:
 
     def send(self, calls: Sequence[Call]) -> None:
         """Adds calls to the job. If this raises, the session must not get further calls."""
+        if self._proof:
+            self._proof.grant(text for call in calls if call.item for text in call.item.texts)
         for call in calls if self._objects.shared is None else ():
             call.item = call.item and store_shared(call.item, self._objects)
         items = [call.item for call in calls if call.item]

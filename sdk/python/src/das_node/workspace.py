@@ -8,11 +8,14 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Mapping
+import shutil
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
+
+from .grants import store_texts
 
 KEY_HEADER = 'Das-Workspace-Key'
 PROOF_FOLDER = Path('.local/state/das/workspaces')
@@ -51,6 +54,10 @@ class Proof:
         """The folder of the user, below which the proof is."""
         return self.path.parents[len(PROOF_FOLDER.parts)]
 
+    def grant(self, texts: Iterable[str]) -> None:
+        """Permits other machines to use the paths that items name. Must be called before the items are sent."""
+        store_texts(_get_grants(self.path) / 'items', texts, self._fields['folder'], self.home)
+
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the proof is valid for no other job."""
         _store(self.path, {**self._fields, 'job': job})
@@ -58,7 +65,7 @@ class Proof:
     def remove(self) -> None:
         """Deletes the proof without keeping a note."""
         _session_proofs.pop(self, None)
-        remove_proof(self.path)
+        remove_workspace(self.path)
 
 
 def read_note(path: Path) -> dict[str, Any] | None:
@@ -88,6 +95,13 @@ def remove_proof(path: Path) -> None:
         file.unlink(missing_ok=True)
 
 
+def remove_workspace(path: Path) -> None:
+    """Deletes a proof with its grants and its journals."""
+    remove_proof(path)
+    for folder in (_get_grants(path), _get_grants(path).with_suffix('.journals')):
+        shutil.rmtree(folder, ignore_errors=True)
+
+
 def remove_session_proofs() -> None:
     """Deletes the proofs that this process still has at its exit. The child of a `fork` keeps the proofs of its parent."""
     for proof, process in _session_proofs.copy().items():
@@ -103,6 +117,10 @@ def list_proofs(folder: Path) -> list[tuple[float, Path]]:
             if _is_id(path.name):
                 found.append((path.stat().st_mtime, path))
     return sorted(found)
+
+
+def _get_grants(proof: Path) -> Path:
+    return proof.parent / 'ended' / f'{proof.name}.grants'
 
 
 def _is_id(name: str) -> bool:

@@ -7,7 +7,7 @@ export const credentialPlaces: readonly string[] =
   `.ssh .gnupg .pki .aws .azure .oci .kube .docker .minikube .mc .s3cfg .boto .gsutil .terraform.d .pulumi .ansible .globus .kaggle
   .netrc .authinfo .git-credentials .pgpass .my.cnf .mylogin.cnf .pypirc .vault-token .Xauthority .ICEauthority .password-store
   .subversion/auth .m2/settings-security.xml .local/share/{keyrings,kwalletd,pki,fish,atuin,evolution,python_keyring,jupyter/runtime}
-  .config/{gcloud,gh,hub,glab-cli,github-copilot,rclone,doctl,op,sops,age,Bitwarden,keepassxc,syncthing,filezilla,Signal,Slack,discord}
+  .config/{kaggle,containers/auth.json,pypoetry/auth.toml,gcloud,gh,hub,glab-cli,github-copilot,rclone,doctl,op,sops,age,Bitwarden,keepassxc,syncthing,filezilla,Signal,Slack,discord}
   .config/{google-chrome,chromium,BraveSoftware,microsoft-edge,vivaldi,opera,mozilla,Code,evolution,fish} .var/app snap/{firefox,chromium}
   .cache/{mozilla,google-chrome,chromium,thunderbird} .mozilla .librewolf .thunderbird .mutt .muttrc .msmtprc .mbsyncrc Mail Maildir mbox
   .profile .bashrc .bash_{profile,login,logout,aliases} .zshrc .zshenv .zprofile .zlogin .cshrc .tcshrc .kshrc .viminfo .lesshst .ipython`
@@ -20,13 +20,13 @@ export const credentialPlaces: readonly string[] =
 const secretName =
   /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
 const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
-const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars)$/;
+const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
 const packageFolder =
   /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
 /** A header without a body occurs in source code. */
 const privateKey =
   /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
-const secretVariable = /^(export )?[A-Z\d_]+_(KEY|PASS|DSN)=["']?[^\s"'$]/m;
+const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
 /** Matches a value that is empty or a reference, and the special tokens of language models. */
 const harmless = /[=:][ \t]*(["']?\$[{(A-Z]|(null|true|false)\b|""|'')|(bos|eos|unk|pad|sep|cls|mask)_token/g;
 
@@ -48,5 +48,5 @@ export function isCredential(path: string, { bytes, isSoftware, readHead }: Test
   if (head.includes('\0')) return false;
   if (privateKey.test(head)) return true;
   if (isPackage || !settingName.test(name) || (isSoftware && head.startsWith('#!'))) return false;
-  return secretVariable.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n#'));
+  return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n#'));
 }

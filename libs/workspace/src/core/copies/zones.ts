@@ -14,6 +14,8 @@ export const roles = [
   'sealed',
   'credential',
   'software',
+  /** Items change this software, so answers about it hold for one part. */
+  'changing',
   'cache',
   /** `--include`, with or without `:rw`. */
   'included',
@@ -88,7 +90,9 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
   if (ancestors.some((folder) => getName(folder) === '__pycache__'))
     return { zone: 'cache', ...(zone === 'private' && { isAbsent: true }) };
-  return { zone: zone === 'software' && (cacheInSoftware.test(path) || find('cache')) ? 'cache' : zone };
+  if (zone !== 'software') return { zone };
+  if (cacheInSoftware.test(path) || (software === '/var/cache' && find('cache'))) return { zone: 'cache' };
+  return { zone: find('changing') ? 'readable' : zone };
 }
 
 const isSecretFile = (path: string, traits: PathTraits, isSoftware: boolean): boolean =>
