@@ -97,7 +97,13 @@ export class Copies implements Environments {
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
-    return { ...own, script: withViewVariables(own.script, gpus > 0, settings), binding, copy, recover: () => copy.recover() };
+    return {
+      ...own,
+      script: withViewVariables(own.script, gpus > 0, settings),
+      binding,
+      copy,
+      recover: () => copy.recover(),
+    };
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {

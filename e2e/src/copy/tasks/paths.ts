@@ -1,0 +1,72 @@
+// Tasks that use paths outside the project. The table of paths permits them without a flag.
+import type { Task } from '../../workspace/task.js';
+
+const files = {
+  'texts/a.txt': 'colour one\n',
+  'texts/b.txt': 'colour two\n',
+  'texts/a.title': 'A\n',
+  'texts/b.title': 'B\n',
+};
+
+export const pathTasks: Task[] = [
+  {
+    title: 'sed -i edits items behind a link',
+    files,
+    setup: 'ln -s ../texts link',
+    serial: 'for f in link/*.txt; do sed -i s/ou/o/ $f; done; cat link/*.txt',
+    das: 'das run sed -i s/ou/o/ ::: link/*.txt && cat link/*.txt',
+    prints: /^color one\ncolor two\n$/,
+  },
+  {
+    title: 'the items of a stream grant their siblings, and a word with a placeholder its folder',
+    files: { ...files, 'out/old': '' },
+    serial: 'for n in a b; do cat ~/texts/$n.title ~/texts/$n.txt > ../out/$n.txt; done; cat ../out/*',
+    das: `ls ~/texts/*.txt | das run --follow 'cat {.}.title {} > ../out/{/}' && cat ../out/*`,
+    prints: /^A\ncolour one\nB\n/,
+  },
+  {
+    title: 'a column of a table names files',
+    files: { ...files, 'project/list.csv': 'n,path\n1,../texts/a.txt\n2,../texts/b.txt\n' },
+    serial: 'cat ../texts/*.txt',
+    das: `das run --input list.csv 'cat {path}'`,
+    prints: /^colour one\ncolour two\n$/,
+  },
+  {
+    title: 'files move into the $TMPDIR of the person',
+    files: { 'project/a': '1\n', 'project/b': '2\n' },
+    setup: 'mkdir ~/scratch',
+    profile: 'export TMPDIR=~/scratch',
+    serial: `for f in a b; do sh -c 'mv $0 $TMPDIR/' $f; done; cat ~/scratch/[ab]`,
+    das: `das run 'mv {} $TMPDIR/' ::: a b && cat ~/scratch/[ab]`,
+    prints: /^1\n2\n$/,
+  },
+  {
+    title: 'a new folder in /tmp returns, and later parts can use it',
+    profile: 'export NAME=$(basename $(mktemp -u))',
+    serial: 'seq 0 3',
+    das: `das run -j 1 --range 0:4 --set items-per-part=1 --command 'cd /tmp; mkdir -p $NAME; echo {} > $NAME/{}' &&
+  cat /tmp/$NAME/*; rm -r /tmp/$NAME`,
+    prints: /^0\n1\n2\n3\n$/,
+  },
+  {
+    title: 'hidden files of the project and of the home are ordinary, and git reads its repository',
+    files: { '.gitconfig': '[alias]\n\tst = status --short --untracked-files=no\n', 'project/.env': 'A=1\n' },
+    setup: 'git init -q; git add .env',
+    serial: 'for n in a b; do git --no-optional-locks st > .t$n && mv .t$n o$n; done; cat oa .env',
+    das: `das run 'git st > .t{} && mv .t{} o{}' ::: a b && cat oa .env`,
+    prints: /^A {2}\.env\nA=1\n$/,
+  },
+  {
+    title: 'the arguments of calls in Python name files',
+    files: {
+      ...files,
+      'project/main.py': `import das_node, json, os, pathlib
+cluster = das_node.Cluster(labels=json.loads(os.environ["LABELS"]))
+print(*cluster.map(pathlib.Path.read_text, sorted(pathlib.Path.home().glob("texts/*.txt"))), sep="", end="")
+`,
+    },
+    serial: 'cat ../texts/*.txt',
+    das: 'python3 main.py',
+    prints: /^colour one\ncolour two\n$/,
+  },
+];
