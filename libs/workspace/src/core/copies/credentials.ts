@@ -27,8 +27,9 @@ const packageFolder =
 const privateKey =
   /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
 const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
-/** Matches a value that is empty or a reference, and the special tokens of language models. */
-const harmless = /[=:][ \t]*(["']?\$[{(A-Z]|(null|true|false)\b|""|'')|(bos|eos|unk|pad|sep|cls|mask)_token/g;
+/** Matches the start of a value that is empty, a reference, an object or a version, and the special tokens of language models. */
+const harmless =
+  /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token/g;
 
 /** A file for {@link isCredential}. */
 export interface TestedFile {
@@ -48,5 +49,5 @@ export function isCredential(path: string, { bytes, isSoftware, readHead }: Test
   if (head.includes('\0')) return false;
   if (privateKey.test(head)) return true;
   if (isPackage || !settingName.test(name) || (isSoftware && head.startsWith('#!'))) return false;
-  return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n#'));
+  return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
 }

@@ -55,6 +55,7 @@ const table: [path: string, expected: string, traits?: Partial<PathTraits>][] = 
   ['~/.npmrc', 'state', containing('fund=false')],
   ['~/.npmrc', 'private credential', containing('//registry.npmjs.org/:_authToken=abc')],
   ['~/code/app/tokenizer_config.json', 'work', containing('{"bos_token": "<s>", "token": null}')],
+  ['~/code/app/package.json', 'work', containing('{"dependencies": {"jsonwebtoken": "^9.0.2"}}')],
   ['~/code/app/token', 'private credential'],
   ['~/code/app/token', 'work', freeIn('~/code/app')],
   ['~/code/app/credentials.json', 'private credential'],

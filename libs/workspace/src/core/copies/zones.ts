@@ -62,7 +62,7 @@ export const temporaryFolders: readonly string[] = ['/tmp', '/var/tmp'];
 export const sharedInHome: readonly string[] = ['.config', '.cache', '.local', '.local/share', '.local/state'];
 
 /** `.das` is the home of a cluster. */
-const neverServed = /^\/(proc|sys|dev|run\/user)(\/|$)|\/\.das(\/|$)/;
+const neverServed = /^\/(proc|sys|dev|run\/(user|secrets|credentials))(\/|$)|\/\.das(\/|$)/;
 /** Package managers install into the excepted folders. Cargo and others keep locks in files such as `.package-cache`. */
 const cacheInSoftware = /\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.[\w-]+-cache[\w-]*$/;
 
