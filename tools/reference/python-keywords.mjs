@@ -39,7 +39,7 @@ const ownKeywords = [
   [
     'include',
     units.paths[0],
-    'Files and folders that may leave this machine. A sandbox gets them in its working directory.',
+    'Paths that other machines may read, or with :rw change. A sandbox gets them in its working directory.',
   ],
   [
     'modules',

@@ -1,5 +1,12 @@
 import { dirname, join } from 'node:path';
-import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, type Zone, fileMessagePaths } from '@das/contracts';
+import {
+  type CopyRefusal,
+  type FileAttribute,
+  type FileEntry,
+  type PathFacts,
+  type Zone,
+  fileMessagePaths,
+} from '@das/contracts';
 import {
   type Block,
   type Listing,

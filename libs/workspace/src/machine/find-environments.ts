@@ -5,7 +5,7 @@ import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { findPythons, isEnvironment, isPython, listModulePaths } from './find-software.js';
 import { tryRead } from './read-stamps.js';
-import { isFolder, resolveLinks } from './resolve-links.js';
+import { type LinkResolver, isFolder, resolveLinks } from './resolve-links.js';
 
 /** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */
 const searchPaths =
@@ -26,11 +26,16 @@ const findPrefix = (folder: string): string[] =>
 const selectAbsolute = (paths: readonly string[]): string[] => paths.filter(isAbsolute).map((path) => resolve(path));
 
 /** Returns the folders, without links, that contain the software of a job. Some can be too wide for a grant. @throws file system errors. */
-export async function findEnvironments(proof: Proof, project: string | undefined): Promise<string[]> {
+export async function findEnvironments(
+  proof: Proof,
+  project: string | undefined,
+  links: LinkResolver,
+): Promise<string[]> {
+  const follow = (path: string): string[] => [links.resolve(path)?.path ?? []].flat();
   const split = (name: string): string[] => selectAbsolute((proof.variables[name] ?? '').split(':'));
   const pythons = findPythons(proof, ['python3']);
   const interpreters = selectAbsolute([proof.interpreter ?? '', ...pythons]);
-  const programFolders = [...split('PATH'), ...interpreters.map(dirname)].map(resolveLinks);
+  const programFolders = [...split('PATH'), ...interpreters.map(dirname)].flatMap(follow);
   const isOutside = (path: string): boolean => project === undefined || !contains(project, path);
   const linkedFolders = [...new Set(programFolders)].filter(isOutside).flatMap(listLinkedFolders);
   const found = [
@@ -43,10 +48,10 @@ export async function findEnvironments(proof: Proof, project: string | undefined
     ...[proof.folder, proof.codeFolder ?? '/']
       .flatMap(listAncestors)
       .map((folder) => join(folder, 'node_modules'))
-      .filter(isFolder),
+      .filter((path) => isFolder(path) && isInstallation(resolveLinks(path))),
     ...inHome.map((name) => join(getUserFolder(proof.variables), name)),
     ...(project === undefined ? [] : listInstallations(project)),
-  ].map(resolveLinks);
+  ].flatMap(follow);
   const roots = [...new Set(found)].filter((path) => isOutside(path) || isInstallation(path));
   return [...roots, ...roots.flatMap(findBase).map(resolveLinks).filter(isOutside)];
 }

@@ -41,7 +41,7 @@ export async function findPlaces(proof: Proof, ownHome: string, links: LinkResol
     open: [...home, ...sharedInHome.flatMap(resolveInHomes)],
     sealed: secrets.flatMap(({ sealed }) => sealed),
     credential: secrets.flatMap(({ credential }) => credential),
-    software: (await findEnvironments(proof, project[0])).filter(isNarrow),
+    software: (await findEnvironments(proof, project[0], links)).filter(isNarrow),
     cache: [
       ...resolveInHomes('.cache'),
       ...resolveVariable('XDG_CACHE_HOME').filter(isNarrow),

@@ -31,11 +31,11 @@ export class GrantFolder {
   }
 
   /** Returns the values of the complete lines from the byte `from`, and the byte that follows them. */
-  read<T>(file: GrantFile, from = 0): { readonly values: T[]; readonly end: number } {
+  read<T>(file: GrantFile, from = 0, bytesMax = Infinity): { readonly values: T[]; readonly end: number } {
     const path = join(this.path, file);
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (size <= from) return { values: [], end: from };
-    const [buffer, descriptor] = [Buffer.alloc(size - from), openSync(path, 'r')];
+    const [buffer, descriptor] = [Buffer.alloc(Math.min(size - from, bytesMax)), openSync(path, 'r')];
     try {
       readSync(descriptor, buffer, 0, buffer.length, from);
     } finally {

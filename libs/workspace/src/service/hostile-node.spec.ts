@@ -116,18 +116,19 @@ describe('the changes of a node widen no grant', () => {
       command: { run: 'words', words: ['word', 'out/{}'] },
     } as const;
     addItems('a.txt');
-    await home.open({ code });
+    await home.open({ code, variables: { PYTHONPATH: home.at('p/src') } });
     await getZone('p');
-    for (const name of ['a.txt', 'word', 'out', 'late']) plantLink(`p/${name}`, home.at('Documents'));
+    for (const name of ['a.txt', 'word', 'out', 'late', 'node_modules', 'src'])
+      plantLink(`p/${name}`, home.at('Documents'));
     addItems('late', 'late/taxes.txt');
     expect(await getZone('Documents/taxes.txt')).toBe('private');
-    await home.open({ code });
+    await home.open({ code, variables: { PYTHONPATH: home.at('p/src') } });
     expect(await getZone('Documents/taxes.txt')).toBe('private');
 
     const earlier = new GrantFolder(home.at('earlier'));
     renameSync(home.grants.path, earlier.path);
     home.grants.inherit(earlier);
-    await home.open({ code });
+    await home.open({ code, variables: { PYTHONPATH: home.at('p/src') } });
     expect(await getZone('Documents/taxes.txt')).toBe('private');
   });
 

@@ -1,5 +1,6 @@
 import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { yieldTurn } from '@das/platform/basics';
 import { type PathRules, type Role, roles } from '../core/copies/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
@@ -17,6 +18,9 @@ const claimsMax = 500_000;
 
 /** Each changing folder restarts the workers on all copies. Beyond this number, all software counts as changing. */
 const changingMax = 16;
+
+/** Other tasks of the process run after this much of the file `items` (bytes). It exceeds the longest line. */
+const batchBytes = 256 * 1024;
 
 const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
@@ -49,7 +53,7 @@ export class JobRules {
     const fixed = stored ?? (await findPlaces(proof, proofs.home, new LinkResolver(since)));
     if (stored === undefined) grants.append('places', [fixed], true);
     const rules = new JobRules(proof.folder, grants, fixed, [...granted, ...changing]);
-    rules.grantNewItems();
+    while (rules.#grantBatch()) await yieldTurn();
     if (since === undefined) rules.#store({ since: grants.append('granted', []) });
     return rules;
   }
@@ -71,9 +75,15 @@ export class JobRules {
 
   /** Adds the places of the items that the client has stored since the last call. */
   grantNewItems(): void {
-    const { values, end } = this.grants.read<string>('items', this.#itemBytes);
-    if (end === this.#itemBytes) return;
+    while (this.#grantBatch());
+  }
+
+  /** Returns false if no item was left. */
+  #grantBatch(): boolean {
+    const { values, end } = this.grants.read<string>('items', this.#itemBytes, batchBytes);
+    if (end === this.#itemBytes) return false;
     this.#store({ ...findItemPlaces(values, this.folder, this.fixed, new LinkResolver(this.#since)), itemBytes: end });
+    return true;
   }
 
   /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Returns false at the limit. */

@@ -10,7 +10,7 @@ import type { Walker } from './walker.js';
 export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlySet<string>): Disk {
   return {
     inspect(path) {
-      const { zone, stats, error } = actOn(path, () => inspector.inspect(walker, path, true));
+      const { zone, secret, stats, error } = actOn(path, () => inspector.inspect(walker, path, true));
       const entry = stats && {
         kind: getKind(stats),
         links: Number(stats.nlink),
@@ -20,7 +20,7 @@ export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlyS
         isOwn: inspector.isOwn(stats),
         identity: { inode: `${stats.ino}`, bytes: `${stats.size}`, modifiedNs: `${stats.mtimeNs}` },
       };
-      return { zone, entry, error };
+      return { zone, secret, entry, error };
     },
     list: (folder) => actOn(folder, () => listNames(walker, folder)).filter((name) => !staged.has(join(folder, name))),
     findDenial(path) {

@@ -18,7 +18,8 @@ class Options(TypedDict, total=False):
 
     Attributes:
         sandbox: With True, calls have only what you send (default: the policy `sandbox` of the cluster).
-        include: Files and folders that other machines may read, or with `:rw` change. A sandbox gets them in its working directory.
+        include: Paths that other machines may read, or with :rw change. A sandbox gets them in its working
+            directory.
         modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
             `()` sends none.
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`

@@ -1,4 +1,4 @@
-import type { CopyRefusal, FileEntry, Zone } from '@das/contracts';
+import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
 import { getName, getParent, listNamesBelow } from '../path-names.js';
 import type { Identity } from './steps.js';
 
@@ -14,6 +14,7 @@ export interface Disk {
   /** `error` says why there is no entry. */
   inspect(path: string): {
     readonly zone: Zone;
+    readonly secret?: PathFacts['secret'];
     readonly entry?: DiskEntry | undefined;
     readonly error?: string | undefined;
   };
@@ -58,7 +59,7 @@ export class DryRun {
   /** Returns the state of a path before the log, which must be work. */
   inspectWork(path: string): ReturnType<Disk['inspect']> {
     const found = this.#inspect(path);
-    if (found.zone !== 'work') throw new RefusalError({ kind: 'write', path });
+    if (found.zone !== 'work') throw new RefusalError({ kind: 'write', path, ...found.secret });
     if (found.error === undefined || ['ENOENT', 'ENOTDIR'].includes(found.error)) return found;
     throw new RefusalError({ kind: 'submitterDisk', path, detail: found.error });
   }
