@@ -35,10 +35,7 @@ function planJobs(rng: Rng): string[][] {
 const waitUntilSlotsWork = (job: MovingJob): Promise<unknown> =>
   Promise.all(
     Object.entries(slots).map(([node, count]) =>
-      until(
-        `all slots of ${node} run items`,
-        async () => job.listRunning(node).length >= count || job.hasExpelled(node),
-      ),
+      until(`all slots of ${node} run items`, async () => job.listRunning(node).length >= count),
     ),
   );
 
@@ -57,9 +54,8 @@ describe('items that must not repeat, under random faults', () => {
       await faults[name]!({ site, job, rng });
     }
     await waitUntilSlotsWork(job);
-    const { violations, excused } = await job.finish();
-    const figures = `${violations.length} violations, ${excused.length} excused items`;
-    process.stdout.write(`job ${run}, ${names.length} faults: ${figures} (${names.join('; ')})\n`);
+    const violations = await job.finish();
+    process.stdout.write(`job ${run}, ${names.length} faults: ${violations.length} violations (${names.join('; ')})\n`);
     expect(violations).toEqual([]);
   });
 });

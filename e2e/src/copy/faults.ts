@@ -46,8 +46,6 @@ const worker =
       nodes.flatMap((node) => job.listRunning(node)),
       rng,
     ).flatMap(findWorkerAbove);
-/** A copy that has left the job has no worker, so the fault hits another one. */
-const workerOnCopy: Victims = (scene) => worker(scene.job.hasExpelled('lab-2') ? 'node-1' : 'lab-2')(scene);
 const server =
   (program: RegExp): Victims =>
   ({ site }) =>
@@ -86,7 +84,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   'kill a worker in place': kill(worker('node-1', 'node-2')),
   'kill the node of the copy': kill(copyNode),
   'pause the machine of the copy': freeze(({ site }) => listProcesses(site.machines.second)),
-  'kill a worker on the copy': kill(workerOnCopy),
+  'kill a worker on the copy': kill(worker('lab-2')),
   'kill NATS': kill(server(/^\S*nats-server\0/)),
   'kill Postgres': kill(server(/^\S*\/postgres\0/)),
 };

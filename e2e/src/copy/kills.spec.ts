@@ -1,10 +1,13 @@
 // @tier slice
-// Each process that carries the files of a copy is killed in the middle of a transfer.
-import { readdirSync } from 'node:fs';
+// Each process that carries the files of a copy is killed in the middle of a transfer, and at each later step of a return.
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { api } from '@das/contracts';
 import { getJoinHome, readState } from '@das/supervisor';
-import { until } from '../harness.js';
-import { readLines } from '../processes.js';
+import type { Ended } from '../command-line.js';
+import { until, waitForEnd } from '../harness.js';
+import { listDescendants, readLines, signalAll, suspend } from '../processes.js';
 import { saveHome } from '../workspace/differential.js';
 import { type Traffic, listProcesses, listViewProcesses, readTraffic, servesView, throttle } from './link.js';
 import { CopySite } from './site.js';
@@ -79,5 +82,77 @@ describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, co
     expect((await site.listAttempts()).filter(({ state }) => state === 'committed')).toHaveLength(3);
     await site.waitUntilUnmounted();
     await until('no file service is left', async () => listClients(cluster).length === 0);
+  });
+});
+
+describe('a part whose changes have begun to arrive', () => {
+  /** The replay of this many files lasts long enough to be interrupted. A second run of an item would fail, and add a line. */
+  const files = 400;
+  const command = `[ {} != 1 ] || { mkdir many; seq ${files} | (cd many; xargs touch); }; echo {} >> log; mv {}.in {}.out && echo {}`;
+  const inProject = (name: string): string => join(site.home, 'project', name);
+
+  async function submit(flags: string): Promise<{ readonly ended: Promise<Ended> }> {
+    await saveHome(site.terminal, { setup: 'touch {0..2}.in' });
+    const line = `das run ${flags} --range 0:3 --set items-per-part=1 --command '${command}'`;
+    const ended = site.terminal.shell(`echo $$ > pid; cd ~/project; exec ${line}`);
+    // The usual pause between two checks would let the replay end.
+    let early: Ended | undefined;
+    void ended.then((outcome) => (early = outcome));
+    while (!existsSync(inProject('many/1')))
+      await (early === undefined ? pause(3) : Promise.reject(new Error(early.stderr)));
+    return { ended };
+  }
+
+  /** Each step holds the process that would continue the return. */
+  const steps: Record<string, () => Promise<Disposable>> = {
+    'during the replay': async () => suspend(listDescendants(...(await victims['the file service']!()))),
+    'before the commit': async () => {
+      const held = suspend(await victims['the node']!());
+      await until('the replay has ended', async () => existsSync(inProject('1.out')));
+      return held;
+    },
+  };
+
+  async function expectOnce({ code, stdout, stderr }: Ended): Promise<void> {
+    expect([code, stdout.match(/\d+/g), code === 0 || stderr]).toEqual([0, ['0', '1', '2'], true]);
+    expect(listProject()).toEqual(['0.out', '1.out', '2.out', 'log', 'many']);
+    expect([readdirSync(inProject('many')).length, await run('sort ~/project/log')]).toEqual([files, '0\n1\n2']);
+    await site.waitUntilUnmounted();
+  }
+
+  describe.each(Object.entries(steps))('%s', (_, hold) => {
+    it.each(Object.entries(victims))('%s is killed, and each change appears once', async (name, findVictims) => {
+      const { ended } = await submit('--node lab-2');
+      {
+        using _held = await hold();
+        signalAll(await findVictims(), 'SIGKILL');
+      }
+      const first = await ended;
+      await expectOnce(name === 'the file service' ? await site.terminal.shell('das results last') : first);
+    });
+  });
+
+  it('is completed by a node in place, if its file service and its copy are killed', async () => {
+    await site.rest.call(api.drainNode, { node: 'node-1' });
+    const { ended } = await submit('');
+    signalAll(listDescendants(...(await victims['the file service']!())), 'SIGKILL');
+    await site.rest.call(api.resumeNode, { node: 'node-1' });
+    await site.rest.call(api.drainNode, { node: 'lab-2' });
+    signalAll(await victims['the node']!(), 'SIGKILL');
+    await ended;
+    await waitForEnd(site.rest, 'last').finally(() => site.rest.call(api.resumeNode, { node: 'lab-2' }));
+    await expectOnce(await site.terminal.shell('das results last'));
+  });
+
+  it('is taken over by a retry, if its job is cancelled before the commit', async () => {
+    await site.rest.call(api.drainNode, { node: 'node-1' });
+    const { ended } = await submit('');
+    {
+      using _held = await steps['before the commit']!();
+      await run('das cancel last');
+      await ended.finally(() => site.rest.call(api.resumeNode, { node: 'node-1' }));
+      signalAll(await victims['the node']!(), 'SIGKILL');
+    }
+    await expectOnce(await site.terminal.shell('cd ~/project; das retry last'));
   });
 });

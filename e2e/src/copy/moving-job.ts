@@ -1,7 +1,7 @@
 // A job of items that must not repeat, and the person who runs it. Each item appends to its log, and moves its input.
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkEffects, checkResult, isExpelledByKill, listInterrupted } from '@das/reliability';
+import { checkEffects, checkResult, listInterrupted } from '@das/reliability';
 import type { Ended } from '../command-line.js';
 import { until } from '../harness.js';
 import { findProcesses, readLines, signalAll } from '../processes.js';
@@ -75,18 +75,13 @@ export class MovingJob {
     );
   }
 
-  /** Returns whether the node has left the current job because its worker was killed. See {@link isExpelledByKill}. */
-  hasExpelled(node: string): boolean {
-    return isExpelledByKill(this.readNotes().slice(this.readNotes().indexOf(`job ${this.#id}`)), node);
-  }
-
   /** Returns what all clients have written to standard error. */
   readNotes(): string {
     return readLines(join(this.site.terminal.folder, 'notes')).join('\n');
   }
 
-  /** Lets the remaining items run without their pause, and checks the output and the files. */
-  async finish(): Promise<ReturnType<typeof checkEffects>> {
+  /** Lets the remaining items run without their pause, and returns the violations in the output and the files. */
+  async finish(): Promise<string[]> {
     writeFileSync(join(this.#folder, 'hurry'), '');
     const { code, stdout } = await this.#waitForClient();
     const effects = this.#numbers.map((item) => ({
@@ -94,12 +89,9 @@ export class MovingJob {
       nodes: readLines(join(this.#folder, `log/${item}`)).filter((line) => line !== ''),
       isMoved: existsSync(join(this.#folder, `out/${item}`)) && !existsSync(join(this.#folder, `in/${item}`)),
     }));
-    const { violations, excused } = checkEffects(effects, listInterrupted(this.readNotes()), ['lab-2']);
+    const violations = checkEffects(effects, listInterrupted(this.readNotes()));
     if (code !== 0) violations.push(`das exited with ${code}`);
-    return {
-      violations: [...violations, ...checkResult('the output', `${this.#numbers.join('\n')}\n`, stdout)],
-      excused,
-    };
+    return [...violations, ...checkResult('the output', `${this.#numbers.join('\n')}\n`, stdout)];
   }
 
   async #retry(): Promise<void> {

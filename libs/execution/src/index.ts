@@ -69,6 +69,7 @@ export {
   concernsPart,
   listBegunItems,
   planRecovery,
+  subtractRanges,
 } from './core/journal/recovery.js';
 
 export { type Inheritance, type RecordedPart, findInheritance } from './core/recorded-part.js';

@@ -23,6 +23,7 @@ export { type Block, type Listing, type View, type ViewChange, type ViewSource, 
 export { JournalFolder } from './proofs/journal-folder.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
+export type { ListedRecord } from './proofs/part-record.js';
 export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';
 export { FileService } from './service/file-service.js';

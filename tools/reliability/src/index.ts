@@ -1,5 +1,5 @@
 export { checkParts, checkResult } from './checks.js';
-export { checkEffects, isExpelledByKill, listInterrupted } from './effects.js';
+export { checkEffects, listInterrupted } from './effects.js';
 export { createExpectedJob, drawShape } from './expected-job.js';
 export { type FaultKind, type Processes, listFaultKinds } from './faults.js';
 export { type Pace, describeFault, planFaults, shortPace, shuffle, usualPace } from './fault-plan.js';

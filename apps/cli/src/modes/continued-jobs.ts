@@ -1,8 +1,8 @@
 /* Makes sure that a retry or `--resume` repeats no item that an earlier job has finished. */
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type JobView, type Range, api, isJobEnded } from '@das/contracts';
-import { type FoundJournal, listBegunItems, parseJournal } from '@das/execution';
-import { type ProofFolder, endProof } from '@das/workspace';
+import { type FoundJournal, listBegunItems, parseJournal, subtractRanges } from '@das/execution';
+import { type ListedRecord, type ProofFolder, endProof } from '@das/workspace';
 import { UsageError } from '../core/parse.js';
 
 /** Returns undefined if the job was deleted. */
@@ -28,46 +28,66 @@ export async function checkRetry(client: ClusterClient, proofs: ProofFolder, job
   }
 }
 
-/**
- * The record of a copy has only the numbers of its items, and `--resume` can change them.
- * @throws UsageError if a copy has changed files, and the earlier job has no result for these items.
- */
-export async function checkResume(
-  client: ClusterClient,
-  proofs: ProofFolder,
-  { job, id }: { readonly job: string; readonly id: string },
-): Promise<void> {
-  const records = await proofs.getRecords(id).list();
-  for (let [after, isDone] = [undefined as string | undefined, records.length === 0]; !isDone;) {
+/** Returns the items that have a result or a final failure. */
+async function listSettled(client: ClusterClient, job: string): Promise<Range[]> {
+  const settled: Range[] = [];
+  let after: string | undefined;
+  do {
     const { parts, next } = await client.call(api.listParts, { job, after });
-    const open = parts.filter(({ state }) => state !== 'committed' && state !== 'failed');
-    if (open.some(({ from, to }) => records.some((record) => record.from < to && from < record.to)))
-      throw new UsageError(
-        `--resume would repeat items of job ${job} that have changed your files on another machine`,
-        {
-          hint: `finish that job with das retry ${job}. To run all items again, omit --resume`,
-        },
-      );
-    [after, isDone] = [next, next === undefined];
-  }
+    settled.push(...parts.filter(({ kind, state }) => kind === 'map' && (state === 'committed' || state === 'failed')));
+    after = next;
+  } while (after !== undefined);
+  return settled;
 }
 
 /**
- * Copies the journals and the records of an ended job to the workspace `id`. Returns the items that must run in place.
- * `isRenumbered`: the items of the two jobs can have different numbers. @throws file system errors.
+ * Makes sure that no copy changes a file for an ended job any more. `id` is its workspace. Returns the records of the parts whose changes a
+ * copy has made, although the job has no result for them.
+ * @throws UsageError if there are such records and `isRenumbered`, because a record has only the numbers of its items.
  */
+export async function settleRecords(
+  client: ClusterClient,
+  proofs: ProofFolder,
+  earlier: { readonly job: string; readonly id: string },
+  isRenumbered: boolean,
+): Promise<ListedRecord[]> {
+  const found = await findJob(client, earlier.job);
+  if (found === undefined || !isJobEnded(found.state)) return [];
+  await endProof(proofs, earlier.id);
+  const all = await proofs.getRecords(earlier.id).list();
+  const settled = all.length === 0 ? [] : await listSettled(client, earlier.job);
+  // One commit settles a record of the job itself. The items of an inherited one can be in several parts.
+  const records = all.filter(
+    ({ from, to, isInherited }) => subtractRanges({ from, to: isInherited ? to : from + 1 }, settled).length > 0,
+  );
+  if (records.length === 0 || !isRenumbered) return records;
+  throw new UsageError(
+    `--resume would repeat items of job ${earlier.job} that have changed your files on another machine`,
+    {
+      hint: `finish that job with das retry ${earlier.job}. To run all items again, omit --resume`,
+    },
+  );
+}
+
+/** The finished items of an ended job that have no result in the cluster. */
+export interface Heritage {
+  readonly id: string;
+  /** The items of the two jobs can have different numbers. */
+  readonly isRenumbered: boolean;
+  readonly records: readonly ListedRecord[];
+}
+
+/** Copies journals and records to the workspace `id`. Returns the items that must run in place. @throws file system errors. */
 export async function inheritItems(
   proofs: ProofFolder,
   id: string,
-  earlier: string,
-  isRenumbered: boolean,
+  { isRenumbered, records, ...earlier }: Heritage,
 ): Promise<Range[]> {
-  const [folder, records] = [proofs.getJournals(id), proofs.getRecords(id)];
-  await folder.create({ folder: proofs.getJournals(earlier), isRenumbered });
-  await endProof(proofs, earlier);
-  if (!isRenumbered) await records.inherit(proofs.getRecords(earlier));
+  const folder = proofs.getJournals(id);
+  await folder.create({ folder: proofs.getJournals(earlier.id), isRenumbered });
+  await proofs.getRecords(id).inherit(records);
   const journals: FoundJournal[] = [];
   for (const entry of (await folder.list()).journals)
     journals.push({ ...entry, ...parseJournal(await folder.read(entry.name)) });
-  return listBegunItems(journals, await records.list());
+  return listBegunItems(journals, records);
 }

@@ -18,7 +18,7 @@ import { grantItems, listItemTexts } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
-import { checkResume, checkRetry, inheritItems } from './continued-jobs.js';
+import { type Heritage, checkRetry, inheritItems, settleRecords } from './continued-jobs.js';
 import { Resumption } from './resumption.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
@@ -65,15 +65,12 @@ export class InPlaceMode implements JobMode {
     const resumed = await this.#resumption.findSource();
     const [{ retryOf }, runsAll] = [draft, draft.spec['items'] === 'all'];
     if (hasJournals(proof) && retryOf !== undefined && !runsAll) await checkRetry(client, this.#proofs, retryOf);
-    if (hasJournals(proof) && resumed !== undefined) await checkResume(client, this.#proofs, resumed);
-    const continued = runsAll ? undefined : (resumed ?? this.source.earlier);
-    const begunItems = await this.#store(proof, continued?.id, resumed !== undefined).catch(
-      ({ code }: NodeJS.ErrnoException) => {
-        throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
-          hint: 'make this folder writable, or add --sandbox',
-        });
-      },
-    );
+    const heritage = runsAll || !hasJournals(proof) ? undefined : await this.#findHeritage(client, retryOf, resumed);
+    const begunItems = await this.#store(proof, heritage).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
+        hint: 'make this folder writable, or add --sandbox',
+      });
+    });
     const spec = { ...draft.spec, reuse: resumed?.job, begunItems, isUntrusted: mayCopy ? undefined : true };
     this.#key = proof.key;
     let isSent = false;
@@ -93,16 +90,30 @@ export class InPlaceMode implements JobMode {
     return job;
   }
 
-  /** `continued` is the workspace of the job whose finished items the new one keeps. Returns the items that must run in place. */
-  async #store(proof: Proof, continued: string | undefined, isRenumbered: boolean) {
+  async #findHeritage(
+    client: ClusterClient,
+    retryOf: string | undefined,
+    resumed: { readonly job: string; readonly id: string } | undefined,
+  ): Promise<Heritage | undefined> {
+    const [job, id, isRenumbered] = [
+      resumed?.job ?? retryOf,
+      (resumed ?? this.source.earlier)?.id,
+      resumed !== undefined,
+    ];
+    if (job === undefined || id === undefined) return undefined;
+    return { id, isRenumbered, records: await settleRecords(client, this.#proofs, { job, id }, isRenumbered) };
+  }
+
+  /** Returns the items that must run in place. */
+  async #store(proof: Proof, heritage: Heritage | undefined) {
     await this.#proofs.create(proof);
     const grants = this.#proofs.getGrants(toWorkspaceId(proof.key));
     if (this.source.earlier !== undefined) grants.inherit(this.#proofs.getGrants(this.source.earlier.id));
     this.#itemPaths = new ItemPaths(proof, grants);
     if (!hasJournals(proof)) return undefined;
     const id = toWorkspaceId(proof.key);
-    if (continued === undefined) return void (await this.#proofs.getJournals(id).create());
-    return inheritItems(this.#proofs, id, continued, isRenumbered);
+    if (heritage === undefined) return void (await this.#proofs.getJournals(id).create());
+    return inheritItems(this.#proofs, id, heritage);
   }
 
   async recordEnd(job: JobView, now: number): Promise<void> {

@@ -102,7 +102,7 @@ export class PartRecord {
 }
 
 /** A record, as its name describes it. */
-interface ListedRecord extends Range {
+export interface ListedRecord extends Range {
   readonly record: PartRecord;
   readonly part: string;
   /** An earlier job has written the record. */
@@ -131,8 +131,7 @@ export class PartRecords {
       const record = this.get({ ...successor, attempt });
       // A node that has restarted gets the same attempt again. Without its draft, the first run cannot make a record.
       await record.discard();
-      if (attempt < successor.attempt)
-        await tryCreate(writeFile(join(this.#path, record.name), '', { flag: 'wx', mode: 0o600 }));
+      if (attempt < successor.attempt) await tryCreate(writeFile(record.path, '', { flag: 'wx', mode: 0o600 }));
       if ((await record.readDecision()) === 'recorded') return record;
     }
     return undefined;
@@ -156,13 +155,13 @@ export class PartRecords {
   }
 
   /** Copies the records of the items whose changes an ended job has made completely. */
-  async inherit(earlier: PartRecords): Promise<void> {
-    for (const { record, part } of await earlier.list()) {
+  async inherit(records: readonly ListedRecord[]): Promise<void> {
+    for (const { record, part } of records) {
       const ended = await record.readOutcome();
       if (ended === undefined || ended.failure !== undefined || !part.startsWith('map:')) continue;
       const name = record.name.replace(/^\d+/, (age) => `${Number(age) + 1}`);
       await mkdir(this.#path, { recursive: true, mode: 0o700 });
-      await copyFile(join(earlier.#path, record.name), join(this.#path, name));
+      await copyFile(record.path, join(this.#path, name));
       await new PartRecord(this.#path, name, this.isJobOpen).finish();
     }
   }

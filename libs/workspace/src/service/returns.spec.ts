@@ -89,7 +89,7 @@ it('passes complete records on to a retry, and to the retry of that', async () =
   await save('b', 0, 2);
   await record(2, 'failed');
   for (const key of ['second', 'third']) {
-    const earlier = returns.records;
+    const earlier = await returns.records.list();
     returns = new Returns(createProof({ key }), home.proofs);
     await returns.records.inherit(earlier);
   }

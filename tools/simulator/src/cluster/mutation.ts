@@ -22,6 +22,8 @@ export interface Mutation {
   readonly ignoresFence?: boolean;
   /** Replaces the highest term that an executor reads from its disk after a restart. */
   readonly replaceKeptTerm?: (kept: number) => number;
+  /** If true, an attempt does not look for the record of an earlier one. */
+  readonly ignoresRecords?: boolean;
   /** If true, an executor does not repeat a commit whose reply was lost. */
   readonly commitOnce?: boolean;
   /** If true, a client that switches to another node loses its position in the results. */

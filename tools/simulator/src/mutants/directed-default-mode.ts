@@ -73,6 +73,22 @@ export const leaderDiesAfterCopies: DirectedScenario = (mutation) => {
   settle(cluster);
 };
 
+/** The changes of a part have reached the submitter, and its copy dies before the commit. */
+export const copyDiesBeforeCommit: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
+  const [copy, { records }] = [cluster.getNode('n2'), cluster.site.openWorkspace(cluster.requirePlan('j1'))];
+  const hasReturned = (): boolean =>
+    [...(copy.executor?.runs.values() ?? [])].some((run) => records.has(run.assignment));
+  // The commit of an earlier record can be on its way already.
+  for (const isWanted of [false, true])
+    for (let step = 0; step < 50_000 && hasReturned() !== isWanted; step += 1) wait(cluster, 0.1);
+  expectThat(hasReturned(), 'the copy has returned no part');
+  copy.crash();
+  wait(cluster, 10_000);
+  copy.start();
+  settle(cluster);
+};
+
 /** A copy is cut off while it runs an item. */
 export function cutLink(ms: number): void {
   const cluster = startCommand({ nodes: 3, kind: 'copy' }, 6, 20_000);

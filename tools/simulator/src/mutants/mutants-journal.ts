@@ -1,6 +1,6 @@
 import type { Findings, Recovery } from '@das/execution';
 import type { Mutation } from '../cluster/mutation.js';
-import { nodeInPlacePauses, submitterLosesPower } from './directed-default-mode.js';
+import { copyDiesBeforeCommit, nodeInPlacePauses, submitterLosesPower } from './directed-default-mode.js';
 import type { Mutant } from './mutant.js';
 
 const changeFindings = (change: (findings: Findings) => Partial<Findings>): Mutation => ({
@@ -17,6 +17,10 @@ export const journalMutants: Readonly<Record<string, Mutant>> = {
   },
   'no note names an interrupted item': { mutation: changeRecovery({ notes: [] }), directed: nodeInPlacePauses },
   'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: nodeInPlacePauses },
+  'a later attempt runs a part that a copy has returned': {
+    mutation: { ignoresRecords: true },
+    directed: copyDiesBeforeCommit,
+  },
   'a journal counts as complete after a power cut': {
     mutation: changeFindings(({ journals, boot }) => ({
       journals: journals.map((one) => ({ ...one, isIntact: true, head: one.head && { ...one.head, boot } })),

@@ -132,7 +132,8 @@ function noteUncertain(topic: string, age: number, all: readonly Range[]): Repea
   return [{ topic, message, items }];
 }
 
-function subtractRanges(range: Range, others: readonly Range[]): Range[] {
+/** Returns the items of a range that are in none of the others. */
+export function subtractRanges(range: Range, others: readonly Range[]): Range[] {
   const rest: Range[] = [];
   let { from } = range;
   for (const other of [...others, toRange(range.to)].sort((one, next) => one.from - next.from)) {

@@ -14,21 +14,11 @@ import type { Environment } from '../environment.js';
 import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '../operations.js';
 import { type JobPlan, isOnce } from '../../workload.js';
 import type { Process } from '../machine.js';
-import { Copy, findRefusal, runsOnCopy } from './copy.js';
+import type { Output, Worked } from '../site/part-records.js';
+import { Copy, findRefusal, runsOnCopy, takeOver } from './copy.js';
 
-/** Output rows with their bytes, in the format of the real executor. */
-export interface Output {
-  readonly rows: CommitRequest['rows'];
-  readonly raw: Uint8Array;
-}
 export const noOutput: Output = { rows: [], raw: new Uint8Array() };
 
-/** The result of a worker. */
-export interface Worked {
-  readonly outcome: PartOutcome;
-  readonly output: Output;
-  readonly sealed?: { readonly items: number };
-}
 export interface Work {
   start(): void;
   /** Simulates that the worker process dies. */
@@ -89,9 +79,11 @@ export class AttemptRun {
     const refusal = findRefusal(this);
     // The executor must first finish the step that has started the attempt.
     if (refusal !== undefined) return this.runAfter(0, () => this.refuse(refusal));
-    if (!runsOnCopy(this)) return this.#startWorker(Worker);
+    const begin = (recorded: Worked | undefined): void =>
+      recorded === undefined ? this.#startWorker(Worker) : this.runAfter(0, () => this.#store(recorded));
+    if (!runsOnCopy(this)) return begin(takeOver(this));
     this.#copy = new Copy(this);
-    this.#copy.fetch(() => this.#startWorker(Worker));
+    this.#copy.fetch(begin);
   }
 
   #startWorker(Worker: new (run: AttemptRun) => Work): void {
@@ -154,7 +146,7 @@ export class AttemptRun {
   /** Handles the result of the worker. A copy first returns its files. */
   handleResult(worked: Worked): void {
     if (this.#copy === undefined) this.#store(worked);
-    else this.#copy.complete(worked.outcome, () => this.#store(worked));
+    else this.#copy.complete(worked, () => this.#store(worked));
   }
 
   /** Commits the output. If `staged` is set in the plan of the job, first stages the output. */

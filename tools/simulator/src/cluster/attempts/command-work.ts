@@ -4,7 +4,8 @@ import { createFailure, encodeText, formatItem, mapLine } from '../../script.js'
 import { submitterNode } from '../../workload.js';
 import { type JournalFile, readJournal } from '../site/journal-folder.js';
 import type { Workspace } from '../site/workspace.js';
-import type { AttemptRun, Work, Worked } from './attempt-run.js';
+import type { Worked } from '../site/part-records.js';
+import type { AttemptRun, Work } from './attempt-run.js';
 import { computeOutput, crashed } from './map-work.js';
 
 /** Time between two calls of the file system (ms). It is long, so that faults happen between them. */

@@ -1,8 +1,8 @@
 import { type Assignment, type AttemptRef, type Failure, type JobSpec, getMode, hasBegunItems } from '@das/contracts';
-import type { PartOutcome } from '@das/execution';
 import type { JobPlan } from '../../workload.js';
 import type { Environment } from '../environment.js';
 import type { Process } from '../machine.js';
+import type { Worked } from '../site/part-records.js';
 
 /** The parts of an attempt that a copy uses. */
 interface CopyAttempt {
@@ -14,7 +14,7 @@ interface CopyAttempt {
   readonly stopped: boolean;
   getRef(): AttemptRef;
   runAfter(ms: number, run: () => void): void;
-  refuse(incompatible: Failure): void;
+  refuse(incompatible?: Failure): void;
   giveBack(outcome: 'staleAttempt'): void;
 }
 
@@ -25,7 +25,10 @@ const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount a view' },
   copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
   begun: { code: 'WORKSPACE_UNAVAILABLE', message: 'the earlier job has begun its items' },
+  home: { code: 'COPY_REFUSED', message: 'an item reads a private file' },
 } as const;
+/** One of this many items of a command sends its part home. */
+const privateItemGap = 97;
 
 /** Returns the reason for which the node of an attempt returns it at once. */
 export function findRefusal({ cluster, executor, spec, plan, assignment }: CopyAttempt): Failure | undefined {
@@ -40,33 +43,48 @@ export function findRefusal({ cluster, executor, spec, plan, assignment }: CopyA
 export const runsOnCopy = ({ cluster, executor, spec }: CopyAttempt): boolean =>
   getMode(spec) === 'inPlace' && cluster.site.findKind(executor.process.name) === 'copy';
 
+/** Returns the results that an earlier attempt has recorded for a part. */
+export function takeOver({ cluster, plan, assignment }: CopyAttempt): Worked | undefined {
+  if (plan.hasEffects !== true || cluster.mutation.ignoresRecords === true) return undefined;
+  return cluster.site.openWorkspace(plan).records.takeOver(assignment);
+}
+
 /** Connects one attempt to the file service, as `CopyPart` of the executor does. */
 export class Copy {
   constructor(private readonly run: CopyAttempt) {}
 
-  fetch(done: () => void): void {
+  fetch(done: (recorded: Worked | undefined) => void): void {
     const { cluster, plan, assignment } = this.run;
+    let recorded: Worked | undefined;
+    const serve = (): void => {
+      recorded = takeOver(this.run);
+      if (recorded === undefined) cluster.site.openWorkspace(plan).checkCopy(assignment);
+    };
+    this.#ask(serve, () => this.run.runAfter(fetchMs, () => done(recorded)));
+  }
+
+  /** Returns the changes of the finished items to the submitter, and then calls `commit`. A trial can go home instead. */
+  complete(worked: Worked, commit: () => void): void {
+    const { cluster, plan, assignment, executor } = this.run;
+    const workspace = cluster.site.openWorkspace(plan);
+    const refusal = assignment.copy === 'trial' ? this.#findRefusal(worked) : undefined;
+    if (refusal !== undefined) {
+      workspace.bind(assignment);
+      workspace.suspects.add(executor.process.name);
+      return this.run.refuse(refusal);
+    }
+    let isRecorded = plan.hasEffects !== true;
     this.#ask(
-      () => cluster.site.openWorkspace(plan).checkCopy(assignment),
-      () => this.run.runAfter(fetchMs, done),
+      () => void (isRecorded ||= workspace.applyCopy(assignment, worked)),
+      () => (isRecorded ? commit() : this.run.refuse()),
     );
   }
 
-  /** Returns the changes of the finished items to the submitter, and then calls `commit`. A failure of a trial discards the part. */
-  complete(outcome: PartOutcome, commit: () => void): void {
-    const { cluster, plan, assignment, executor } = this.run;
-    const workspace = cluster.site.openWorkspace(plan);
-    const [failure] = outcome.failures;
-    if (failure !== undefined && assignment.copy === 'trial') {
-      workspace.bind(assignment);
-      workspace.suspects.add(executor.process.name);
-      return this.run.refuse({ code: 'COPY_FAILED', item: failure.item, message: failure.message });
-    }
-    let isApplied = false;
-    this.#ask(() => {
-      if (!isApplied && plan.hasEffects === true) workspace.applyCopy(outcome.done);
-      isApplied = true;
-    }, commit);
+  #findRefusal({ outcome: { failures, done } }: Worked): Failure | undefined {
+    const [failure] = failures;
+    if (failure !== undefined) return { code: 'COPY_FAILED', item: failure.item, message: failure.message };
+    const isPrivate = done.some(({ from, to }) => Math.floor(to / privateItemGap) > Math.floor(from / privateItemGap));
+    return isPrivate && this.run.plan.hasEffects === true ? refusals.home : undefined;
   }
 
   #ask(serve: () => void, done: () => void): void {

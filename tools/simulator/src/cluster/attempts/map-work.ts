@@ -8,7 +8,8 @@ import {
   toPartOutcome,
   toRecallOutcome,
 } from '@das/execution';
-import type { AttemptRun, Output, Work } from './attempt-run.js';
+import type { Output } from '../site/part-records.js';
+import type { AttemptRun, Work } from './attempt-run.js';
 import { runsOnCopy } from './copy.js';
 import {
   chooseBucket,

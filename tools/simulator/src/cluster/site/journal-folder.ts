@@ -45,9 +45,9 @@ export class JournalFolder {
   }
 
   /** Fences all journals, as the client of a retry does. Returns the items that must run in place. */
-  inherit(): Range[] {
+  inherit(recorded: readonly Range[]): Range[] {
     for (const file of this.#files) file.isFenced = true;
-    return listBegunItems([...this.#files].map(readJournal));
+    return listBegunItems([...this.#files].map(readJournal), recorded);
   }
 
   /** Removes the records that the store has accepted, and the journal if nothing else remains. */

@@ -74,7 +74,12 @@ export class Site {
 
   /** Prepares the retry of a job. Returns the items that must run in place. */
   continueWorkspace(plan: JobPlan): Range[] {
-    return this.openWorkspace(plan).journals.inherit();
+    const workspace = this.openWorkspace(plan);
+    const isOpen = ({ job, part }: Assignment): boolean =>
+      !['committed', 'failed', undefined].includes(this.cluster.store.data.jobs.get(job)?.parts.get(part)?.state);
+    const recorded = workspace.records.inherit(isOpen);
+    for (const range of recorded) workspace.bind(range);
+    return workspace.journals.inherit(recorded);
   }
 
   forget(job: JobId): void {

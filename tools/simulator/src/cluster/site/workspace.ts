@@ -1,7 +1,8 @@
-import type { Range } from '@das/contracts';
+import type { Assignment, Range } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { InvariantChecker } from '../invariant-checker.js';
 import { JournalFolder } from './journal-folder.js';
+import { PartRecords, type Worked } from './part-records.js';
 
 export const listItems = (ranges: readonly Range[]): number[] =>
   ranges.flatMap(({ from, to }) => Array.from({ length: to - from }, (_, offset) => from + offset));
@@ -9,6 +10,7 @@ export const listItems = (ranges: readonly Range[]): number[] =>
 /** The files of one job and its retry. It counts the effects of the items, which must not repeat. */
 export class Workspace {
   readonly journals = new JournalFolder();
+  readonly records = new PartRecords();
   /** The items that a copy must leave to the nodes in place: they may have started there, or have failed on a copy. */
   readonly bound = new Set<number>();
   /** The copies on which an item has failed, or which have refused one. They may have left the job. */
@@ -45,20 +47,20 @@ export class Workspace {
     else this.#ended.add(item);
   }
 
-  /** A copy reads no journal, so it must not get an item that has started in place. */
+  /** A copy reads no journal, so it must not run an item that has started. */
   checkCopy(range: Range): void {
     const item = listItems([range]).find((one) => this.#started.has(one) && !this.#excused.has(one));
     if (item !== undefined)
       this.checker.fail('no copy runs an item that has started in place', `${this.job} item ${item}`);
   }
 
-  /** Makes the changes of items that have finished on a copy. */
-  applyCopy(done: readonly Range[]): void {
-    for (const item of listItems(done)) {
+  /** Records a part of a copy, and makes the changes of its finished items. Returns false if the attempt is fenced. */
+  applyCopy(assignment: Assignment, worked: Worked): boolean {
+    if (!this.records.record(assignment, worked)) return false;
+    for (const item of listItems(worked.outcome.done)) {
       this.start(item);
       this.end(item, false);
-      // The exception for copies: no journal records that the changes have arrived. If the commit is lost, the items run again.
-      this.#excused.add(item);
     }
+    return true;
   }
 }
