@@ -53,7 +53,7 @@ const writeOutside: RefusedTask = {
 const shareLock: RefusedTask = {
   title: 'all items count under one lock',
   setup: 'touch lock; echo 0 > count',
-  ...repeat(6, 'flock lock sh -c "expr \\$(cat count) + 1 > next; mv next count"', 'cat count'),
+  ...repeat(6, 'flock lock sh -c "expr \\$(cat count) + 1 > next; mv next count"; : {}', 'cat count'),
   prints: /^6\n$/,
   reason: /an item locks lock/,
 };

@@ -35,7 +35,7 @@ export const writeTasks: Task[] = [
   {
     title: 'the items rename a folder, make a link, and copy a file with its time',
     files: { 'project/a/x': 'one\n', 'project/b/x': 'two\n' },
-    setup: 'touch -d @1500000000.123456789 ?/x',
+    profile: 'touch -d @1500000000.123456789 ?/x',
     serial: 'for d in a b; do mv $d $d.d; ln -s $d.d $d; cp -p $d/x $d/y; done; date -r b/y +%N',
     das: "das run 'mv {} {}.d; ln -s {}.d {}; cp -p {}/x {}/y' ::: a b && date -r b/y +%N",
     prints: /^123456789\n$/,

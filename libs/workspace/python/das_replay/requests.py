@@ -43,6 +43,9 @@ def serve() -> None:
         except OSError as fault:
             path = fault.filename if isinstance(fault, PathError) else None
             reply = {'code': errno.errorcode.get(fault.errno or 0, 'EIO'), 'path': path}
+        except ValueError:
+            # A text of the log stands for no bytes.
+            reply = {'code': 'EINVAL'}
         with contextlib.suppress(BrokenPipeError):
             print(json.dumps(reply), flush=True)
 

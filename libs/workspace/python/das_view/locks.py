@@ -3,6 +3,7 @@ would not learn of them."""
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import fcntl
 from collections import namedtuple
@@ -59,6 +60,14 @@ class Locks:
                 kept.append(one)
         if kept:
             self._held[node] = kept
+
+
+def list_kernel_locks() -> set[int]:
+    """Returns the inodes with an exclusive `flock` on devices such as the view. The kernel keeps those of folders."""
+    with contextlib.suppress(OSError), open('/proc/locks') as table:
+        places = [line.split()[-3].split(':') for line in table if 'FLOCK' in line and 'WRITE' in line]
+        return {int(place[2]) for place in places if place[0] == '00'}
+    return set()
 
 
 def overlap(one: Lock, other: Lock) -> bool:

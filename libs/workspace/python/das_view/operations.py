@@ -10,7 +10,7 @@ import stat
 
 from . import protocol as fuse
 from .attributes import Attributes
-from .locks import Lock, Locks
+from .locks import Lock, Locks, list_kernel_locks
 from .outcomes import Failure, Refusal
 from .tree import NAME_BYTES_MAX
 
@@ -30,6 +30,8 @@ class Operations:
         self.locks, self._attributes = Locks(), Attributes(overlay)
         self._handles = itertools.count()
         self._listings: dict[int, list[bytes]] = {}
+        # The open folders that were not listed yet, by their handles. `flock` opens a folder in this way.
+        self._unlisted: dict[int, Node] = {}
         self._handlers: dict[int, Callable[[Node, bytes], bytes | None]] = {
             1: self._lookup,
             3: self._getattr,
@@ -53,7 +55,7 @@ class Operations:
             24: self._attributes.remove,
             25: lambda node, body: self.locks.drop(node, owner=fuse.FLUSH_IN.unpack_from(body)[0]),
             26: lambda _, body: fuse.pack_init(body),
-            27: lambda *_: fuse.OPEN_OUT.pack(next(self._handles), 0),
+            27: self._opendir,
             28: self._readdir,
             29: self._releasedir,
             31: self._getlk,
@@ -68,6 +70,8 @@ class Operations:
         if opcode == fuse.GETXATTR and user != self._owner[0]:
             # The kernel asks for an ACL when the init walks to a mount point.
             raise Failure(errno.ENODATA)
+        if self._unlisted and opcode in fuse.CHANGING:
+            self._check_folder_locks()
         if opcode not in self._handlers:
             # The kernel then uses its default, and does not send this request again.
             raise Failure(errno.ENOSYS)
@@ -173,8 +177,20 @@ class Operations:
         self._overlay.write(node, offset, body[fuse.TRANSFER_IN.size :], bool(flags & os.O_APPEND))
         return fuse.WRITE_OUT.pack(size)
 
+    def _opendir(self, folder: Node, _: bytes) -> bytes:
+        handle = next(self._handles)
+        self._unlisted[handle] = folder
+        return fuse.OPEN_OUT.pack(handle, 0)
+
+    def _check_folder_locks(self) -> None:
+        folders, self._unlisted, locked = self._unlisted, {}, list_kernel_locks()
+        for folder in folders.values():
+            if folder.number in locked:
+                self._overlay.lock(folder)
+
     def _readdir(self, folder: Node, body: bytes) -> bytes:
         handle, offset, size, _ = fuse.TRANSFER_IN.unpack_from(body)
+        self._unlisted.pop(handle, None)
         # A program can remove names while it lists them, so the offsets refer to the first state.
         if offset == 0 or handle not in self._listings:
             self._listings[handle] = self._pack_names(folder)
@@ -193,7 +209,8 @@ class Operations:
         ]
 
     def _releasedir(self, _: Node, body: bytes) -> None:
-        self._listings.pop(fuse.NUMBER_IN.unpack_from(body)[0], None)
+        for handles in (self._listings, self._unlisted):
+            handles.pop(fuse.NUMBER_IN.unpack_from(body)[0], None)
 
     def _statfs(self, *_: object) -> bytes:
         disk = os.statvfs(self._tree.disk.folder)

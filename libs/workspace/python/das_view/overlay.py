@@ -164,6 +164,9 @@ class Overlay:
         path, old_zone = os.path.join(new_folder.path, new_name), node.zone
         self._check_zone(node.path, old_zone)
         self._check_move(node, new_folder, zone)
+        # On an overlay file system, only folders show the device.
+        if zone == 'work' and folder.device != new_folder.device:
+            raise Failure(errno.EXDEV)
         if replaced is not None:
             if replaced.inode == node.inode:
                 raise Refusal('unsupported', path, 'renames a file to another of its hard links')
@@ -216,12 +219,8 @@ class Overlay:
             raise Refusal('unsupported', node.path, 'moves a file of the work to a place whose changes do not return')
         if node.zone != 'work' and zone == 'work' and (node.is_folder or not node.is_new or node.names > 1):
             raise Refusal('unsupported', node.path, 'moves settings or a cache into the work')
-        if zone != 'work':
-            return
-        if node.device != folder.device:
-            raise Failure(errno.EXDEV)
         # The file service creates an entry in its last folder.
-        if node.is_new and node.heritage != read_heritage(self.tree.source, folder):
+        if zone == 'work' and node.is_new and node.heritage != read_heritage(self.tree.source, folder):
             raise Refusal('unsupported', node.path, 'moves a new file between folders with different default rights')
 
     def _note_unlink(self, node: Node) -> None:

@@ -1,15 +1,43 @@
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, renameSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { encodeExactly } from '@das/bundles';
+import { createId } from '@das/platform/basics';
+import { stagedPrefix } from '../core/copies/zones.js';
+import { getName } from '../core/path-names.js';
 import type { Disk } from '../core/replay/dry-run.js';
 import { type Inspector, getKind } from './inspector.js';
 import { listNames } from './reader.js';
 import { actOn, getCode } from './refusal.js';
-import type { Walker } from './walker.js';
+import { type Walker, withWalker } from './walker.js';
+
+const nameBytesMax = 255;
+/** Staged files leave this much of a disk free (bytes), or a twentieth of a small disk. */
+const reserveBytes = 256 * 1024 * 1024;
+
+/** Returns the space that the changes of copies may use (bytes). Some file systems report no size. @throws file system errors. */
+export function readFreeBytes(walker: Walker, folder: string): number {
+  const { bavail, blocks, bsize, files, ffree } = statfsSync(walker.enter(folder));
+  if (files > 0 && ffree === 0) return -1;
+  return blocks === 0 ? Infinity : bavail * bsize - Math.min(reserveBytes, (blocks * bsize) / 20);
+}
+
+/** Two mounts can have one device. The kernel compares them before it finds that the source is missing. */
+function areApart(walker: Walker, one: string, other: string): boolean {
+  const name = stagedPrefix + createId();
+  try {
+    withWalker((second) => renameSync(`${walker.enter(one)}/${name}`, `${second.enter(other)}/${name}`));
+    return false;
+  } catch (error) {
+    return getCode(error) === 'EXDEV';
+  }
+}
 
 /** Returns the disk as the check of a log sees it. `staged` has the staged files of that log. Its methods throw RefusalError. */
 export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlySet<string>): Disk {
   return {
     inspect(path) {
+      // The kernel does not report this below a folder that is still missing.
+      const isTooLong = encodeExactly(getName(path)).length > nameBytesMax;
       const { zone, secret, stats, error } = actOn(path, () => inspector.inspect(walker, path, true));
       const entry = stats && {
         kind: getKind(stats),
@@ -20,9 +48,11 @@ export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlyS
         isOwn: inspector.isOwn(stats),
         identity: { inode: `${stats.ino}`, bytes: `${stats.size}`, modifiedNs: `${stats.mtimeNs}` },
       };
-      return { zone, secret, entry, error };
+      return { zone, secret, entry, error: isTooLong ? 'ENAMETOOLONG' : error };
     },
     list: (folder) => actOn(folder, () => listNames(walker, folder)).filter((name) => !staged.has(join(folder, name))),
+    areApart: (one, other) => one !== other && areApart(walker, one, other),
+    isFull: (folder) => actOn(folder, () => readFreeBytes(walker, folder) < 0),
     findDenial(path) {
       try {
         return void accessSync(walker.locate(path), constants.W_OK);

@@ -1,4 +1,4 @@
-import { constants, statfsSync, unlinkSync, writeSync } from 'node:fs';
+import { constants, unlinkSync, writeSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { getParent } from '../core/path-names.js';
@@ -7,7 +7,7 @@ import type { Range, Step } from '../core/replay/steps.js';
 import type { Stage, StagingJournal } from '../proofs/staging-journal.js';
 import type { Helper, SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
-import { openDisk } from './real-disk.js';
+import { openDisk, readFreeBytes } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
 import { type Walker, withWalker } from './walker.js';
 
@@ -15,8 +15,6 @@ import { type Walker, withWalker } from './walker.js';
 const listBytesMax = 128 * 1024 * 1024;
 /** The memory for one range of a file (bytes). */
 const rangeBytes = 64;
-/** Staged files leave this much of a disk free (bytes), or a twentieth of a small disk. */
-const reserveBytes = 256 * 1024 * 1024;
 
 /** The size of the staged changes of all attempts (bytes). */
 export interface StagingLoad {
@@ -139,7 +137,7 @@ export class StagedPart {
   #createFile(walker: Walker, index: number, path: string): void {
     const change = this.#log[index]!;
     actOn(change.path, () => {
-      if (measureSpace(change) + this.context.load.awaitedBytes > readFreeBytes(walker.enter(getParent(path))))
+      if (measureSpace(change) + this.context.load.awaitedBytes > readFreeBytes(walker, getParent(path)))
         throw new RefusalError({ kind: 'submitterDisk', path: change.path, detail: 'ENOSPC' });
       this.#count('awaitedBytes', measureSpace(change));
       this.context.journal.addFolder(getParent(path));
@@ -156,10 +154,4 @@ export class StagedPart {
     load[kind] += bytes;
     this.#load[kind] += bytes;
   }
-}
-
-/** Some file systems report no size. */
-function readFreeBytes(folder: string): number {
-  const { bavail, blocks, bsize } = statfsSync(folder);
-  return blocks === 0 ? Infinity : bavail * bsize - Math.min(reserveBytes, (blocks * bsize) / 20);
 }

@@ -148,6 +148,12 @@ describe('a hostile node', () => {
     ['more than it has announced', () => [file('p/a', 'long', { bytes: 1 })], 'unsupported'],
     ['less than it has announced', () => [file('p/a', 'short', { bytes: 9, dataBytes: 9 })], 'unsupported'],
     ['a file of the home', () => [rename('p/old', 'old')], 'write'],
+    ['a name that is too long', () => [folder('p/d'), file(`p/d/${'é'.repeat(128)}`)], 'submitterDisk'],
+    [
+      'a link to no bytes',
+      () => [{ kind: 'symlink', path: home.at('p/s'), target: '\ud800', set: {} }],
+      'submitterDisk',
+    ],
     ['a path twice', () => [file('p/a'), folder('p/a')], 'unsupported'],
   ])('cannot return %s', async (_, createChanges, outcome) => {
     expect(await send(createChanges())).toBe(outcome);
@@ -178,6 +184,20 @@ describe('no staged file remains', () => {
       refusal: { kind: 'submitterDisk', detail: 'ENOSPC' },
     });
     expect([home.listAll(), readText('p/old')]).toEqual([['old'], 'old']);
+  });
+
+  it.each([
+    ['a folder', () => folder('p/out')],
+    ['a write into an existing file', () => rewrite('p/old', 'x'.repeat(3_000))],
+  ])('if the disk has no room for %s', async (_, createChange) => {
+    // The reserve is 50,000 bytes. The write finds room for its staged file, but not for the real one.
+    const bavail = createChange().kind === 'folder' ? 49 : 54;
+    jest.spyOn(fs, 'statfsSync').mockReturnValue({ bavail, blocks: 1_000, bsize: 1_000 } as never);
+    expect([await send([createChange()]), home.listAll(), readText('p/old')]).toEqual([
+      'submitterDisk',
+      ['old'],
+      'old',
+    ]);
   });
 
   it('if the node stays silent', async () => {

@@ -219,6 +219,9 @@ describe('locks', () => {
     expect(locked).toEqual([at('a')]);
   });
 
+  it('of a folder are reported if the part changes a file under them', async () =>
+    expect((await runPart('flock d touch new')).locked).toEqual([at('d')]));
+
   it('of a file that a copy may only read are a refusal', async () => {
     writeFileSync(at('../data/lock'), '');
     await runPart('flock ../data/lock true');

@@ -22,6 +22,10 @@ export interface Disk {
   list(folder: string): readonly string[];
   /** Returns the name of the error that a change of the file, or of the names in the folder, would cause. */
   findDenial(path: string): string | undefined;
+  /** Returns whether a rename between two folders would cross the border of a mount. */
+  areApart(one: string, other: string): boolean;
+  /** Returns whether the disk of a folder has no room for a new entry. */
+  isFull(folder: string): boolean;
 }
 
 /** Stops the work on a request, which is then answered with the refusal. */
@@ -54,7 +58,7 @@ export class DryRun {
   readonly #byOrigin = new Map<string, Entry>();
   readonly #root: Entry = { kind: 'folder', device: 0, origin: '/', path: '/', children: new Map() };
 
-  constructor(private readonly disk: Disk) {}
+  constructor(readonly disk: Disk) {}
 
   /** Returns the state of a path before the log, which must be work. */
   inspectWork(path: string): ReturnType<Disk['inspect']> {
@@ -74,9 +78,9 @@ export class DryRun {
     return { folder, entry };
   }
 
-  /** Returns the innermost folder above a path that exists before the log. */
-  findHost(path: string): Entry {
-    return this.#walk(getParent(path)).findLast(({ origin }) => origin !== undefined)!;
+  /** Returns the innermost folder above a path that exists before the log, with its path at that time. */
+  findHost(path: string): string {
+    return this.#walk(getParent(path)).findLast(({ origin }) => origin !== undefined)!.origin!;
   }
 
   /** Returns the current path of a folder that an earlier call has reached. */

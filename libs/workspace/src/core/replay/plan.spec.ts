@@ -41,6 +41,8 @@ const disk: Disk = {
     path === '/p/staging'
       ? ['hidden']
       : Object.keys(entries).flatMap((one) => (getParent(one) === path ? getName(one) : [])),
+  areApart: (...folders) => folders.includes('/p/mount'),
+  isFull: (path) => path === '/p/mount',
   findDenial: (path) => (path === '/p/fixed' ? 'EACCES' : undefined),
 };
 
@@ -83,6 +85,7 @@ it.each<[string, FileChange[], string | undefined]>([
   ['renames a file over a folder', [rename('a', 'empty')], 'changed'],
   ['renames a folder over an empty one', [rename('e', 'empty'), change('remove', 'empty/config')], undefined],
   ['renames across devices', [rename('a', 'mount/a')], 'EXDEV'],
+  ['creates a folder on a full disk', [change('folder', 'mount/n')], 'ENOSPC'],
   ['writes through a link', [change('create', 'link/n')], 'changed'],
   ['writes through its own link', [change('symlink', 'n', { target: '/home' }), change('create', 'n/a')], 'changed'],
   ['writes into a link', [change('write', 'link')], 'changed'],

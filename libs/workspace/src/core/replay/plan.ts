@@ -69,6 +69,7 @@ class Planner {
     const { folder, entry } = this.run.open(path);
     if (entry?.kind === 'folder') return undefined;
     if (entry !== undefined) throw conflict(path);
+    if (this.run.disk.isFull(this.run.findHost(path))) throw deny('ENOSPC', path);
     this.#setName(folder, path, { kind: 'folder', device: folder.device, path, children: new Map() });
     return { kind: 'folder', path, mode };
   }
@@ -78,7 +79,8 @@ class Planner {
     const [{ entry }, replaced] = [source, target.entry];
     if (entry === undefined || contains(from, path) || contains(path, from)) throw conflict(from);
     if (entry.old && entry.old.identity.inode === replaced?.old?.identity.inode) throw conflict(path);
-    if (entry.device !== target.folder.device) throw deny('EXDEV', path);
+    const isApart = this.run.disk.areApart(this.run.findHost(from), this.run.findHost(path));
+    if (isApart || source.folder.device !== target.folder.device) throw deny('EXDEV', path);
     const isFolder = entry.kind === 'folder';
     if (replaced !== undefined) this.#checkRemoval(replaced, isFolder);
     if (isFolder && source.folder !== target.folder) this.run.checkRight(entry);
@@ -149,7 +151,7 @@ class Planner {
   }
 
   #stage(index: number, path: string): { readonly staged: string; readonly ranges: readonly Range[] } {
-    const { path: staged, ranges } = this.findStaged(index, this.run.findHost(path).origin!);
+    const { path: staged, ranges } = this.findStaged(index, this.run.findHost(path));
     return { staged: `${this.run.locate(getParent(staged))}/${getName(staged)}`, ranges };
   }
 
