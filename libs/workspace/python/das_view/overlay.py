@@ -8,7 +8,7 @@ import os
 import stat
 import time
 
-from .attributes import read_heritage, to_mode
+from .acl import read_heritage, to_mode
 from .log import Log
 from .node import NO_HERITAGE, is_discarded_zone, is_writable_zone
 from .outcomes import Failure, Refusal
