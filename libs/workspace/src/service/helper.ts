@@ -58,7 +58,7 @@ export class Helper {
     const { child, waiting } = (this.#running ??= this.#start());
     child.stdin.write(`${JSON.stringify({ ask, ...request })}\n`);
     const { value, code, path } = await new Promise<Reply>((resolve) => waiting.push(resolve));
-    if (value !== undefined) return value as Calls[Ask][1];
+    if (value !== undefined) return value;
     throw code === undefined ? new HelperEndedError() : new RefusalError(toRefusal({ code }, path ?? undefined));
   }
 

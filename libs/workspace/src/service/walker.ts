@@ -8,7 +8,7 @@ import { RefusalError, getCode } from './refusal.js';
 const onlyPath = 0o10_000_000;
 const folderFlags = onlyPath | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /** With these flags, `open` follows no link, and does not wait for a pipe that has replaced a file. */
-export const safeFlags = constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
+const safeFlags = constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
 /** A program on this machine would get these errors too. All others are failures of the service. */
 export const pathErrors: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ENAMETOOLONG']);
 
