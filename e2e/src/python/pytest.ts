@@ -52,7 +52,7 @@ interface PythonCluster {
   /** Returns the variables with which a program finds the cluster and the package. */
   readonly getEnv: () => NodeJS.ProcessEnv;
   /** Runs pytest. Rejects with its report if a test fails or lacks a module, or if it finds no test. */
-  readonly runPytest: (words: readonly string[]) => Promise<void>;
+  readonly runPytest: (words: readonly string[], env?: NodeJS.ProcessEnv) => Promise<void>;
 }
 
 /** Starts a cluster before the tests of a `describe`, and stops it after them. */
@@ -70,10 +70,10 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
     PYTHONPATH: `${join(sdk, 'src')}:${__dirname}`,
     PYTHONDONTWRITEBYTECODE: '1',
   });
-  const runPytest: PythonCluster['runPytest'] = async (words) => {
+  const runPytest: PythonCluster['runPytest'] = async (words, env) => {
     const flags = ['-q', '-rfEs', '--tb=short', '-p', 'no:cacheprovider', '-o', 'faulthandler_timeout=120'];
     const pytest = [python, '-m', 'pytest', ...flags, `--basetemp=${join(running.home, 'pytest')}`, ...words];
-    const report = await runChecked(pytest, sdk, getEnv());
+    const report = await runChecked(pytest, sdk, { ...getEnv(), ...env });
     expect(report).not.toMatch(/^SKIPPED .*(could not import|No module named|not installed)/m);
     process.stdout.write(`${expect.getState().currentTestName}: ${report.trimEnd().split('\n').at(-1)}\n`);
   };
