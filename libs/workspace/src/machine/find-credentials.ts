@@ -1,5 +1,5 @@
 import { closeSync, constants, openSync, readSync, readdirSync, statSync } from 'node:fs';
-import { basename, isAbsolute, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import { credentialPlaces, isCredential } from '../core/copies/credentials.js';
 import { findSystemFolder } from '../core/copies/zones.js';
@@ -19,16 +19,17 @@ export async function findCredentials(env: Env): Promise<Record<'sealed' | 'cred
     credentialPlaces.map((name) => name.replace(`${folder}/`, `${env[variable] ?? ''}/`)).filter(() => env[variable]),
   );
   const listed = [...credentialPlaces.map((name) => join(home, name)), ...moved];
-  const own = [...(await listPrivatePlaces(env)).filter((place) => !listed.includes(place)), env['DAS_TOKEN_FILE']];
-  const others = [...listed, ...placeVariables.map((name) => env[name])];
+  const own = [
+    ...(await listPrivatePlaces(env)).filter((place) => !listed.includes(place)),
+    env['DAS_TOKEN_FILE'] ?? '',
+  ];
+  const others = [...listed, ...placeVariables.map((name) => env[name] ?? '')];
   return { sealed: addTargets(own, resolveLinks(home)), credential: addTargets(others, resolveLinks(home)) };
 }
 
 /** A place or a key in it can be a link, for example into a folder of dotfiles. The link counts too, so a node cannot replace it. */
-function addTargets(given: readonly (string | undefined)[], home: string): string[] {
-  const places = given.flatMap((place = '') =>
-    isAbsolute(place) ? join(resolveLinks(join(place, '..')), basename(place)) : [],
-  );
+function addTargets(given: readonly string[], home: string): string[] {
+  const places = given.filter(isAbsolute).map((place) => join(resolveLinks(dirname(place)), basename(place)));
   const keys = places
     .flatMap((place) => tryRead(() => readdirSync(place, { withFileTypes: true })) ?? [])
     .flatMap((entry) => (entry.isSymbolicLink() ? resolveLinks(join(entry.parentPath, entry.name)) : []))
@@ -58,7 +59,7 @@ export function isCredentialFile(path: string): boolean {
   const file = stats?.isFile() === true ? tryRead(() => readQuietly((flags) => openSync(path, flags))) : undefined;
   if (stats === undefined || file === undefined) return false;
   try {
-    return isCredential(path, { bytes: stats.size, isSoftware: false, readHead: () => readHead(file, stats.size) });
+    return isCredential(path, { bytes: stats.size, readHead: () => readHead(file, stats.size) });
   } finally {
     closeSync(file);
   }

@@ -38,6 +38,8 @@ export async function findEnvironments(
   const programFolders = [...split('PATH'), ...interpreters.map(dirname)].flatMap(follow);
   const isOutside = (path: string): boolean => project === undefined || !contains(project, path);
   const linkedFolders = [...new Set(programFolders)].filter(isOutside).flatMap(listLinkedFolders);
+  const above = [proof.folder, proof.codeFolder ?? '/'].flatMap(listAncestors);
+  const modules = above.map((folder) => join(folder, 'node_modules'));
   const found = [
     ...programFolders,
     ...[...programFolders, ...new Set(linkedFolders)].flatMap(findPrefix),
@@ -45,10 +47,7 @@ export async function findEnvironments(
     ...selectAbsolute([...(await listModulePaths(pythons, proof)), ...(proof.modulePath ?? [])]),
     // A Python script also imports from its own folder.
     ...(proof.code.language === 'python' ? selectAbsolute([proof.codeFolder ?? '']) : []),
-    ...[proof.folder, proof.codeFolder ?? '/']
-      .flatMap(listAncestors)
-      .map((folder) => join(folder, 'node_modules'))
-      .filter((path) => isFolder(path) && isInstallation(resolveLinks(path))),
+    ...modules.filter((path) => isFolder(path) && isInstallation(resolveLinks(path))),
     ...inHome.map((name) => join(getUserFolder(proof.variables), name)),
     ...(project === undefined ? [] : listInstallations(project)),
   ].flatMap(follow);

@@ -59,11 +59,16 @@ export async function findPlaces(proof: Proof, ownHome: string, links: LinkResol
 /** Returns the homes of all persons. Accounts from a directory service are not in /etc/passwd, but their homes share a folder. */
 function listHomes(): string[] {
   const accounts = tryRead(() => readFileSync('/etc/passwd', 'utf8')) ?? '';
-  const listed = [...accounts.matchAll(/^[^:]*:[^:]*:\d{4,}:[^:]*:[^:]*:(\/[^:]+)/gm)].map(([, home]) => home!);
+  const listed = accounts
+    .split('\n')
+    .flatMap((line) => /^(?:[^:]*:){2}\d{4,}:(?:[^:]*:){2}(\/[^:]+)/.exec(line)?.[1] ?? []);
   const { home } = readUser();
   const neighbours = /\/(home|user)s?\d*$/i.test(dirname(home)) ? dirname(home) : home;
   return ['/home', '/root', '/mnt/c/Users', neighbours, ...listed].map(resolveLinks).filter((path) => path !== '/');
 }
+
+/** Returns the folder before a position in a word, or the whole word for -1. */
+const cutAt = (text: string, at: number): string => (at < 0 ? text : text.slice(0, text.lastIndexOf('/', at) + 1));
 
 /** Returns the paths that the command and its parameters name, and the fixed folders of its words with a placeholder. */
 function listCommandPaths({ folder, codeFolder, code, resumable, params, variables }: Proof) {
@@ -76,8 +81,8 @@ function listCommandPaths({ folder, codeFolder, code, resumable, params, variabl
     // The proof lacks the names of the columns. The excepted names are actions of awk and sed, as in `/data/{print}`.
     const fields = values?.fields && (text.match(/(?<=\{)(?!(print|next|exit|[dpq])\})\w+/g) ?? []);
     const at = findPlaceholders(text, { values, fields }, 'word')[0]?.index;
-    if (at === undefined) words.push(resolve(folder, text.replace(/[^/]*[*?].*/s, '')));
-    else outputs.push(resolve(folder, text.slice(0, text.lastIndexOf('/', at) + 1)));
+    if (at === undefined) words.push(resolve(folder, cutAt(text, text.search(/[*?]/))));
+    else outputs.push(resolve(folder, cutAt(text, at)));
   }
   return { words, outputs };
 }

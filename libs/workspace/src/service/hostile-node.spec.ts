@@ -58,7 +58,10 @@ let home: ServedHome;
 beforeEach(() => {
   home = new ServedHome();
   home.write({ 'p/a.txt': 'work', '.vimrc': 'state', '.cargo/bin/cargo': 'software' });
-  for (const [, path, mode, text] of planted) (home.write({ [path]: text }), chmodSync(home.at(path), mode));
+  for (const [, path, mode, text] of planted) {
+    home.write({ [path]: text });
+    chmodSync(home.at(path), mode);
+  }
 });
 afterEach(() => home.service.close());
 

@@ -101,7 +101,7 @@ class InPlace(ClientTest):
     def test_the_items_that_can_lead_out_of_the_project_are_stored_with_the_proof(self):
         os.symlink(self.folder, 'link')
         leaving = ['../job.py', 'link', 'link/new.txt', str(self.script)]
-        Cluster(self.url).run(self.script, ['plain', 'https://host/a', 1, *leaving[:3], {'path': leaving[3]}])
+        Cluster(self.url).run(self.script, items=['plain', 'https://host/a', 1, *leaving[:3], {'path': leaving[3]}])
         lines = (self.proofs / 'ended' / f'{self.view["workspace"]}.grants/items').read_text().split()
         self.assertEqual(list(map(json.loads, lines)), leaving)
 

@@ -34,14 +34,12 @@ const harmless =
 /** A file for {@link isCredential}. */
 export interface TestedFile {
   readonly bytes: number;
-  /** The file belongs to the software of the job. */
-  readonly isSoftware: boolean;
   /** Returns the beginning of the file. Without it, only the name counts. */
   readonly readHead: (() => string) | undefined;
 }
 
 /** Returns whether a file contains a private key. Outside installed packages, secret names and settings count too. */
-export function isCredential(path: string, { bytes, isSoftware, readHead }: TestedFile): boolean {
+export function isCredential(path: string, { bytes, readHead }: TestedFile, isSoftware = false): boolean {
   const [name, isPackage] = [getName(path), isSoftware && packageFolder.test(path)];
   if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
   const head = readHead?.() ?? '';

@@ -36,7 +36,7 @@ export type Role = (typeof roles)[number];
 export type PathRules = Readonly<Record<Role, ReadonlySet<string>>>;
 
 /** The state of a path on the disk. */
-export interface PathTraits extends Omit<TestedFile, 'isSoftware'> {
+export interface PathTraits extends TestedFile {
   /** Undefined if nothing was found. */
   readonly kind: FileEntry['kind'] | undefined;
   /** For a missing path: the innermost folder above it that exists. */
@@ -82,7 +82,8 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (path.includes(`/${stagedPrefix}`)) return { zone: 'private', isAbsent: true };
   if (neverServed.test(path) || find('sealed')) return { zone: 'private', secret: { path, detail: 'hidden' } };
   const software = findSoftware(find, path, traits);
-  const place = find('credential') ?? (isSecretFile(path, traits, software !== undefined) ? path : undefined);
+  const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, software !== undefined);
+  const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
     return { zone: 'private', secret: { path: place, detail: 'credential' } };
   const zone = software === undefined ? decideData(rules, find, path, traits) : 'software';
@@ -94,9 +95,6 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (cacheInSoftware.test(path) || (software === '/var/cache' && find('cache'))) return { zone: 'cache' };
   return { zone: find('changing') ? 'readable' : zone };
 }
-
-const isSecretFile = (path: string, traits: PathTraits, isSoftware: boolean): boolean =>
-  traits.kind === 'file' && (traits.isLinkedCredential || isCredential(path, { ...traits, isSoftware }));
 
 /** Returns the root of the software that contains a path. A project, a home or `--include PATH:rw` within that root is no software. */
 function findSoftware(find: Find, path: string, { closedAt }: PathTraits): string | undefined {
