@@ -1,4 +1,4 @@
-import { closeSync, constants, openSync, readSync, readdirSync, statSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import { credentialPlaces, isCredential } from '../core/copies/credentials.js';
@@ -7,8 +7,8 @@ import { contains } from '../core/path-names.js';
 import { tryRead } from './read-stamps.js';
 import { resolveLinks } from './resolve-links.js';
 
-/** A file up to this size is searched whole (bytes). A larger one is data, so only its first page is. */
-const searchedBytesMax = 128 * 1024;
+/** A file up to this size is searched whole (bytes). A larger one is data. */
+export const searchedBytesMax = 128 * 1024;
 const movedFolders = { '.config': 'XDG_CONFIG_HOME', '.cache': 'XDG_CACHE_HOME', '.local/share': 'XDG_DATA_HOME' };
 const placeVariables = ['GNUPGHOME', 'KUBECONFIG', 'NETRC', 'PGPASSFILE', 'HISTFILE', 'XAUTHORITY', 'DOCKER_CONFIG'];
 
@@ -37,30 +37,10 @@ function addTargets(given: readonly string[], home: string): string[] {
   return [...new Set([...places, ...places.map(resolveLinks), ...keys])];
 }
 
-/** Calls `open` with flags that keep the access time, which `find -atime` uses. Only the owner of a file may use them. */
-export function readQuietly<T>(open: (flags: number) => T): T {
-  try {
-    return open(constants.O_RDONLY | constants.O_NOATIME);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
-    return open(constants.O_RDONLY);
-  }
-}
-
-/** Returns the part of an open file that is searched for secrets. @throws file system errors. */
-export function readHead(descriptor: number, bytes: number): string {
-  const head = Buffer.allocUnsafe(bytes > searchedBytesMax ? 4_096 : bytes);
-  return head.toString('latin1', 0, readSync(descriptor, head, 0, head.length, 0));
-}
-
-/** Applies the test for credentials to a file that is no software. @throws file system errors. */
+/** Applies the test for credentials to a file of an upload. @throws file system errors. */
 export function isCredentialFile(path: string): boolean {
   const stats = tryRead(() => statSync(path));
-  const file = stats?.isFile() === true ? tryRead(() => readQuietly((flags) => openSync(path, flags))) : undefined;
-  if (stats === undefined || file === undefined) return false;
-  try {
-    return isCredential(path, { bytes: stats.size, readHead: () => readHead(file, stats.size) });
-  } finally {
-    closeSync(file);
-  }
+  const readHead = (): string => tryRead(() => readFileSync(path, 'latin1')) ?? '';
+  if (stats?.isFile() !== true) return false;
+  return isCredential(path, { bytes: stats.size, readHead: stats.size > searchedBytesMax ? undefined : readHead });
 }

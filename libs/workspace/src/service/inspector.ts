@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { type BigIntStats, accessSync, constants, readlinkSync } from 'node:fs';
+import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
 import { decideAccess } from '../core/copies/zones.js';
-import { readHead, readQuietly } from '../machine/find-credentials.js';
+import { searchedBytesMax } from '../machine/find-credentials.js';
 import { readUser } from '../machine/read-user.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
@@ -125,10 +125,22 @@ function hasRight(address: Buffer, right: number): boolean {
 
 /** A file that the submitter cannot read has no secret that the service could send. */
 function tryReadHead(walker: Walker, path: string, bytes: number): string {
+  // Each block of a large file causes a search, so only its first page counts.
+  const head = Buffer.allocUnsafe(bytes > searchedBytesMax ? 4_096 : bytes);
   try {
-    return readQuietly((flags) => walker.open(path, flags, (file) => readHead(file, bytes)));
+    return readQuietly((flags) => walker.open(path, flags, (file) => head.toString('latin1', 0, readSync(file, head))));
   } catch (error) {
     if (!pathErrors.has(getCode(error))) throw error;
     return '';
+  }
+}
+
+/** Calls `open` with flags that keep the access time, which `find -atime` uses. Only the owner of a file may use them. */
+function readQuietly<T>(open: (flags: number) => T): T {
+  try {
+    return open(constants.O_RDONLY | constants.O_NOATIME);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
+    return open(constants.O_RDONLY);
   }
 }
