@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 # `end` is the last byte. The module `typing` would slow down the start of each worker.
-Lock = namedtuple('Lock', 'handle owner start end kind pid is_flock')  # noqa: PYI024
+Lock = namedtuple('Lock', 'handle owner start end kind pid is_flock')
 
 
 class Locks:
