@@ -1,10 +1,13 @@
 import type { ClusterClient } from '@das/client';
 import { hasStoredTrust, listProvenNames, listRunningUrls } from '@das/supervisor';
-import type { Context } from '../context.js';
+import type { ProcessIo } from '../process-io.js';
 import { CliClient } from './cli-client.js';
-import { readHomeCa, resolveHomes, resolveOwnHome } from './endpoint.js';
+import { type GlobalOptions, readHomeCa, resolveHomes, resolveOwnHome } from './endpoint.js';
 
-type Caller = Pick<Context, 'io' | 'options'>;
+interface Caller {
+  readonly io: ProcessIo;
+  readonly options: GlobalOptions;
+}
 
 /**
  * Returns whether the nodes of a cluster may get the user's files and variables (ADR 104). `cluster` is the ID that it has claimed. Reads
