@@ -85,6 +85,8 @@ const table: [path: string, expected: string, traits?: Partial<PathTraits>][] = 
 
   ['~/code/app/node_modules/.vite/a', 'cache'],
   ['~/.cargo/.package-cache', 'cache'],
+  ['~/code/app/.venv/.lock', 'cache'],
+  ['~/.cache/dconf/user', 'absent cache', closedAt('~/.cache/dconf')],
   ['~/code/app/__pycache__/a.pyc', 'cache'],
   ['~/code/app/.venv/lib/__pycache__', 'cache', freeIn('~/code/app/.venv/lib')],
   ['~/other/__pycache__/a.pyc', 'absent cache'],

@@ -63,8 +63,9 @@ export const sharedInHome: readonly string[] = ['.config', '.cache', '.local', '
 
 /** `.das` is the home of a cluster. */
 const neverServed = /^\/(proc|sys|dev|run\/(user|secrets|credentials))(\/|$)|\/\.das(\/|$)/;
-/** Package managers install into the excepted folders. Cargo and others keep locks in files such as `.package-cache`. */
-const cacheInSoftware = /\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.[\w-]+-cache[\w-]*$/;
+/** Package managers install into the excepted folders. Cargo and uv keep locks in `.package-cache` and `.lock`. */
+const cacheInSoftware =
+  /\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.([\w-]+-cache[\w-]*|lock)$/;
 
 /** Returns the folder of the operating system that contains a path. */
 export const findSystemFolder = (path: string): string | undefined =>
@@ -89,7 +90,8 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   const zone = software === undefined ? decideData(rules, find, path, traits) : 'software';
   // Java lists the command lines of all its processes here. Programs do without a cache, so a private one can be missing.
   if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
-  if (ancestors.some((folder) => getName(folder) === '__pycache__'))
+  // Without XDG_RUNTIME_DIR, which no copy has, each program of GNOME keeps a flag here.
+  if (ancestors.some((folder) => getName(folder) === '__pycache__' || folder.endsWith('/.cache/dconf')))
     return { zone: 'cache', ...(zone === 'private' && { isAbsent: true }) };
   if (zone !== 'software') return { zone };
   if (cacheInSoftware.test(path) || (software === '/var/cache' && find('cache'))) return { zone: 'cache' };
