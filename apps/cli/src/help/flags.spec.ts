@@ -34,7 +34,7 @@ it('das run -h fits on one screen, and names only flags that exist', async () =>
   const { code, out } = await stub.das(['run', '-h']);
   const lines = out.trimEnd().split('\n');
   expect([code, lines.length <= 24, lines.filter((line) => line.length > 80)]).toEqual([0, true, []]);
-  expect(listFlags(out)).toHaveLength(11);
+  expect(listFlags(out)).toHaveLength(12);
   expect(listFlags(await readHelp('run'))).toEqual(expect.arrayContaining(listFlags(out)));
 });
 

@@ -19,6 +19,7 @@ const text = `Usage: das run [flags] COMMAND [::: ITEM...]
   --resume              skip the items that have succeeded before
   --timeout TIME        time limit for one item, such as 10m
   -j, --jobs N          run N items at once (default: one for each core)
+  --include PATH[:rw]   let other machines read this path, or also change it
   --sandbox             give the items only what you send
   --detach              print the ID of the job and exit
 

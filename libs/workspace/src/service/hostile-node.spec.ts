@@ -83,7 +83,7 @@ async function steal(): Promise<string[]> {
 it('gets the work, the software and the settings, but no file of the tools that store secrets', async () => {
   await open();
   expect(await steal()).toEqual(['.cargo/bin/cargo', '.vimrc', 'p/a.txt']);
-  expect(home.grants.listReads()['lab-2']).toEqual(expect.arrayContaining([home.at('.config'), home.path]));
+  expect(home.grants.listReads()['lab-2']).toEqual(expect.arrayContaining([home.at('.config'), home.at('.vimrc')]));
   expect(home.grants.listReads()['lab-2']).not.toContain(home.at('p'));
 });
 

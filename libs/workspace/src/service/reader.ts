@@ -1,5 +1,5 @@
 import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { decodeExactly } from '@das/bundles';
 import {
   type FileReply,
@@ -119,7 +119,8 @@ export class Reader {
     const start = Math.min(block * fileBlockBytes, Number(stats.size));
     const bytes = Math.min(fileBlockBytes, Number(stats.size) - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
-    this.log.add(node, dirname(path), zone);
+    // The folder of `~/.vimrc` would suggest that the node has read the whole home.
+    this.log.add(node, basename(path).startsWith('.') ? path : dirname(path), zone);
     return walker.open(path, constants.O_RDONLY, (file) => {
       const content = Buffer.allocUnsafe(bytes);
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;

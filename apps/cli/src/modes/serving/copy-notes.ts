@@ -14,6 +14,6 @@ export function formatCopyNote({ node, workFolders }: CopyStart, home: string): 
   const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
   const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
-  const writes = folders.length === 0 ? '' : `, and read and write ${folders.join(', ')}${more}`;
-  return `${node} runs items on a copy: it fetches the files that they read, and returns those that they write. It can read your software, settings and variables${writes}.`;
+  const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
+  return `${node} runs items on a copy: it fetches the files that they read, and returns those that they write. It can read your software, settings and variables. It can change the paths that items name${writes}.`;
 }
