@@ -32,7 +32,8 @@ export async function findPlaces(proof: Proof, ownHome: string, links: LinkResol
   const resolveAll = (paths: readonly string[]): string[] => paths.flatMap((path) => links.resolve(path)?.path ?? []);
   const resolveVariable = (name: string): string[] => resolveAll([variables[name] ?? ''].filter(isAbsolute));
   const resolveInHomes = (name: string): string[] => home.map((folder) => resolveLinks(join(folder, name)));
-  const project = [readProject(proof) ?? '/'].filter(isNarrow);
+  // A node of the job before a retry can have replaced the folder with a link.
+  const project = [(links.resolve(proof.folder) && readProject(proof)) ?? '/'].filter(isNarrow);
   const secrets = await Promise.all([...home, readUser().home].map((HOME) => findCredentials({ ...variables, HOME })));
   const { words, outputs } = listCommandPaths(proof);
   return {

@@ -14,6 +14,8 @@ import type { JournalFolder } from './journal-folder.js';
 
 /** The results that the service has received so far. */
 const draft = '.draft';
+/** A copy of the draft, which gets the plan. A node can still append to the draft, and must never write a plan. */
+const sealed = `.sealed${draft}`;
 /** The replay has ended. The file is empty, or has the text of the failure. */
 const outcome = '.outcome';
 /** `AGE.GENERATION.PART.ATTEMPT`. The age counts the retries since the job that has written the record. */
@@ -60,14 +62,18 @@ export class PartRecord {
 
   /** Stores the plan and the results durably. Returns false if the attempt is fenced, or if its job has ended. */
   async record(plan: unknown): Promise<boolean> {
-    const file = await open(this.path + draft, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
-    if (file === undefined) return false;
+    const copy = this.path + sealed;
+    await rm(copy, { force: true });
+    if (!(await tryCreate(copyFile(this.path + draft, copy, constants.COPYFILE_EXCL)))) return false;
+    const file = await open(copy, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
     await file
-      .appendFile(`\n${JSON.stringify(plan)}`)
+      ?.appendFile(`\n${JSON.stringify(plan)}`)
       .then(() => file.sync())
       .finally(() => file.close());
-    // The end of a job erases the proof, and then the drafts. So it either prevents the link, or finds the record.
-    const isRecorded = (await this.isJobOpen()) && (await tryCreate(link(this.path + draft, this.path)));
+    // The end of a job erases the proof, and a successor deletes the draft. Both then delete the copy. So they either prevent the link,
+    // or find the record.
+    const isLive = file !== undefined && (await this.countSavedBytes()) > 0 && (await this.isJobOpen());
+    const isRecorded = isLive && (await tryCreate(link(copy, this.path)));
     if (isRecorded) await flushFolder(this.folder);
     await this.discard();
     return isRecorded;
@@ -91,8 +97,8 @@ export class PartRecord {
   }
 
   /** Deletes the results that have no record. */
-  discard(): Promise<void> {
-    return rm(this.path + draft, { force: true });
+  async discard(): Promise<void> {
+    for (const ending of [draft, sealed]) await rm(this.path + ending, { force: true });
   }
 
   /** The record goes first, because a record without an outcome would be replayed. */

@@ -135,6 +135,16 @@ describe('the changes of a node widen no grant', () => {
     expect(await getZone('Documents/taxes.txt')).toBe('private');
   });
 
+  it('by a link in the place of the project, in a retry', async () => {
+    await open();
+    await getZone('p');
+    rmSync(home.at('p'), { recursive: true });
+    plantLink('p', home.at('Documents'));
+    rmSync(`${home.grants.path}/places`);
+    await open();
+    expect(await getZone('Documents/taxes.txt')).toBe('private');
+  });
+
   it('by moving a folder with an old relative link', async () => {
     mkdirSync(home.at('p/a/b'), { recursive: true });
     plantLink('p/a/b/link', '../../Documents');

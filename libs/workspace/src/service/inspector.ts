@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { decideAccess } from '../core/copies/zones.js';
 import { searchedBytesMax } from '../machine/find-credentials.js';
 import { readUser } from '../machine/read-user.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
-import { type Finding, type Walker, pathErrors } from './walker.js';
+import { type Finding, type Walker, pathErrors, withWalker } from './walker.js';
 
 /** A walk keeps one descriptor open for each name of a path. */
 const namesMax = 128;
@@ -39,11 +40,21 @@ export class Inspector {
     private readonly salt: string,
   ) {}
 
-  /** Inspects a path that a node wants to change. A free name, such as one in /tmp, then stays work after its creation. */
-  inspect(walker: Walker, path: string, isContentUsed = false): Inspection {
-    const found = this.look(walker, path, isContentUsed);
-    const isUsable = found.zone !== 'work' || found.freeIn === undefined || this.rules.claim(path, found.freeIn);
-    return isUsable ? found : { ...found, zone: 'readable' };
+  /** Runs `change`, which changes these paths. A free name, such as one in /tmp, stays work if it exists afterwards. */
+  async claimDuring<T>(paths: readonly string[], change: () => Promise<T>): Promise<T> {
+    try {
+      withWalker((walker) => {
+        for (const path of paths) {
+          const { zone, freeIn } = this.look(walker, path);
+          if (zone === 'work' && freeIn !== undefined) this.rules.claim(path, freeIn);
+        }
+      });
+      return await change();
+    } finally {
+      const release = (walker: Walker): void => this.rules.release(paths, (path) => !walker.find(path).stats);
+      // An error must not hide that the changes were made.
+      tryOr(() => withWalker(release), undefined);
+    }
   }
 
   /** `isContentUsed`: the caller will read or replace the content. A listing would be slow if it searched each file for keys. */

@@ -11,7 +11,13 @@ import type { GrantFolder } from '../proofs/grant-folder.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 
 /** A line of the file `granted`. `itemBytes`: so much of the file `items` is resolved. `since`: see {@link LinkResolver}. */
-type Granted = Places & { readonly itemBytes?: number; readonly since?: number };
+type Granted = Places & {
+  readonly itemBytes?: number;
+  readonly since?: number;
+  /** A new name outside the work folders, which is work from now on, or no longer. */
+  readonly claimed?: string;
+  readonly released?: string;
+};
 
 /** Limits the memory for the new names that nodes use outside the work folders. */
 const claimsMax = 500_000;
@@ -31,6 +37,7 @@ const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 export class JobRules {
   readonly #places = Object.fromEntries(roles.map((role) => [role, new Set()])) as Record<Role, Set<string>>;
   readonly #credentialInodes: ReadonlySet<string>;
+  readonly #claimed = new Set<string>();
   #itemBytes = 0;
   #since: number | undefined;
   #claims = 0;
@@ -86,14 +93,18 @@ export class JobRules {
     return true;
   }
 
-  /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Returns false at the limit. */
-  claim(path: string, freeIn: string): boolean {
+  /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Beyond a limit, it does nothing. */
+  claim(path: string, freeIn: string): void {
     const { fresh, work, project, writable } = this.#places;
     const isKept = (one: string): boolean => work.has(one) || project.has(one) || writable.has(one);
-    if (!fresh.has(freeIn) || listAncestors(path).some(isKept)) return true;
-    if (++this.#claims > claimsMax) return false;
-    this.#store({ work: [join(freeIn, listNamesBelow(freeIn, path)[0]!)] });
-    return true;
+    if (fresh.has(freeIn) && !listAncestors(path).some(isKept) && ++this.#claims <= claimsMax)
+      this.#store({ claimed: join(freeIn, listNamesBelow(freeIn, path)[0]!) });
+  }
+
+  /** Ends the claims on these paths, or on folders above them, whose names are free. The person can use such a name later. */
+  release(paths: readonly string[], isFree: (path: string) => boolean): void {
+    const claims = new Set(paths.flatMap((path) => listAncestors(path).filter((one) => this.#claimed.has(one))));
+    for (const released of claims) if (isFree(released)) this.#store({ released });
   }
 
   /** Lets the answers about the folders of these paths hold for one part. Returns a number that grows with each such folder. */
@@ -113,6 +124,10 @@ export class JobRules {
 
   #apply(line: Granted): void {
     for (const role of roles) for (const path of line[role] ?? []) this.#places[role].add(path);
+    for (const names of [this.#claimed, this.#places.work]) {
+      if (line.claimed !== undefined) names.add(line.claimed);
+      if (line.released !== undefined) names.delete(line.released);
+    }
     this.#itemBytes = line.itemBytes ?? this.#itemBytes;
     this.#since ??= line.since;
   }

@@ -38,7 +38,7 @@ export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlyS
     inspect(path) {
       // The kernel does not report this below a folder that is still missing.
       const isTooLong = encodeExactly(getName(path)).length > nameBytesMax;
-      const { zone, secret, stats, error } = actOn(path, () => inspector.inspect(walker, path, true));
+      const { zone, secret, stats, error } = actOn(path, () => inspector.look(walker, path, true));
       const entry = stats && {
         kind: getKind(stats),
         links: Number(stats.nlink),

@@ -54,6 +54,10 @@ export class Replayer {
     const paths = steps.flatMap((step) => (step.kind === 'write' ? step.origin : []));
     const { path } = paths.length > 0 ? await this.#helper.ask('findOpen', { paths }) : { path: undefined };
     if (path !== undefined) throw new RefusalError({ kind: 'shared', path, detail: 'open' });
+    return staged.claimDuring(steps, () => this.#recordAndReplay(staged, record, steps));
+  }
+
+  async #recordAndReplay(staged: StagedPart, record: PlanRecord, steps: readonly Step[]): Promise<ReplayOutcome> {
     const plan = { stage: staged.stage.name, batches: divideIntoBatches(steps) };
     staged.stage.begin(record.path);
     const isRecorded = await record.record(plan).catch(async (error: unknown) => {

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { appendFileSync, closeSync, openSync, readdirSync } from 'node:fs';
 import { fileMessageBytes } from '@das/contracts';
 import { toWorkspaceId } from '../proofs/proof-folder.js';
 import { createProof } from '../testing/proofs.js';
@@ -62,6 +62,17 @@ it('lets exactly one of the record and the fence win', async () => {
     const fencing = delay().then(() => returns.records.takeOver(ofItem(item, 2).attempt));
     expect(await one.record(null)).toBe((await fencing) !== undefined);
   }
+});
+
+it('keeps the plan of a record if a late request adds a forged one to the results', async () => {
+  await save('a');
+  const one = returns.records.get(toAttempt(1));
+  // The request has passed its checks, and has opened the draft.
+  const late = openSync(`${one.path}.draft`, 'a');
+  await record();
+  appendFileSync(late, '\n{"steps":["forged"]}');
+  closeSync(late);
+  expect(await one.read()).toEqual({ results: Buffer.from('a'), plan: { steps: [] } });
 });
 
 it('counts a repeated piece of results once, and begins again after a gap', async () => {

@@ -118,6 +118,12 @@ export class StagedPart {
     });
   }
 
+  /** Runs `replay`, and keeps the new names of its steps in the work. */
+  claimDuring<T>(steps: readonly Step[], replay: () => Promise<T>): Promise<T> {
+    const paths = steps.flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
+    return this.context.inspector.claimDuring(paths, replay);
+  }
+
   /** Forgets the log. `isRecorded`: the staged files now belong to its replay. */
   discard(isRecorded = false): void {
     this.#count('awaitedBytes', -this.#load.awaitedBytes);

@@ -160,6 +160,24 @@ describe('a hostile node', () => {
     expect(home.listAll()).toEqual(['old']);
   });
 
+  it.each<[string, () => Edit[][]]>([
+    ['expects', () => [[free('films/b')]]],
+    ['uses in a refused log', () => [[file('films/b'), file('x')]]],
+    ['creates and removes', () => [[folder('films/b'), removal('films/b', true)]]],
+    ['removes in a later part', () => [[file('films/b')], [removal('films/b')]]],
+    ['renames in a later part', () => [[file('films/b')], [rename('films/b', 'films/c')]]],
+  ])('cannot wait for a file of the person under a free name that it %s', async (_, createLogs) => {
+    home.write({ 'films/a.mp4': '' });
+    home.grants.append('items', ['../films/a.mp4']);
+    for (const [at, log] of [[file('films/own')], ...createLogs()].entries()) await send(log, ofItem(at));
+    home.write({ 'films/b': 'diary' });
+    const readBoth = async () => [await home.read('films/own'), await home.read('films/b')];
+    expect(await readBoth()).toEqual(['new', 'refused: read']);
+    await home.service.close();
+    await home.open();
+    expect(await readBoth()).toEqual(['new', 'refused: read']);
+  });
+
   it('cannot stage without end, and does not block the others afterwards', async () => {
     const long = `p/out/${'d'.repeat(3_900)}`;
     let outcome = await stage([folder('p/out')]);

@@ -21,8 +21,9 @@ export class LocalReplay {
   constructor(home: string, source: LocalSource) {
     this.proofs = new ProofFolder({ HOME: home });
     this.#replayer = new Replayer(this.proofs);
-    const inspector: Pick<Inspector, 'inspect' | 'toVersion' | 'isOwn'> = {
-      inspect: (walker, path) => ({ zone: source.findZone(path), ...walker.find(path) }),
+    const inspector: Pick<Inspector, 'look' | 'claimDuring' | 'toVersion' | 'isOwn'> = {
+      claimDuring: (_, change) => change(),
+      look: (walker, path) => ({ zone: source.findZone(path), ...walker.find(path) }),
       toVersion,
       isOwn: () => true,
     };

@@ -170,6 +170,7 @@ function finish(entry: Entry, change: Change<'write' | 'append' | 'attributes'>,
   const { kind, old, path } = entry;
   if (kind !== 'folder' && old !== undefined && old.links > 1)
     throw refuse('changes a file with several hard links', path);
+  if (kind === 'file' && (old?.mode ?? 0) > 0o777) throw refuse('changes a file with a special bit in its mode', path);
   if (needsOwner && old?.isOwn === false) throw deny('EPERM', path);
   checkMode(change, kind);
   entry.isFinal = true;
