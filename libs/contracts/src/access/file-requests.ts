@@ -63,6 +63,8 @@ export const fileEntrySchema = z.object({
   blocks: bytes.describe('the used space, in units of 512 bytes'),
   device: z.number().min(0),
   group: z.int().min(0),
+  isForeign: z.literal(true).optional().describe('another user owns the entry'),
+  hasForeignGroup: z.literal(true).optional().describe('the group is not the primary one of the submitter'),
   links: z.int().min(0),
   target: z.string().max(4_096).optional().describe('for a link'),
   version: digestSchema.describe('changes with the file; no other user can guess it'),

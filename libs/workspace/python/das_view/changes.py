@@ -7,6 +7,7 @@ import os
 import stat
 
 from .log import describe_folder
+from .losses import check_new, describe_losses
 from .outcomes import Refusal
 from .tree import list_ancestors
 
@@ -25,6 +26,7 @@ def list_writes(log: Log) -> JsonObject:
     changed = [node for node in log.changed if node.zone == 'work' and node.names > 0]
     for node in (*new.values(), *changed):
         check_node(node)
+    check_new(log, new)
     old = [node for node in changed if node.entry and node.changes]
     for node in log.read:
         if node in log.mergeable or (node.entry and node.zone == 'work' and node.changes):
@@ -125,20 +127,3 @@ def describe_old(log: Log, node: Node) -> JsonObject:
     if 'rewrite' in kinds:
         return wrap({'kind': 'write', **fields, 'keptBytes': node.content.kept, 'bytes': node.content.size}, node)
     return wrap({'kind': 'append', **fields}, node) if 'append' in kinds else wrap({'kind': 'attributes', **fields})
-
-
-def describe_losses(log: Log, old: list[Node]) -> JsonObject:
-    """Returns the changed paths of state, and an old file of the work whose content is gone."""
-    lost = log.removed + [node for node in old if 'rewrite' in node.changes]
-    left = [node for node in log.changed if node.zone != 'work' and node.names > 0 and node.changes]
-    for (folder, name), before in log.discarded_names.items():
-        node = folder.children.get(name)
-        if node is not before:
-            left += filter(None, (node, before))
-    # A copy in a cache and a removal are a move. The size can only cause a needless refusal.
-    sizes = {node.content.size for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode)} - {0}
-    for node in lost:
-        if node in log.read and node.entry['bytes'] in sizes:
-            raise Refusal('unsupported', node.origin, 'moves a file into a cache')
-    state = sorted({node.path for node in left if node.zone == 'state'})
-    return {'statePaths': state, **({'lostPath': lost[0].origin} if lost else {})}

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 class Log:
     def __init__(self, tree: Tree) -> None:
-        self._tree = tree
+        self.tree = tree
         # The state that paths of the submitter must still have: a version, `folder`, or None for a free name.
         self.expected: dict[str, str | None] = {}
         # The `FileChange`s whose order matters.
@@ -41,6 +41,8 @@ class Log:
         self.removed: list[Node] = []
         # Counts how often a missing name was looked up.
         self.misses: Counter[Name] = Counter()
+        # The files of other users that were opened for reading. Their modes show the rights of the submitter.
+        self.foreign: set[Node] = set()
 
     def expect(self, node: Node) -> None:
         """Makes the part depend on the version of a node that it has seen."""
@@ -82,7 +84,7 @@ class Log:
         missing: list[Node] = []
         while folder is not None and not self.is_real(folder):
             missing.append(folder)
-            folder = self._tree.resolve(os.path.dirname(folder.path))
+            folder = self.tree.resolve(os.path.dirname(folder.path))
         for one in reversed(missing):
             self.placed.add(one)
             self.steps.append(describe_folder(one))

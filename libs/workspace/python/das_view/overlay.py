@@ -59,6 +59,8 @@ class Overlay:
             self.truncate(node, 0)
         if is_writer:
             self.log.changed[node] = None
+        elif node.entry.get('isForeign'):
+            self.log.foreign.add(node)
         # The kernel can answer the reads from its cache, so the open counts.
         if access != os.O_WRONLY and node.zone == 'work':
             self.log.read.add(node)
@@ -107,7 +109,9 @@ class Overlay:
             self._check_zone(node.path, node.zone)
         if node.zone == 'work' and node.has_twins:
             raise Refusal('unsupported', node.path, 'changes a file that has several hard links')
-        if node.zone == 'work' and kind != 'append' and not (node.is_new and node.is_folder):
+        # Programs write a header into a file that they find empty.
+        may_merge = kind == 'append' and node.entry.get('bytes') != 0
+        if node.zone == 'work' and not may_merge and not (node.is_new and node.is_folder):
             self.log.expect(node)
         self.log.changed[node] = None
         self.tree.renew(node)
@@ -155,6 +159,9 @@ class Overlay:
         self._check_removal(node)
         if node.zone == 'work':
             self.log.remove(node)
+        elif node.entry and '/__pycache__' in node.path:
+            # Python only replaces these files, so the removal is the purpose of the item.
+            raise Refusal('unsupported', node.path, 'removes bytecode')
         self._note_unlink(node)
         self._set_name(folder, name, None, node.zone)
 

@@ -34,6 +34,7 @@ function isCanonical(path: string): boolean {
 /** Applies the rules to the disk. Every path of a request passes through {@link look}. Its methods throw file system errors. */
 export class Inspector {
   readonly #uid = BigInt(readUser().uid);
+  readonly #gid = BigInt(readUser().gid);
 
   constructor(
     private readonly rules: JobRules,
@@ -90,6 +91,8 @@ export class Inspector {
       blocks: Number(stats.blocks),
       device: Number(stats.dev),
       group: Number(stats.gid),
+      ...(!this.isOwn(stats) && { isForeign: true }),
+      ...(stats.gid !== this.#gid && { hasForeignGroup: true }),
       links: Number(stats.nlink),
       version: this.toVersion(stats),
     };

@@ -132,6 +132,13 @@ describe('the second of two concurrent parts', () => {
   });
 });
 
+it('writes one header into an empty file from two concurrent parts', async () => {
+  runHere(': > a');
+  const line = '[ -s a ] || echo head >> a; echo row >> a';
+  const parts = [await runPart(line), await runPart(line, 1)] as const;
+  expect([await apply(parts[0]), await apply(parts[1]), runHere('cat a')]).toEqual(['done', 'changed a', 'head\nrow']);
+});
+
 describe('a file that another process has open', () => {
   it.each([
     ['echo new > a', 'shared a', 'old\nlater\n'],
@@ -184,6 +191,9 @@ describe('a part goes home', () => {
     ['mv a ../.cache/', 'unsupported a'],
     ['mv d ../.config/', 'unsupported d'],
     ['cp a ../.cache/copy && rm a', 'unsupported a'],
+    ['tar --remove-files -cf ../.cache/a.tar a', 'unsupported a'],
+    ['echo x > ../.cache/model; ln -s ../.cache/model s', 'unsupported s'],
+    ['ln -s $TMPDIR s', 'unsupported s'],
     ['mv a $TMPDIR/', 'unsupported a'],
     ['echo x > ../.config/one; rm a', 'unsupported a'],
     ['echo x > ../.config/two; : > a', 'unsupported a'],
@@ -192,6 +202,34 @@ describe('a part goes home', () => {
     const { changes } = await runPart(line);
     await shells[0]!.run('exec 7>&-');
     expect([changes, new Set(takeRefusals())]).toEqual([[], new Set([refusal])]);
+  });
+
+  it('if it removes bytecode, but not if it replaces it', async () => {
+    runHere('mkdir d/__pycache__; touch d/__pycache__/a.pyc d/__pycache__/b.pyc');
+    await runPart('(cd d/__pycache__; touch t; mv t a.pyc)');
+    expect(takeRefusals()).toEqual([]);
+    await runPart('rm d/__pycache__/b.pyc');
+    expect(takeRefusals()).toEqual(['unsupported d/__pycache__/b.pyc']);
+  });
+
+  it.each([
+    ['cp ../data/theirs f', { isForeign: true, mode: 0o444 }, ['unsupported f']],
+    ['cat ../data/theirs > f', { isForeign: true, mode: 0o444 }, []],
+    ['cp ../data/theirs f', { mode: 0o444 }, []],
+    ['sed -i s/old/new/ a', { hasForeignGroup: true }, ['unsupported a']],
+    ['gzip a', { hasForeignGroup: true }, ['unsupported a']],
+    ['echo new > a', { hasForeignGroup: true }, []],
+  ])('only if it would copy a mode or a group that the view cannot show: %s, %j', async (line, facts, refusals) => {
+    runHere('echo text > ../data/theirs');
+    const { source } = bench;
+    const stat = source.stat.bind(source);
+    const spy = jest.spyOn(source, 'stat').mockImplementation(async (path) => {
+      const found = await stat(path);
+      const isMeant = path === at('mode' in facts ? '../data/theirs' : 'a');
+      return isMeant ? { ...found, entry: { ...found.entry!, ...facts } } : found;
+    });
+    await runPart(line).finally(() => spy.mockRestore());
+    expect(takeRefusals()).toEqual(refusals);
   });
 
   it('if it moves a file over one that an earlier part has left in $TMPDIR', async () => {

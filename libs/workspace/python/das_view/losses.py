@@ -1,0 +1,58 @@
+"""Finds what a part would lose on its way back: files whose copies do not return, and modes and groups of files."""
+
+from __future__ import annotations
+
+import os
+import stat
+
+from .node import is_discarded_zone
+from .outcomes import Refusal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .log import Log
+    from .node import Node
+
+
+def check_new(log: Log, new: dict[str, Node]) -> None:
+    """Raises Refusal if a new entry would differ on the machine of the submitter."""
+    # A program can copy a mode, but the view shows only the rights of the submitter for the file of another user.
+    masked = [node for node in log.foreign if not node.mode & stat.S_IWUSR]
+    sizes, has_data = {node.content.size for node in masked}, any(node.zone != 'software' for node in masked)
+    for path, node in new.items():
+        if not node.mode & stat.S_IWUSR and (has_data or node.content.size in sizes):
+            raise Refusal('unsupported', path, 'copies the mode of a file of another user')
+        if node.target and is_only_here(log, os.path.normpath(os.path.join(os.path.dirname(path), node.target))):
+            raise Refusal('unsupported', path, 'creates a link to a file that does not return')
+    # `sed -i` and `gzip` pass on the group of the file that they remove, but the view shows only one group.
+    groups = {node.heritage[1] for node in new.values() if stat.S_ISREG(node.mode)}
+    for node in log.removed:
+        if node in log.read and node.entry.get('hasForeignGroup') and groups - {node.entry['group']}:
+            raise Refusal('unsupported', node.origin, 'replaces a file of another group')
+
+
+def is_only_here(log: Log, path: str) -> bool:
+    node = log.tree.resolve(path)
+    return path.startswith('/.das/') or (node is not None and node.is_new and is_discarded_zone(node.zone))
+
+
+def describe_losses(log: Log, old: list[Node]) -> JsonObject:
+    """Returns the changed paths of state, and an old file of the work whose content is gone."""
+    lost = log.removed + [node for node in old if 'rewrite' in node.changes]
+    left = [node for node in log.changed if node.zone != 'work' and node.names > 0 and node.changes]
+    for (folder, name), before in log.discarded_names.items():
+        node = folder.children.get(name)
+        if node is not before:
+            left += filter(None, (node, before))
+    cached = [node for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode) and node.content.size > 0]
+    # A copy in a cache and a removal are a move. An archive has another size, so a name that is gone suffices.
+    sizes = {node.content.size for node in cached}
+    may_be_archived = any('/__pycache__/' not in node.path and '/hsperfdata_' not in node.path for node in cached)
+    for node in lost:
+        is_archived = may_be_archived and log.tree.resolve(node.path) is None
+        if node in log.read and (is_archived or node.entry['bytes'] in sizes):
+            raise Refusal('unsupported', node.origin, 'changes a cache, and also removes or overwrites a file')
+    state = sorted({node.path for node in left if node.zone == 'state'})
+    return {'statePaths': state, **({'lostPath': lost[0].origin} if lost else {})}
