@@ -66,13 +66,14 @@ export class PartRecord {
     await rm(copy, { force: true });
     if (!(await tryCreate(copyFile(this.path + draft, copy, constants.COPYFILE_EXCL)))) return false;
     const file = await open(copy, constants.O_WRONLY | constants.O_APPEND).catch(ignoreMissing);
+    if (file === undefined) return false;
     await file
-      ?.appendFile(`\n${JSON.stringify(plan)}`)
+      .appendFile(`\n${JSON.stringify(plan)}`)
       .then(() => file.sync())
       .finally(() => file.close());
     // The end of a job erases the proof, and a successor deletes the draft. Both then delete the copy. So they either prevent the link,
     // or find the record.
-    const isLive = file !== undefined && (await this.countSavedBytes()) > 0 && (await this.isJobOpen());
+    const isLive = (await this.countSavedBytes()) > 0 && (await this.isJobOpen());
     const isRecorded = isLive && (await tryCreate(link(copy, this.path)));
     if (isRecorded) await flushFolder(this.folder);
     await this.discard();
