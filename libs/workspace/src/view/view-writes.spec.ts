@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { CopyRefusal } from '@das/contracts';
+import type { CopyRefusal, FileEntry } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { completeReplay } from '../service/replay.js';
 import { ViewBench } from '../testing/view-bench.js';
@@ -212,7 +212,7 @@ describe('a part goes home', () => {
     expect(takeRefusals()).toEqual(['unsupported d/__pycache__/b.pyc']);
   });
 
-  it.each([
+  it.each<[string, Partial<FileEntry>, string[]]>([
     ['cp ../data/theirs f', { isForeign: true, mode: 0o444 }, ['unsupported f']],
     ['cat ../data/theirs > f', { isForeign: true, mode: 0o444 }, []],
     ['cp ../data/theirs f', { mode: 0o444 }, []],
