@@ -88,13 +88,13 @@ describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, co
 describe('a part whose changes have begun to arrive', () => {
   /** The replay of this many files lasts long enough to be interrupted. A second run of an item would fail, and add a line. */
   const files = 400;
-  const command = `[ {} != 1 ] || { mkdir many; seq ${files} | (cd many; xargs touch); }; echo {} >> log; mv {}.in {}.out && echo {}`;
+  const command = `[ {} != 1 ] || { mkdir many; seq ${files} | (cd many; xargs touch); }; echo {} >> log; gzip -c {}.in > {}.out && rm {}.in && echo {}`;
   const inProject = (name: string): string => join(site.home, 'project', name);
+  const toLine = (flags: string) => `das run ${flags} --range 0:3 --set items-per-part=1 --command '${command}'`;
 
   async function submit(flags: string): Promise<{ readonly ended: Promise<Ended> }> {
     await saveHome(site.terminal, { setup: 'touch {0..2}.in' });
-    const line = `das run ${flags} --range 0:3 --set items-per-part=1 --command '${command}'`;
-    const ended = site.terminal.shell(`echo $$ > pid; cd ~/project; exec ${line}`);
+    const ended = site.terminal.shell(`echo $$ > pid; cd ~/project; exec ${toLine(flags)}`);
     // The usual pause between two checks would let the replay end.
     let early: Ended | undefined;
     void ended.then((outcome) => (early = outcome));
@@ -144,7 +144,7 @@ describe('a part whose changes have begun to arrive', () => {
     await expectOnce(await site.terminal.shell('das results last'));
   });
 
-  it('is taken over by a retry, if its job is cancelled before the commit', async () => {
+  it('is refused by --resume and taken over by a retry, if its job is cancelled before the commit', async () => {
     await site.rest.call(api.drainNode, { node: 'node-1' });
     const { ended } = await submit('');
     {
@@ -153,6 +153,8 @@ describe('a part whose changes have begun to arrive', () => {
       await ended.finally(() => site.rest.call(api.resumeNode, { node: 'node-1' }));
       signalAll(await victims['the node']!(), 'SIGKILL');
     }
+    const resumed = await site.terminal.shell(`cd ~/project; ${toLine('--resume')}`);
+    expect(resumed.stderr).toMatch(/--resume would repeat items .* on another machine[^]*das retry/);
     await expectOnce(await site.terminal.shell('cd ~/project; das retry last'));
   });
 });

@@ -1,5 +1,6 @@
 // @tier slice
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { createId } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 import { until } from '../harness.js';
@@ -40,6 +41,20 @@ describe('an item that fails on a copy runs again in place', () => {
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);
+});
+
+it('grep stays on the copy, although it answers with an exit code', async () => {
+  const [items, gate] = [300, `${site.terminal.folder}/go`];
+  const slowInPlace = `[ $DAS_NODE = lab-2 ] || [ -e ${gate} ] || sleep 1`;
+  await saveHome(site.terminal, { files: { 'project/wanted': `${items - 1}\n` } });
+  // Until the next job exists, the test sees this one, in which lab-2 has no part.
+  await site.run('das run true ::: earlier');
+  const ended = site.terminal.shell(
+    `cd ~/project; das run --range 0:${items} --command '${slowInPlace}; grep -x {} wanted'`,
+  );
+  await until('lab-2 has counted a failure', site.hasCommitted).finally(() => writeFileSync(gate, ''));
+  const { stdout, stderr } = await ended;
+  expect([stdout, stderr]).toEqual([`${items - 1}\n`, expect.not.stringContaining('left the job')]);
 });
 
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
