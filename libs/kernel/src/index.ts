@@ -20,7 +20,7 @@ export { formatBytes, formatShellWords } from './format.js';
 export { formatDuration } from './duration.js';
 export { isNestedDeeper } from './json-depth.js';
 export { isSimilar } from './similar.js';
-export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
+export { isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export {

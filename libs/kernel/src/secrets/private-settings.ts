@@ -32,7 +32,7 @@ export const isHiddenEntry = (name: string): boolean =>
 export const isSecretName = (name: string): boolean => secretName.test(name);
 
 /** Returns whether the text of a file contains a private key, or sets a password or a token. */
-export const containsSecret = (text: string): boolean => secretTexts.some((pattern) => pattern.test(text));
+const containsSecret = (text: string): boolean => secretTexts.some((pattern) => pattern.test(text));
 
 /** Larger files are data, not settings, so they are not searched for secrets (bytes). */
 const searchedBytesMax = 128 * 1024;
