@@ -50,6 +50,7 @@ it('accepts requests about an attempt or its job only from the node of the attem
     ...(['appendCommandOutput', 'sealObject'] as const).map((name) => [name, { job }] as const),
     ...(['stageOutput', 'restartSplit', 'appendBlock'] as const).map((name) => [name, { job, attempt }] as const),
     ...(['acquireLock', 'renewLock', 'releaseLock'] as const).map((name) => [name, { holder }] as const),
+    ['findLiveAttempt', attempt] as const,
     ['findObjects', { heldBy: job }] as const,
     ['appendEvents', toEvents('note')] as const,
   ];

@@ -8,4 +8,5 @@ export const findLiveAttempt = defineOperation(
   'store.find-live-attempt',
   attemptRefSchema,
   z.object({ node: nodeIdSchema.optional() }),
+  { from: 'worker', claims: (attempt) => ({ attempt }) },
 );
