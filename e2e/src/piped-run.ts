@@ -7,7 +7,12 @@ import { type TestCluster, dasProgram, until } from './harness.js';
 
 /** Starts `das run` in `folder`, with a pipe as its standard input. It knows only the address of the given node. */
 export function startPipedRun(running: TestCluster, folder: string, words: readonly string[], node = 1) {
-  const env = { PATH: process.env['PATH'], DAS_URL: running.node(node).url, DAS_TOKEN_FILE: running.cluster.tokenFile };
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: running.userFolder,
+    DAS_URL: running.node(node).url,
+    DAS_TOKEN_FILE: running.cluster.tokenFile,
+  };
   const child = spawn(process.execPath, [dasProgram, 'run', ...words], { cwd: folder, env });
   afterFile(() => child.kill('SIGKILL'));
   const printed = { stdout: '', stderr: '' };
