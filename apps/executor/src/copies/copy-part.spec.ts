@@ -15,6 +15,10 @@ import { CopyPart } from './copy-part.js';
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
 const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
 
+/** A service that has written files keeps a process until it is closed. */
+const closers: (() => Promise<void>)[] = [];
+afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
+
 /** Creates a project with the real file service, and a node whose views are played by the test. */
 async function createMachines() {
   const [home, node] = [realpathSync(createTestFolder()), createTestFolder()];
@@ -50,6 +54,7 @@ async function createMachines() {
       machines.service = await FileService.open(proof, { proofs, clock: new FakeClock() });
     },
   };
+  closers.push(() => machines.service.close());
   return machines;
 }
 type Machines = Awaited<ReturnType<typeof createMachines>>;
