@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, type CopySettings, hasBegunItems } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
-import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
-import { type ViewSource, explainRefusal, lowerProcessLimit } from '@das/workspace';
+import { NodeIncompatibleError } from '@das/workers';
+import { explainRefusal, lowerProcessLimit } from '@das/workspace';
 import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
@@ -24,7 +24,6 @@ export interface CopiesContext extends OwnContext {
 const jobsMax = 16;
 /** A node that cannot mount a view tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
-const systemPython = '/usr/bin/python3';
 
 /** Runs a job in place if this node can, and otherwise on a copy: in a view of the submitter's files (ADR 83). */
 export class Copies implements Environments {
@@ -90,7 +89,6 @@ export class Copies implements Environments {
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
       edition,
-      interpreter: own.binding.interpreter ?? (await findCommandPython(copy.source, settings)),
       launcher: copy.createLauncher((source, ...start) =>
         new ViewLauncher({ python, settings, source }).launch(...start),
       ),
@@ -142,10 +140,4 @@ function withViewVariables(
     ...script,
     workspace: { ...workspace, isCopy: true, variables: addViewVariables(workspace.variables, hasGpus, settings) },
   };
-}
-
-/** The worker of a command is a Python program too, and the view shows only the submitter's interpreters. */
-async function findCommandPython(source: ViewSource, { folder, variables }: CopySettings): Promise<OwnInterpreter> {
-  const hasSystemPython = (await source.stat(systemPython)).entry !== undefined;
-  return hasSystemPython ? { path: systemPython, folder, variables: {} } : { path: 'python3', folder, variables };
 }

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 CREATE, ADD_RULE, RESTRICT = 444, 445, 446
 VERSION, PATH_BENEATH = 1, 1
 EXECUTE, WRITE_FILE, READ_FILE, READ_DIR = 1, 2, 4, 8
+REFER = 1 << 13
 FILES_ONLY = EXECUTE | WRITE_FILE | READ_FILE | 1 << 14 | 1 << 15
 READABLE = EXECUTE | READ_FILE | READ_DIR
 # For each version of Landlock, a bit mask of all file rights that this version knows. Later versions add higher bits.
@@ -36,11 +37,14 @@ def has_scopes() -> bool:
     return version() >= 6
 
 
-def restrict_sockets() -> None:
-    """Hides the abstract Unix sockets of other processes, if the kernel can. Requires no_new_privs."""
-    if has_scopes():
-        attributes = struct.pack('=QQQ', 0, 0, ABSTRACT_SOCKETS)
+def restrict_to_root() -> None:
+    """Lets only the files below the root folder be executed, and hides the abstract Unix sockets of other processes, as
+    far as the kernel can. Requires no_new_privs."""
+    # A set of rules that does not grant REFER forbids each rename into another folder. Version 1 lacks this right.
+    if version() >= 2:
+        attributes = struct.pack('=QQQ', EXECUTE | REFER, 0, ABSTRACT_SOCKETS)[: 24 if has_scopes() else 8]
         rules = native.syscall(CREATE, 'landlock', ctypes.c_char_p(attributes), len(attributes), 0)
+        allow(rules, '/', EXECUTE | REFER)
         native.syscall(RESTRICT, 'landlock', rules, 0)
         os.close(rules)
 

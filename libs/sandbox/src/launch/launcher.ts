@@ -4,6 +4,7 @@ import type { NodeLimits } from '../core/node-limits.js';
 import type { WorkerGpu } from '../core/gpu-access.js';
 import type { JobFolders } from '../core/job-folders.js';
 import type { Exit } from '../core/exit.js';
+import type { PythonModule } from './program-files.js';
 
 /** The program to start. */
 export interface Command {
@@ -15,6 +16,11 @@ export interface Command {
   readonly folder?: string | undefined;
   /** True if the program is the Python worker. A fork server then starts it by a fork of the loaded interpreter. */
   readonly forkable?: boolean;
+  /**
+   * Set if the program is the Python of the node, and the last argument is its text. A view does not show that Python, so it loads these
+   * modules and runs the text in a fork. `imports` names the standard modules that the others import late.
+   */
+  readonly preload?: { readonly modules: readonly PythonModule[]; readonly imports: readonly string[] } | undefined;
   /**
    * Files and folders of the host that the program needs in addition to the folders of the system. The sandbox shows them read-only at the
    * same path.

@@ -13,6 +13,7 @@ import { PythonWorker } from '../python/python-worker.js';
 import {
   getUncheckedBootstrap,
   getWorkerModules,
+  lateImports,
   readBootstrapSource,
   readWorkerSources,
 } from '../python/worker-files.js';
@@ -52,20 +53,26 @@ export class InPlaceRuntimes {
     };
   }
 
-  /** On a copy, the worker of a command needs a Python of the submitter, because the view does not show the node's Python. */
-  createForCommandsWith(own: OwnInterpreter): Runtime {
-    return this.createForPython(own, isolated);
+  /** On a copy, the same worker is a fork of the view's init. It can import nothing after its start (ADR 109). */
+  createForCommandsInView(): Runtime {
+    const runtime = this.createForCommands();
+    const preload = { modules: getWorkerModules(this.nodePython.path), imports: lateImports };
+    return {
+      ...runtime,
+      createCommand: (place) => ({ ...runtime.createCommand(place), env: createMarks(place), preload }),
+      attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, { modules: [], ownAccount: false }),
+    };
   }
 
   /** An interpreter with the version of the node takes the compiled modules, which halves the time of its start. */
-  createForPython(own: OwnInterpreter, flags: readonly string[] = []): Runtime {
+  createForPython(own: OwnInterpreter): Runtime {
     const { bootstrap, modules } = this.#python;
     const compiled = { version: this.nodePython.version, modules: getWorkerModules(this.nodePython.path) };
     const start = { modules, texts: true, compiled, ownAccount: false };
     return {
       language: 'python',
       createStateFile: openStateFile,
-      createCommand: (place) => createOwnCommand(own, [...flags, '-c', bootstrap], place),
+      createCommand: (place) => createOwnCommand(own, ['-c', bootstrap], place),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
   }

@@ -8,7 +8,7 @@ import type { PooledWorker } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 import { type Binding, WorkerPool } from './worker-pool.js';
 
-/** A job in the environment of its submitter. A command in place has no interpreter. */
+/** A job in the environment of its submitter. A command has no interpreter. */
 export interface InPlaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, 'isWaiting'> {
   readonly language: Language;
   readonly interpreter?: OwnInterpreter | undefined;
@@ -40,7 +40,9 @@ export class InPlacePool extends WorkerPool {
     ...binding
   }: InPlaceBinding): Promise<PooledWorker> {
     await (this.#opening ??= this.openEmpty());
-    const runtime = interpreter && this.#createRuntime(language, interpreter);
+    const runtime = interpreter
+      ? this.#createRuntime(language, interpreter)
+      : launcher && this.runtimes.createForCommandsInView();
     const own = runtime && { runtime, ...(launcher && { launcher, isWaiting, hasOwnAccount: true }) };
     return super.acquire({ ...binding, own }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
@@ -62,7 +64,6 @@ export class InPlacePool extends WorkerPool {
 
   #createRuntime(language: Language, interpreter: OwnInterpreter): Runtime {
     const { runtimes } = this;
-    if (language === 'command') return runtimes.createForCommandsWith(interpreter);
     return language === 'python' ? runtimes.createForPython(interpreter) : runtimes.createForJavaScript(interpreter);
   }
 }

@@ -59,6 +59,12 @@ const modules = [
   'main',
 ];
 
+/** The standard modules that the worker imports within functions, and the codecs that it names. */
+export const lateImports: readonly string[] = [
+  ...'asyncio fcntl gzip hashlib json subprocess sys threading traceback'.split(' '),
+  ...['ascii', 'latin_1', 'utf_16', 'utf_8_sig'].map((name) => `encodings.${name}`),
+];
+
 /** Returns the source text of each module that a Python worker needs. Any interpreter can compile it. */
 export const readWorkerSources = (): readonly PythonModule[] => [
   ...readSandboxModules(),

@@ -3,7 +3,6 @@ The worker cannot control it: it is not dumpable, and no process can kill the fi
 
 from __future__ import annotations
 
-import errno
 import os
 import resource
 import select
@@ -15,6 +14,7 @@ from das_sandbox.worker_identity import skip_process_ids
 
 from .connections import ConnectionWatch
 from .mounts import Mounts
+from .program import continue_in_fork, execute, load_code
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -26,8 +26,6 @@ if TYPE_CHECKING:
 
 # The output and the channel of the worker.
 WORKER_STREAMS = (1, 3)
-# The folders that execvp(3) searches if PATH is not set.
-DEFAULT_PATH = '/bin:/usr/bin'
 
 
 class Init:
@@ -96,11 +94,15 @@ class Init:
         try:
             self._step = 'worker'
             os.write(report, os.readlink(b'/proc/self'))
+            if 'preload' in plan:
+                load_code(plan['preload'])
             self._confine()
             self._step = 'folder'
             os.chdir(plan['folder'])
             os.umask(plan['umask'])
             self._step = 'program'
+            if 'preload' in plan:
+                continue_in_fork(plan['argv'][-1], plan['env'])
             execute(plan['argv'], plan['env'])
         except Exception as fault:
             self._executor.send_failure(self._step, fault)
@@ -124,7 +126,8 @@ class Init:
         # The program comes from the submitter, and runs before its job sets a limit.
         limits.lower(resource.RLIMIT_NPROC, plan['processes'])
         # The worker shares the network of the node, and often the user ID of its owner.
-        landlock.restrict_sockets()
+        # And /proc/self/exe would start the node's Python with the loader of the submitter (CVE-2019-5736).
+        landlock.restrict_to_root()
         seccomp.apply(network=True)
 
     def _serve(self, worker: int, watch: ConnectionWatch) -> None:
@@ -161,18 +164,3 @@ class Init:
             self._executor.send({'reply': request['id'], 'value': {}})
         except OSError as fault:
             self._executor.send({'reply': request['id'], 'error': str(fault)})
-
-
-def execute(argv: list[str], env: dict[str, str]) -> NoReturn:
-    """Works like `os.execvpe`. That function imports a module, which would now come from the view."""
-    for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
-        signal.signal(ignored, signal.SIG_DFL)
-    code = errno.ENOENT
-    for folder in [''] if '/' in argv[0] else env.get('PATH', DEFAULT_PATH).split(':'):
-        try:
-            os.execve(os.path.join(folder, argv[0]), argv, env)
-        except PermissionError:
-            code = errno.EACCES
-        except (FileNotFoundError, NotADirectoryError):
-            continue
-    raise OSError(code, os.strerror(code), argv[0])

@@ -30,16 +30,14 @@ NAMESPACES = native.CLONE_NEWUSER | native.CLONE_NEWNS | native.CLONE_NEWPID | n
 NOBODY = 65534
 
 
-def run_view() -> None:
+def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
     close_inherited_files()
     # An item decides how many names the daemon keeps, and the limits of its job do not apply here.
     limits.kill_first('self')
     executor = Channel(DAEMON_CHANNEL)
     with contextlib.suppress(EOFError), contextlib.ExitStack() as cleanup:
-        messages = []
-        while not messages:
-            messages = executor.receive()
-        plan = messages[0]['plan']
+        if bytecode:
+            executor.send({'bytecode': bytecode})
         step = 'folders'
         try:
             cleanup.callback(remove_folder, plan['store'])

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { tryOr } from '@das/kernel';
 import { ViewEndedError } from './errors.js';
-import type { Notice, Reply, Request, ViewPlan } from './messages.js';
+import type { Notice, Reply, Request, Start } from './messages.js';
 
 /** The socket to the daemon or to the init of a view, with one JSON message in each line. */
 export class Connection {
@@ -29,7 +29,7 @@ export class Connection {
     void this.closed.then(() => this.#waiting.forEach((settle) => settle(undefined)));
   }
 
-  send(message: Reply | { readonly plan: ViewPlan } | (Request & { readonly id: number })): void {
+  send(message: Reply | Start | (Request & { readonly id: number })): void {
     if (this.socket.writable) this.socket.write(`${JSON.stringify(message)}\n`);
   }
 

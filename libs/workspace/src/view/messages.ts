@@ -1,4 +1,5 @@
 import type { CopyRefusal, FileEntry } from '@das/contracts';
+import type { Command } from '@das/sandbox';
 
 /* The messages between the executor and the processes of python/view.py. No item can reach their sockets, so they are not validated. */
 
@@ -12,11 +13,24 @@ export interface ViewMount {
   readonly isExact?: boolean;
 }
 
-/** The first message to the daemon. */
+/** The compiled modules of a view, and the version of the Python that can run them. */
+export interface Bytecode {
+  readonly python: string;
+  readonly modules: string;
+}
+
+/** The first message to the daemon. Without suitable bytecode, the daemon compiles its modules and sends them. */
+export interface Start {
+  readonly plan: ViewPlan;
+  readonly bytecode: Bytecode | undefined;
+}
+
+/** All that the processes of a view need for their start. */
 export interface ViewPlan {
   /** A folder that the daemon creates for the written files. The worker does not see it. */
   readonly store: string;
   readonly argv: readonly string[];
+  readonly preload: Command['preload'];
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly umask: number;
@@ -67,6 +81,7 @@ export interface StartFailure {
 /** `started` is the process ID of the worker on the node. `ended` is its exit code, or the negative number of a signal. */
 export type Notice =
   | (Question & { readonly id: number })
+  | { readonly bytecode: Bytecode }
   | { readonly started: number }
   | { readonly refused: CopyRefusal }
   | { readonly failed: StartFailure }

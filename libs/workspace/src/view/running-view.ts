@@ -8,12 +8,14 @@ import { getErrorMessage } from '@das/kernel';
 import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '@das/sandbox';
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
-import type { Notice, Question, Request, StartFailure, ViewPlan } from './messages.js';
+import type { Bytecode, Notice, Question, Request, StartFailure, ViewPlan } from './messages.js';
 import { type PartWrites, type View, type ViewSource, noWrites } from './ports.js';
 import { listTempFiles } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
 
 const errorChars = 500;
+
+let bytecode: Bytecode | undefined;
 
 /** A worker with its daemon and its init. `pid` identifies the worker, so the limits of a job do not apply to the daemon. */
 export class RunningView implements LaunchedProcess, View {
@@ -53,7 +55,7 @@ export class RunningView implements LaunchedProcess, View {
     // Node.js discards the unread output of a process that has exited.
     const keepErrors = (): void => undefined;
     this.stderr.on('readable', keepErrors);
-    this.#daemon.send({ plan: this.plan });
+    this.#daemon.send({ plan: this.plan, bytecode });
     await Promise.race([started, this.exited]);
     const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
     this.stderr.off('readable', keepErrors);
@@ -117,6 +119,7 @@ export class RunningView implements LaunchedProcess, View {
 
   #take(notice: Notice): void {
     if ('failed' in notice) this.#failure ??= notice.failed;
+    else if ('bytecode' in notice) bytecode = notice.bytecode;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
     else if ('refused' in notice) this.source.refuse(notice.refused);
     else if ('started' in notice) {

@@ -3,12 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
+import { text as readText } from 'node:stream/consumers';
 import { NotStartedError } from '@das/sandbox';
 import { isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { type NodeKind, ViewBench, hostUid, python } from '../testing/view-bench.js';
 import { ViewEndedError } from './errors.js';
-import { probeView } from './probe-view.js';
+import { hidesSockets, probeView } from './probe-view.js';
 
 let bench: ViewBench;
 afterEach(() => bench?.close());
@@ -56,6 +57,39 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     expect(await run('grep " /sys" /proc/mounts | grep -c " rw"')).toBe('0\n\n@1');
     expect(await run('ls /proc/self/fd | xargs; echo x > /dev/null; echo x > new')).toBe('0 1 2 3 4');
     expect((await view.endPart()).changes).toMatchObject([{}, { change: { kind: 'create', bytes: 2 } }]);
+  });
+
+  it('gives a fork of the init no descriptor, variable, right or module of the node', async () => {
+    const planted = join(bench.project, 'wave.py');
+    writeFileSync(planted, 'print("planted")');
+    const text = `
+import os, sys, subprocess
+print(sorted(os.listdir('/proc/self/fd')), sorted(os.environ), os.getcwd())
+print(*[line.split()[1] for line in open('/proc/self/status') if line.startswith(('CapPrm', 'CapEff', 'NoNew', 'Seccomp:'))])
+sys.path.append('.')
+for name in ('wave', 'encodings.cp437'):
+    try: __import__(name)
+    except ImportError: print('no', name)
+for path in ('exe', 'mem', 'environ', 'maps', 'fd/3'):
+    print(path, subprocess.run(['head', '-c0', '/proc/%d/%s' % (os.getpid(), path)], stderr=-1).stderr.split(b': ')[-1])`;
+    const worker = await bench.launch({
+      args: ['-c', text],
+      env: {},
+      preload: { modules: [], imports: ['subprocess'] },
+    });
+    expect((await readText(worker.stdout)).trim().split('\n')).toEqual([
+      `['0', '1', '2', '3', '4'] ['DAS_WORKER_FOLDER', 'GIT_OPTIONAL_LOCKS', 'TMPDIR'] ${bench.project}`,
+      '0000000000000000 0000000000000000 1 2',
+      'no wave',
+      'no encodings.cp437',
+      ...['exe', 'mem', 'environ', 'maps', 'fd/3'].map((path) => `${path} b'Permission denied\\n'`),
+    ]);
+  });
+
+  it('does not execute the Python of the node with the loader of the submitter', async () => {
+    // A kernel with scopes also has the older rights of Landlock.
+    if (!(await hidesSockets(python))) return;
+    await expect(bench.launch({ file: '/proc/self/exe', args: ['-V'] })).rejects.toThrow('Permission denied');
   });
 
   it('has pseudo-terminals of its own', async () => {
@@ -198,7 +232,8 @@ describe('a view', () => {
       const [plan, file, ...args] = process.argv.slice(1);
       const { pid, stdio } = child_process.spawn(file, args, { stdio: ['ignore', 1, 2, 'pipe', 'pipe', 'pipe'] });
       stdio[4].write('{"plan":' + plan + '}\\n');
-      stdio[4].once('data', (question) => {
+      readline.createInterface({ input: stdio[4] }).on('line', (question) => {
+        if (JSON.parse(question).bytecode) return;
         fs.writeSync(1, JSON.parse(question).ask + '\\n' + fs.readFileSync('/proc/' + pid + '/task/' + pid + '/children'));
         process.kill(process.pid, 'SIGKILL');
       });`;

@@ -49,6 +49,7 @@ export async function createViewPlan(
     // The reaper and the next start of the node delete it, because its name begins like that of a worker's folder.
     store: `${context.folder}-view`,
     argv: [command.file, ...command.args],
+    preload: command.preload,
     env: addViewVariables(command.env, hasGpus, settings),
     folder: command.folder ?? ownFolder,
     umask: settings.umask,
