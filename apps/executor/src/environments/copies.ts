@@ -86,11 +86,13 @@ export class Copies implements Environments {
     const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
     const own = await createOwnEnvironment(this.context, spec, { ...settings, limits });
     const { read, write, gpus = 0 } = spec.options;
+    // The threads of a function can outlive its part, but a command waits for all its processes.
+    const keepsNames = spec.language === 'command';
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
       edition,
       launcher: copy.createLauncher((source, ...start) =>
-        new ViewLauncher({ python, settings, source }).launch(...start),
+        new ViewLauncher({ python, settings, source, keepsNames }).launch(...start),
       ),
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),

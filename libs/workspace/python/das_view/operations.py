@@ -18,14 +18,19 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from .kept_names import KeptNames
     from .node import Node
     from .overlay import Overlay
 
 
 class Operations:
-    """`owner`: the user and the group of all files. Each handler takes a node and a request, and returns the reply."""
+    """`owner`: the user and the group of all files. `notify` sends a notice to the kernel. Each handler takes a node
+    and a request, and returns the reply."""
 
-    def __init__(self, overlay: Overlay, owner: tuple[int, int]) -> None:
+    def __init__(
+        self, overlay: Overlay, owner: tuple[int, int], names: KeptNames, notify: Callable[[bytes], None]
+    ) -> None:
+        self._names, self._notify = names, notify
         self._overlay, self._tree, self._owner = overlay, overlay.tree, owner
         self.locks, self._attributes = Locks(), Attributes(overlay)
         self._handles = itertools.count()
@@ -54,7 +59,7 @@ class Operations:
             23: self._attributes.list,
             24: self._attributes.remove,
             25: lambda node, body: self.locks.drop(node, owner=fuse.FLUSH_IN.unpack_from(body)[0]),
-            26: lambda _, body: fuse.pack_init(body),
+            26: self._init,
             27: self._opendir,
             28: self._readdir,
             29: self._releasedir,
@@ -77,13 +82,24 @@ class Operations:
             raise Failure(errno.ENOSYS)
         return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
 
+    def _init(self, _: Node, body: bytes) -> bytes:
+        self._names.accept_kernel(body)
+        return fuse.pack_init(body)
+
+    def _pack_entry(self, folder: Node, name: str, node: Node) -> bytes:
+        # The kernel does not notice that the removal of a twin changes the count of links.
+        is_kept = node.is_lasting or node.is_pinned or (not node.has_twins and self._names.keep(folder, name))
+        return fuse.pack_entry(node, self._owner, is_kept)
+
     def _lookup(self, folder: Node, body: bytes) -> bytes:
         [name] = fuse.read_names(body)
         node = self._tree.find(folder, name)
         if node is not None:
-            return fuse.pack_entry(node, self._owner)
-        self._overlay.log.misses[folder, name] += 1
-        if self._tree.is_always_missing(folder, name):
+            return self._pack_entry(folder, name, node)
+        misses = self._overlay.log.misses
+        misses[folder, name] += 1
+        # The log must see the second lookup, which distinguishes a test for a file from its creation.
+        if self._tree.is_always_missing(folder, name) or (misses[folder, name] > 1 and self._names.keep(folder, name)):
             return fuse.MISSING_ENTRY
         raise Failure(errno.ENOENT)
 
@@ -108,34 +124,37 @@ class Operations:
         name, target = fuse.read_names(body)
         node = self._overlay.create(folder, name, stat.S_IFLNK | 0o777, 0)
         node.target = target
-        return fuse.pack_entry(node, self._owner)
+        return self._pack_entry(folder, name, node)
 
     def _mknod(self, folder: Node, body: bytes) -> bytes:
         (mode, umask), [name] = fuse.MKNOD_IN.unpack_from(body), fuse.read_names(body, fuse.MKNOD_IN.size)
-        return fuse.pack_entry(self._overlay.create(folder, name, mode, umask), self._owner)
+        return self._pack_entry(folder, name, self._overlay.create(folder, name, mode, umask))
 
     def _mkdir(self, folder: Node, body: bytes) -> bytes:
         (mode, umask), [name] = fuse.MKDIR_IN.unpack_from(body), fuse.read_names(body, fuse.MKDIR_IN.size)
-        return fuse.pack_entry(self._overlay.create(folder, name, stat.S_IFDIR | mode, umask), self._owner)
+        return self._pack_entry(folder, name, self._overlay.create(folder, name, stat.S_IFDIR | mode, umask))
 
     def _create(self, folder: Node, body: bytes) -> bytes:
         (flags, mode, umask), [name] = fuse.CREATE_IN.unpack_from(body), fuse.read_names(body, fuse.CREATE_IN.size)
         is_appender = flags & (os.O_APPEND | os.O_EXCL | os.O_TRUNC) == os.O_APPEND
         node = self._overlay.create(folder, name, mode, umask, is_appender)
-        return fuse.pack_entry(node, self._owner) + self._open_handle(node, flags & ~os.O_TRUNC)
+        return self._pack_entry(folder, name, node) + self._open_handle(node, flags & ~os.O_TRUNC)
 
     def _link(self, folder: Node, body: bytes) -> bytes:
         [number], [name] = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, fuse.NUMBER_IN.size)
         node = self._tree.get(number)
         self._overlay.link(node, folder, name)
-        return fuse.pack_entry(node, self._owner)
+        return self._pack_entry(folder, name, node)
 
     def _remove(self, folder: Node, body: bytes) -> None:
         self._overlay.remove(folder, *fuse.read_names(body))
 
     def _rename(self, folder: Node, body: bytes, names_at: int = fuse.NUMBER_IN.size) -> None:
         [number], (name, new_name) = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, names_at)
-        self._overlay.rename(folder, name, self._tree.get(number), new_name)
+        new_folder = self._tree.get(number)
+        self._overlay.rename(folder, name, new_folder, new_name)
+        # The new name inherits the timeout of the old one.
+        self._names.keep(new_folder, new_name)
 
     def _rename2(self, folder: Node, body: bytes) -> None:
         # The kernel has already checked RENAME_NOREPLACE.
@@ -148,7 +167,10 @@ class Operations:
 
     def _open_handle(self, node: Node, flags: int) -> bytes:
         """The lowest bit of a handle says whether it can write. A flush only releases locks, and costs a request."""
+        accessed_ns = node.accessed_ns
         handle = 2 * next(self._handles) + self._overlay.open(node, flags)
+        if node.accessed_ns != accessed_ns:
+            self._notify(fuse.pack_expiry(node))
         return fuse.OPEN_OUT.pack(handle, fuse.KEEP_CACHE | (fuse.NO_FLUSH if node.zone == 'software' else 0))
 
     def _release(self, node: Node, body: bytes) -> None:

@@ -27,7 +27,9 @@ WITHOUT_REPLY = (2, 42)
 # SETATTR, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, CREATE and RENAME2.
 CHANGING = (4, 6, 9, 10, 11, 12, 13, 16, 35, 45)
 GETXATTR, INTERRUPT = 22, 36
-NOTIFY_INVAL_INODE = 2
+NOTIFY_INVAL_INODE, NOTIFY_INVAL_ENTRY, EXPIRE_ONLY = 2, 3, 1
+# The second flag is in `flags2`, which only a request with the first one has.
+INIT_EXT, HAS_EXPIRE_ONLY = 1 << 30, 1 << 3
 KEEP_CACHE, NO_FLUSH = 1 << 1, 1 << 5
 SET_MODE, SET_SIZE, SET_ATIME, SET_MTIME = 1 << 0, 1 << 3, 1 << 4, 1 << 5
 RENAME_NOREPLACE = 1
@@ -35,6 +37,7 @@ RENAME_NOREPLACE = 1
 # The formats skip the fields that the view does not use.
 IN_HEADER = Struct('=4xIQQI12x')  # opcode, unique, nodeid, uid
 INIT_IN = Struct('=8xII')  # max_readahead, flags
+INIT_EXT_IN = Struct('=16xI')  # flags2
 SETATTR_IN = Struct('=I12xQ8xqq8xII4xI')  # valid, size, atime, mtime, atimensec, mtimensec, mode
 MKNOD_IN = Struct('=I4xI4x')  # mode, umask
 MKDIR_IN = Struct('=II')  # mode, umask
@@ -58,6 +61,7 @@ WRITE_OUT = Struct('=I4x')
 STATFS_OUT = Struct('=QQQQQIII28x')
 DIRENT = Struct('=QQII')
 INVAL_INODE_OUT = Struct('=Qqq')
+INVAL_ENTRY_OUT = Struct('=QII')  # parent, namelen, flags
 
 # An entry without a node. The kernel remembers that the name is missing.
 MISSING_ENTRY = ENTRY_OUT.pack(0, FOREVER_S, 0) + bytes(ATTR.size)
@@ -75,6 +79,15 @@ def pack_expiry(node: Node) -> bytes:
     return pack_reply(0, -NOTIFY_INVAL_INODE, INVAL_INODE_OUT.pack(node.number, -1, 0))
 
 
+def pack_name_expiry(folder: int, name: str) -> bytes:
+    encoded = os.fsencode(name)
+    return pack_reply(0, -NOTIFY_INVAL_ENTRY, INVAL_ENTRY_OUT.pack(folder, len(encoded), EXPIRE_ONLY) + encoded + b'\0')
+
+
+def can_expire_names(init: bytes) -> bool:
+    return bool(INIT_IN.unpack_from(init)[1] & INIT_EXT and INIT_EXT_IN.unpack_from(init)[0] & HAS_EXPIRE_ONLY)
+
+
 def pack_init(body: bytes) -> bytes:
     readahead, offered = INIT_IN.unpack_from(body)
     pages = WRITE_BYTES_MAX // os.sysconf('SC_PAGESIZE')
@@ -90,10 +103,9 @@ def pack_attributes(node: Node, owner: tuple[int, int]) -> bytes:
     return ATTR.pack(node.inode, size, node.content.count_blocks(), *parts, node.mode, links, *owner, PREFERRED_BYTES)
 
 
-def pack_entry(node: Node, owner: tuple[int, int]) -> bytes:
-    """The kernel looks up a name of one part at each use. The reply also renews the attributes."""
-    name_s = FOREVER_S if node.is_lasting or node.is_pinned else 0
-    return ENTRY_OUT.pack(node.number, name_s, FOREVER_S) + pack_attributes(node, owner)
+def pack_entry(node: Node, owner: tuple[int, int], is_kept: bool) -> bytes:
+    """Without `is_kept`, the kernel looks up the name at each use. The reply also renews the attributes."""
+    return ENTRY_OUT.pack(node.number, FOREVER_S if is_kept else 0, FOREVER_S) + pack_attributes(node, owner)
 
 
 def pack_name(name: str, number: int, file_type: int, next_offset: int) -> bytes:

@@ -1,4 +1,4 @@
-"""The loop of the daemon. It has one thread, and never waits for a single answer."""
+"""The loop of the daemon. It handles all requests in one thread, and never waits for a single answer."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from functools import partial
 
 from . import protocol as fuse
 from .changes import list_writes
+from .kept_names import KeptNames
 from .operations import Operations
 from .outcomes import Blocked, Failure, Pending, Refusal
 
@@ -32,12 +33,13 @@ QUEUED_MAX = 4096
 class Server:
     """`device` and `shared_memory`: the descriptors of /dev/fuse and of the worker's /dev/shm."""
 
-    def __init__(
-        self, executor: Channel, overlay: Overlay, owner: tuple[int, int], device: int, shared_memory: int
-    ) -> None:
+    def __init__(self, executor: Channel, overlay: Overlay, plan: JsonObject, device: int, shared_memory: int) -> None:
         self._executor, self._overlay, self._source = executor, overlay, overlay.tree.source
         self._device, self._shared_memory = device, shared_memory
-        self._operations = Operations(overlay, owner)
+        self._names = KeptNames(device, plan.get('keepsNames', False))
+        self._operations = Operations(overlay, (plan['uid'], plan['gid']), self._names, self._tell_kernel)
+        # The ID of the request that waits for the expiry of the names.
+        self._beginning = 0
         self._buffer = memoryview(bytearray(fuse.REQUEST_BYTES_MAX))
         self._waiting: dict[object, list[tuple[Step, Fail]]] = {}
         # The requests that wait for a lock, by their IDs.
@@ -46,8 +48,14 @@ class Server:
 
     def serve(self, init: int) -> None:
         """Returns when the init has closed its socket. Raises EOFError if the executor or the mount has gone."""
+        try:
+            self._loop(init)
+        finally:
+            self._release_expiry()
+
+    def _loop(self, init: int) -> None:
         poll = select.poll()
-        for descriptor in (self._device, self._executor.socket, init):
+        for descriptor in (self._device, self._executor.socket, self._names.signal, init):
             poll.register(descriptor, select.POLLIN)
         while True:
             for descriptor, _ in poll.poll():
@@ -55,9 +63,21 @@ class Server:
                     return
                 if descriptor == self._device:
                     self._take_request()
+                elif descriptor == self._names.signal:
+                    self._names.end_expiry()
+                    self._executor.send({'reply': self._beginning, 'value': {}})
                 else:
                     for message in self._executor.receive():
                         self._take_message(message)
+
+    def _release_expiry(self) -> None:
+        """Fails each request that waits, until the thread has ended. It could wait for the lock of such a request, and
+        would then keep the mount forever."""
+        while self._names.is_expiring and not select.select([self._names.signal], [], [], 0)[0]:
+            for _, fail in [one for key in list(self._waiting) for one in self._waiting.pop(key)]:
+                fail(errno.EIO)
+            select.select([self._names.signal, self._device], [], [])
+            self._take_request()
 
     def _take_request(self) -> bool:
         """Returns False if the kernel has none."""
@@ -106,7 +126,8 @@ class Server:
         elif message['ask'] == 'beginPart':
             for folder in self._overlay.begin_part():
                 self._tell_kernel(fuse.pack_expiry(folder))
-            self._executor.send({'reply': message['id'], 'value': {}})
+            self._beginning = message['id']
+            self._names.begin_expiry()
         else:
             self._end_part(message['id'])
 

@@ -51,8 +51,7 @@ def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
         for handle in handles:
             cleanup.callback(os.close, handle)
         if handles:
-            owner = (plan['uid'], plan['gid'])
-            Server(executor, create_overlay(plan, executor), owner, *handles).serve(init.fileno())
+            Server(executor, create_overlay(plan, executor), plan, *handles).serve(init.fileno())
 
 
 def close_inherited_files() -> None:

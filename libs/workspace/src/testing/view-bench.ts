@@ -72,6 +72,7 @@ export class ViewBench {
     const launcher = new ViewLauncher({
       settings: this.settings,
       source: this.source,
+      keepsNames: true,
       ...more,
       python: interpreter,
     });

@@ -43,6 +43,8 @@ export interface ViewPlan {
   readonly texts: Readonly<Record<string, string>>;
   /** A mount follows those above it. */
   readonly mounts: readonly ViewMount[];
+  /** The kernel may keep the names of the work until the next part begins. */
+  readonly keepsNames: boolean;
   readonly blockBytes: number;
   readonly reserveBytes: number;
   readonly sharedMemoryBytes: number;

@@ -1,5 +1,15 @@
 // @tier always
-import { mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { release } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileBlockBytes } from '@das/contracts';
 import { needs } from '@das/testing/run';
@@ -92,6 +102,57 @@ describe('the zones of a view', () => {
     rmSync(join(bench.project, 'd/gone'));
     await shell.view.beginPart();
     expect(await run('cat ../a ../b; ls; /bin/pwd; cd ..')).toBe(`two!${bench.project}/d`);
+  });
+});
+
+describe('the names that the kernel keeps', () => {
+  const countRequests = async (line: string, { worker, run: runIn } = shell): Promise<number> => {
+    const findParent = (pid: number): number =>
+      Number(/PPid:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+    const io = `/proc/${findParent(findParent(worker.pid))}/io`;
+    const countReplies = (): number => Number(/syscw: (\d+)/.exec(readFileSync(io, 'utf8'))?.[1]);
+    const before = countReplies();
+    await runIn(line);
+    return countReplies() - before;
+  };
+
+  it('cost one request in a part, if the kernel can expire them', async () => {
+    write('d/a', '');
+    const line = 'for a in 0 1 2 3 4 5 6 7 8 9; do test -e d/a; test -e d/b; done';
+    expect(await countRequests(line, await bench.startShell({ keepsNames: false }))).toBeGreaterThanOrEqual(40);
+    // Linux reports this ability since 6.5.
+    if (release().localeCompare('6.5', 'en', { numeric: true }) > 0) expect(await countRequests(line)).toBeLessThan(10);
+  });
+
+  it('are not stale in the next part, whichever call has made them', async () => {
+    for (const name of ['read', 'moved', 'd/inner']) write(name, 'old');
+    const make =
+      'mv moved renamed; mv d e; echo x > created; ln created linked; ln -s x symlink; mkdir folder; mkfifo pipe';
+    await run(`${make}; cat read e/inner; ls -lR; for a in 1 2 3; do test -e missing; test -e e/missing; done`);
+    const names = 'read renamed created linked symlink folder pipe missing e/inner e/missing';
+    for (const name of names.split(' ')) chmodSync(write(name, 'newer'), 0o600);
+    await shell.view.beginPart();
+    expect(new Set((await run(`stat -c '%F %s %a' ${names}`)).split('\n'))).toEqual(new Set(['regular file 5 600']));
+  });
+
+  it('show the access time after an open, because the kernel can have the content', async () => {
+    utimesSync(write('a', 'x'), 1, 1);
+    expect(await run('stat -c %X a; true < a; stat -c %X a')).toMatch(/^1\n\d{10}$/);
+  });
+
+  it('let a view end while their expiry waits for a lookup', async () => {
+    const { worker, view, run: runIn } = await bench.startShell();
+    write('a', '');
+    const stat = bench.source.stat.bind(bench.source);
+    const spy = jest.spyOn(bench.source, 'stat');
+    spy.mockImplementation((path) => (path.endsWith('/slow') ? new Promise(() => undefined) : stat(path)));
+    await runIn('test -e a; test -e slow &');
+    await until(() => spy.mock.calls.some(([path]) => path.endsWith('/slow')));
+    const beginning = view.beginPart().catch(() => undefined);
+    worker.signal('SIGKILL');
+    expect(await worker.exited).toEqual({ code: null, signal: 'SIGKILL' });
+    await beginning;
+    spy.mockRestore();
   });
 });
 

@@ -22,6 +22,8 @@ export interface ViewLauncherOptions {
   readonly python: string;
   readonly settings: CopySettings;
   readonly source: ViewSource;
+  /** No process uses the view between two parts, so the kernel may keep the names of the work during one. @default false */
+  readonly keepsNames?: boolean;
 }
 
 /** A worker whose root folder is a view. The view ends with the worker. */
@@ -36,8 +38,8 @@ export class ViewLauncher implements Launcher {
    * @throws NotStartedError; the errors of the file system. After an error, no process is left.
    */
   async launch(command: Command, context: LaunchContext): Promise<ViewProcess> {
-    const { python, settings, source } = this.options;
-    const plan = await createViewPlan(settings, command, context);
+    const { python, settings, source, keepsNames = false } = this.options;
+    const plan = { ...(await createViewPlan(settings, command, context)), keepsNames };
     const tempFolder = join(context.folder, tempName);
     await mkdir(tempFolder, { mode: 0o700 });
     if (context.account !== undefined) await chown(tempFolder, context.account.uid, context.account.gid);

@@ -37,7 +37,7 @@ export async function createViewPlan(
   settings: CopySettings,
   command: Command,
   context: LaunchContext,
-): Promise<ViewPlan> {
+): Promise<Omit<ViewPlan, 'keepsNames'>> {
   const hasGpus = (context.gpus?.length ?? 0) > 0;
   const mounts = [
     ...(existsSync('/sys') ? [showInPlace('/sys', false)] : []),
