@@ -1,0 +1,68 @@
+// @tier always
+// The gate of counts. Times vary too much for a test, so it counts the work that causes them.
+import { mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { api } from '@das/contracts';
+import { startProcess } from '../command-line.js';
+import { clusterForTests, dasProgram, script, until } from '../harness.js';
+import { pythons, runChecked, sdk } from '../python/pytest.js';
+import { exactly, expectCounts, roughly } from './gate.js';
+import { countCalls, divideByParts, divideBySeconds, nodeProbe } from './node-counts.js';
+
+const parts = 100;
+const idleMs = 8_000;
+
+const running = clusterForTests({
+  nodes: 1,
+  slots: 1,
+  split: false,
+  env: { DAS_NODE_PROGRAM: nodeProbe, DAS_PYTHON: pythons.debian },
+});
+
+const getEnv = (): NodeJS.ProcessEnv => ({ PATH: process.env['PATH'], HOME: running.userFolder });
+
+/** Runs `das run echo ::: a`, and returns what the command has done. */
+async function countCommand(): Promise<Record<'chunks' | 'bytes' | 'requests' | 'fileCalls', number>> {
+  const [folder, file] = [join(running.home, 'work'), join(running.home, 'command-counts.json')];
+  await mkdir(folder, { recursive: true });
+  const das = [process.execPath, '--require', join(__dirname, 'command-probe.cjs'), dasProgram];
+  const env = { ...getEnv(), DAS_HOME: running.home, COUNTS_FILE: file };
+  const ended = await startProcess([...das, 'run', 'echo', ':::', 'a'], folder, env).ended;
+  expect(ended).toMatchObject({ code: 0, stdout: 'a\n' });
+  return JSON.parse(await readFile(file, 'utf8')) as ReturnType<typeof countCommand>;
+}
+
+it('an idle second costs no more than recorded', async () => {
+  const end = performance.now() + idleMs;
+  const calls = await countCalls(running, () => until('the time is over', async () => performance.now() > end));
+  expectCounts('an idle second', divideBySeconds(calls));
+});
+
+it('a part costs the recorded calls', async () => {
+  const job = { code: script('def map(n):\n    return n\n'), input: { range: [0, parts] }, itemsPerPart: 1 };
+  const calls = await countCalls(running, async () => {
+    const { id } = await running.node(1).submit(job);
+    await running.node(1).text(api.followEvents, { job: id });
+    expect(await running.node(1).view(id)).toMatchObject({ state: 'succeeded' });
+  });
+  expectCounts('a part of one item', divideByParts(calls, parts));
+});
+
+it('a call of the Python client costs the recorded calls', async () => {
+  const program = `import das_node
+with das_node.Executor() as pool:
+    assert all(pool.submit(abs, -n).result() == n for n in range(${parts}))`;
+  const { urls, token } = running.cluster;
+  const env = { ...getEnv(), DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
+  const calls = await countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
+  expectCounts('a Python call', divideByParts(calls, parts));
+});
+
+it('`das run echo ::: a` loads and sends what is recorded', async () => {
+  const { chunks, bytes, requests } = await countCommand();
+  expectCounts('das run echo ::: a', {
+    chunks: roughly(chunks),
+    'kB of code': roughly(bytes / 1_000),
+    'HTTP request': exactly(requests),
+  });
+});
