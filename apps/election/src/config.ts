@@ -13,6 +13,12 @@ import { z } from 'zod';
 
 /** Settings of the election service. */
 export const electionConfig = z.object({
+  DAS_ALONE: z
+    .enum(['true', 'false'])
+    .default('false')
+    .describe(
+      'Whether this node expects no other node, and so campaigns at once. `das up` sets true for one node on a loopback address, and otherwise false.',
+    ),
   DAS_ELECTION_TIMEOUT_MS: integerSetting(
     { min: 400, max: 60_000, default: defaultTimings.leaderTimeoutMs },
     'Time without a message from the leader after which an election starts (ms). The leader sends at least four messages in this time. Increase it on slow machines.',
@@ -37,7 +43,8 @@ export function createStrategyConfig(
   const [strategy, voters] = [parsePolicy(texts, 'election'), parsePolicy(texts, 'election-voters')];
   const [priorities, preempt] = [parsePolicy(texts, 'election-priority'), parsePolicy(texts, 'election-preempt')];
   const warnings = strategy === 'raft' ? checkVoters(voters, self) : checkUnusedVoters(strategy, voters);
-  return { config: { self, instance, priorities, voters, preempt, timings }, warnings };
+  const isAlone = settings.DAS_ALONE === 'true';
+  return { config: { self, instance, priorities, voters, preempt, isAlone, timings }, warnings };
 }
 
 /** The job-splitter acts as leader only for the rest of the lease that the last heartbeat named. So heartbeats must come sooner. */

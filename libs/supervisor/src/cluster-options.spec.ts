@@ -34,3 +34,15 @@ it.each([
     );
   },
 );
+
+it.each([
+  [{}, 'true'],
+  [{ nodes: ['a', 'b'] }, 'false'],
+  [{ bind: '0.0.0.0', env: { DAS_ALONE: 'true' } }, 'false'],
+  [{ natsUrl: 'nats://127.0.0.1:4222' }, 'false'],
+])('a node is alone only in a private cluster of one node: %j', (more, expected) => {
+  const node = { name: 'a', index: 0, home: '/h', tokenFile: '/h/token', gpus: [] };
+  const servers = { natsUrl: 'nats://a:1', databaseUrl: undefined };
+  const env = createNodeEnvironment({ home: '/h', nodes: ['a'], env: {}, ...more }, node, servers);
+  expect(env['DAS_ALONE']).toBe(expected);
+});

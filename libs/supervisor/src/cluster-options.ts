@@ -161,6 +161,7 @@ export function createNodeEnvironment(
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',
     DAS_ALLOW_OWN: isPrivate(options) ? options.env['DAS_ALLOW_OWN'] || 'true' : 'false',
+    DAS_ALONE: String(isPrivate(options) && options.nodes.length === 1),
     DAS_REST_PORT: String(node.port ?? 0),
     ...(grpcPort > 0 && { DAS_GRPC_PORT: String(grpcPort + node.index) }),
     ...createPeerEnvironment(options, node.index),

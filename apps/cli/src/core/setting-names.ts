@@ -5,6 +5,7 @@ export const settingNames: readonly string[] = [
   'DAS_ALLOW_OWN',
   'DAS_ALLOW_READ',
   'DAS_ALLOW_WRITE',
+  'DAS_ALONE',
   'DAS_AUTHORITY',
   'DAS_AUTOSCALED',
   'DAS_BIND',

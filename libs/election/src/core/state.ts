@@ -20,6 +20,8 @@ export interface ElectionConfig {
   readonly voters: readonly NodeId[];
   /** Whether a higher-ranked node may take over from a healthy leader, after some delay (`bully`). */
   readonly preempt: boolean;
+  /** No other node is expected, so this node does not wait for a leader unless the store names one. The store still grants the term. */
+  readonly isAlone?: boolean;
   readonly timings: Timings;
 }
 

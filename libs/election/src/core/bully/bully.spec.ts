@@ -623,3 +623,16 @@ describe('following', () => {
     expect(node.timer('election')).toEqual([]);
   });
 });
+
+it.each([
+  [true, undefined, true],
+  [true, B, true],
+  [true, id('c'), false],
+  [false, undefined, false],
+])('alone: %s, last leader: %s, campaigns as soon as it is eligible: %s', (isAlone, leader, campaigns) => {
+  const node = new TestNode();
+  node.state = bully.createState(config({ isAlone }));
+  node.feed({ kind: 'started' });
+  expect(node.feed({ kind: 'termSeen', term: 1, ...(leader && { leader }) })).toEqual([]);
+  expect(node.heartbeat()).toEqual(campaigns ? [{ kind: 'setTimer', timer: 'election', afterMs: 0 }] : []);
+});

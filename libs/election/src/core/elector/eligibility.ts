@@ -43,15 +43,19 @@ export function describeMissingLeader(state: ElectorState, now: Mono): string {
  * Returns the time for which this node waits for a leader (ms). A long timeout protects a slow leader. If no other node is known to hold a
  * term, it would only delay the first election.
  */
-export function getLeaderWaitMs({ state: { holder, termOver }, self, t }: StepContext): number {
-  const isVacant = holder === undefined || holder === self || termOver;
-  return isVacant ? Math.min(t.leaderTimeoutMs, defaultTimings.leaderTimeoutMs) : t.leaderTimeoutMs;
+export function getLeaderWaitMs({ state, t }: StepContext): number {
+  return isVacant(state) ? Math.min(t.leaderTimeoutMs, defaultTimings.leaderTimeoutMs) : t.leaderTimeoutMs;
 }
+
+const isVacant = ({ holder, termOver, config }: ElectorState): boolean =>
+  holder === undefined || holder === config.self || termOver;
 
 /** Starts an election soon if this node has just become eligible and no node leads. */
 export function campaignSoon(context: StepContext): void {
-  const quiet = context.now - context.state.quietSince >= getLeaderWaitMs(context);
-  if (quiet && context.state.phase === 'following' && isEligible(context.state, context.now))
+  const { state, now } = context;
+  if (state.phase !== 'following' || !isEligible(state, now)) return;
+  if (state.config.isAlone === true && isVacant(state)) context.setTimer('election', 0);
+  else if (now - state.quietSince >= getLeaderWaitMs(context))
     context.setTimer('election', context.random(context.t.spreadMs));
 }
 
