@@ -13,6 +13,7 @@ import type { Environment, RunningNode } from './running-node.js';
 /**
  * Starts the services in this process, one after the other. If a service cannot start, closes the services that have already started.
  * `database` resolves when a Postgres that is still starting runs. In the meantime, the services load and the executor starts.
+ * No other service waits for that executor.
  * @throws ConfigError if a setting is invalid; Error with the name of the service and the reason if a service cannot start.
  */
 export async function startInProcess(
@@ -31,10 +32,11 @@ export async function startInProcess(
   const running: RunningService[] = [];
   try {
     if (database) await Promise.allSettled(names.map(loadService)).then(() => database);
-    for (const name of names) running.push(await ((name === 'executor' && executor) || start(name)));
+    for (const name of names) if (name !== 'executor' || !executor) running.push(await start(name));
+    if (executor) running.splice(names.indexOf('executor'), 0, await executor);
   } catch (thrown) {
     const started = await early;
-    if (started && !running.includes(started)) running.push(started);
+    if (started) running.push(started);
     await closeAll(running).catch(() => undefined);
     throw thrown;
   }

@@ -1,4 +1,4 @@
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { findPostgres, findPostgresOfVersion } from './binaries.js';
@@ -35,6 +35,13 @@ describe('findPostgres', () => {
     await expect(find(8)).rejects.toMatchObject({
       hint: expect.stringMatching(/ create .*postgres-8 .* postgresql=8/),
     });
+  });
+
+  it('runs an unchanged program only once', async () => {
+    const bin = await install('9/bin');
+    await writeFile(join(bin, 'postgres'), `#!/bin/sh\necho 9 | tee -a ${dir}/runs`);
+    for (let times = 0; times < 2; times += 1) await findPostgresOfVersion(9, { bin });
+    expect(await readFile(join(dir, 'runs'), 'utf8')).toBe('9\n');
   });
 
   it('skips folders without initdb, and follows links on the PATH', async () => {

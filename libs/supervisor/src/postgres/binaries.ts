@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readdir, realpath } from 'node:fs/promises';
+import { readdir, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import {
@@ -80,8 +80,16 @@ async function hasPrograms(folder: string): Promise<boolean> {
   return ['initdb', 'postgres'].every((program) => names.includes(program));
 }
 
+/** A start needs the version several times, and each run of `postgres` takes 20 ms. */
+let lastRead: { readonly stamp: string; readonly version: number } | undefined;
+
 /** Returns the major version of the programs in a folder. */
 export async function readProgramVersion(bin: string): Promise<number> {
-  const { stdout } = await promisify(execFile)(join(bin, 'postgres'), ['--version']);
-  return Number(/\d+/.exec(stdout)?.[0] ?? 0);
+  const program = join(bin, 'postgres');
+  const { ino, ctimeMs } = await stat(program);
+  const stamp = `${program} ${ino} ${ctimeMs}`;
+  if (lastRead?.stamp === stamp) return lastRead.version;
+  const { stdout } = await promisify(execFile)(program, ['--version']);
+  lastRead = { stamp, version: Number(/\d+/.exec(stdout)?.[0] ?? 0) };
+  return lastRead.version;
 }
