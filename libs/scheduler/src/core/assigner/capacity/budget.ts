@@ -8,7 +8,7 @@ import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
  * once, and a job with few parts keeps short ones.
  */
 
-/** Maximum target duration of a part of an open job (ms). Its client waits for each result, and its items can differ widely. */
+/** Target duration of a part of an open job with little backlog (ms). Its client waits for each result, and its items can differ widely. */
 const openTargetMs = 200;
 /** A save or a tick that takes this long shows that the leader or the store is overloaded (ms). */
 export const slowMs = 1_000;
@@ -21,11 +21,18 @@ export const toBudgetMs = (state: AssignerState, attempts: number): number =>
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.liveAttempts, job.liveAttempts * state.jobs.size));
 
+/** A client with seconds of waiting work does not wait for a single result. So a part may take half of the backlog of a slot. */
+function getOpenTargetMs(state: AssignerState, { record, msPerItem = 0 }: TrackedJob): number {
+  const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countSlots(state));
+  return Math.max(openTargetMs, backlogMs / 2);
+}
+
 /** Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. */
 export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   const { targetMs, leastMs, firstMs } = state.config;
   const budgetMs = getBudgetMs(state, job);
-  const wantedMs = getOpenInput(job.record.spec) === undefined ? targetMs : Math.min(targetMs, openTargetMs);
+  const wantedMs =
+    getOpenInput(job.record.spec) === undefined ? targetMs : Math.min(targetMs, getOpenTargetMs(state, job));
   return {
     ...state.config,
     targetMs: Math.max(wantedMs, budgetMs),

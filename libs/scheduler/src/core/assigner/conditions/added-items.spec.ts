@@ -1,6 +1,7 @@
 import { limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
+import { getCutConfig } from '../capacity/budget.js';
 import { listWaiting } from './waiting.js';
 
 const input = { kind: 'blocks', open: { idleMs: 300_000, leaseMs: 30_000 } } as const;
@@ -37,6 +38,16 @@ describe('an open job', () => {
     const [busy] = add(1).attempts;
     expect([...add(2).attempts, ...add(3).attempts]).toEqual([]);
     expect(scenario.finish(busy!).sends[0]?.assignments).toMatchObject([{ part: 'map:2-4', lines: '2\n3\n' }]);
+  });
+
+  it.each([
+    [100, 200],
+    [2_000, 500],
+    [100_000, 1_000],
+  ])('with %d waiting items of 1 ms for two slots aims at parts of %d ms', (items, targetMs) => {
+    const { state } = start(2).scenario;
+    const tracked = { ...state.jobs.get(job)!, record: { ...record, items }, msPerItem: 1 };
+    expect(getCutConfig(state, tracked).targetMs).toBe(targetMs);
   });
 
   it('sends no lines if an announcement lacked some, or if they are too long for a message', () => {
