@@ -1,6 +1,7 @@
 // @tier always
 // The gate of counts. Times vary too much for a test, so it counts the work that causes them.
-import { mkdir, readFile } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { startProcess } from '../command-line.js';
@@ -65,4 +66,14 @@ it('`das run echo ::: a` loads and sends what is recorded', async () => {
     'kB of code': roughly(bytes / 1_000),
     'HTTP request': exactly(requests),
   });
+});
+
+it('`das run` makes no file call for each old note', async () => {
+  const notes = 1_000;
+  const before = await countCommand();
+  const folder = join(running.userFolder!, '.local/state/das/workspaces/ended');
+  const files = Array.from({ length: notes }, () => join(folder, randomBytes(32).toString('hex')));
+  for (const file of files) await writeFile(file, '{}');
+  const after = await countCommand().finally(() => Promise.all(files.map((file) => rm(file, { force: true }))));
+  expect(after.fileCalls - before.fileCalls).toBeLessThan(notes / 10);
 });

@@ -77,6 +77,21 @@ describe('a later run', () => {
     expect(await readState(id)).toBe('proof');
   });
 
+  it('does not ask for a job that has just ended', async () => {
+    const { id } = await store({ job: 'j-deleted' });
+    await proofs.end(id);
+    await tidy(0);
+    expect(await readState(id)).toBe('note');
+  });
+
+  it('reads only a few of many notes, and reaches each in the end', async () => {
+    for (let n = 0; n < 20; n += 1) await proofs.end((await store({ cluster: 'other' })).id);
+    for (const left of [12, 4, 0]) {
+      await tidy(100);
+      expect(await proofs.list('ended')).toHaveLength(left);
+    }
+  });
+
   it('finds the note of a deleted job behind many others', async () => {
     for (let n = 0; n < 5; n += 1) await proofs.end((await store({ job: 'j-ended' })).id);
     const { id } = await store({ job: 'j-deleted' });

@@ -9,8 +9,14 @@ export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
   readonly findState: (job: string) => Promise<'open' | 'ended' | 'deleted'>;
 }
 
-/** Number of jobs for which one call asks. A run adds one note and checks several, so the notes of deleted jobs cannot pile up. */
-const questionsMax: Readonly<Record<Shelf, number>> = { open: 32, ended: 3 };
+/**
+ * One call looks at `filesMax` files, skips those that were touched within `restMs`, and asks for `questionsMax` jobs. A run adds one note and
+ * checks several, so the notes of deleted jobs cannot pile up. An open proof contains variables, so it never rests.
+ */
+const efforts: Readonly<Record<Shelf, { filesMax: number; restMs: number; questionsMax: number }>> = {
+  open: { filesMax: Infinity, restMs: -Infinity, questionsMax: 32 },
+  ended: { filesMax: 8, restMs: 3_600_000, questionsMax: 3 },
+};
 
 /**
  * Erases the variables of jobs that have ended without their client. Deletes the notes of deleted jobs, and the files of killed file services.
@@ -20,9 +26,10 @@ const questionsMax: Readonly<Record<Shelf, number>> = { open: 32, ended: 3 };
 export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: number, except?: string): Promise<void> {
   removeStagedLeftovers(proofs);
   for (const shelf of ['ended', 'open'] as const) {
-    let questions = questionsMax[shelf];
-    for (const { id, touchedAt } of await proofs.list(shelf)) {
-      if (id === except || questions === 0) continue;
+    const { filesMax, restMs, questionsMax } = efforts[shelf];
+    let questions = questionsMax;
+    for (const { id, touchedAt } of await proofs.list(shelf, filesMax)) {
+      if (id === except || questions === 0 || now - touchedAt < restMs) continue;
       const note = await proofs.readNote(id);
       if (note !== undefined && canAskFor(note, source)) {
         questions -= 1;
