@@ -1,9 +1,10 @@
 // @tier slice
+import { spareReasons } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { until } from '../harness.js';
 import { compareWithShell, saveHome } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
-import { readTraffic } from './link.js';
+import { readTraffic, throttle } from './link.js';
 import { CopySite } from './site.js';
 import { compareOnCopies, holdInPlace, onBoth } from './places.js';
 import { writeTasks } from './tasks/writes.js';
@@ -53,6 +54,21 @@ describe('a copy', () => {
     );
     expect([stdout, await site.hasCommitted()]).toEqual(['node-1', false]);
     expect(bytes).toBeLessThan(megabyte / 2);
+  });
+
+  it('on a slow link says that it fetches, and loses its part to an idle slot in place', async () => {
+    await run(`cd ~/project; head -c ${200 * megabyte} /dev/urandom > input`);
+    const { prelude, release } = holdInPlace(site);
+    using _ = throttle(site.machines);
+    const command = `--command 'echo $DAS_NODE >> {}.log; eval "$HOLD"; cksum < input'`;
+    const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:4 ${command})`);
+    const isFetching = async () => /lab-2 is fetching your files \(.* so far\)/.test(await run(`das job ${job}`));
+    await until('das job names the node that fetches', isFetching).finally(release);
+    expect(await run(`das results ${job}`)).toBe(await run('for i in 0 1 2 3; do cksum < ~/project/input; done'));
+    expect(await run('cd ~/project; ls -A; cat ?.log')).toBe(
+      `0.log\n1.log\n2.log\n3.log\ninput${'\nnode-1'.repeat(4)}`,
+    );
+    expect((await site.listAttempts()).at(-1)).toMatchObject({ state: 'ended', reason: spareReasons.takenBack });
   });
 
   it('is served in the background after --detach', async () => {

@@ -15,6 +15,7 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
+import { copyProgressSchema } from './values/copies/copy-progress.js';
 import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
@@ -117,6 +118,10 @@ export const stopAttempts = defineNodeOperation(
     leaderRef: leaderRefSchema,
     attempts: z.array(attemptRefSchema).min(1).max(10_000),
     graceMs: count('if set, running items may end within this time (ms), and finished items are committed').optional(),
+    isTakeBack: z
+      .boolean()
+      .optional()
+      .describe('the node stops only attempts on a copy that have had no effect, and reports their end'),
   }),
   z.object({ outcome: z.enum(['stopped', 'staleTerm']), highestTerm: z.int() }),
   { to: 'worker' },
@@ -180,6 +185,11 @@ export const attemptFinished = defineAnnouncement(
     sealed: z.object({ items: z.int() }).optional(),
     ended: z.boolean().optional().describe('the job succeeded with this commit'),
     isOnCopy: z.boolean().optional().describe('for a commit: the attempt ran on a copy'),
+    onCopy: copyProgressSchema.optional(),
+    isTakenBack: z
+      .boolean()
+      .optional()
+      .describe('for `abandoned`: the node has agreed to a take-back, and no item runs'),
     quietExit: z
       .object({ item: count('number of the item'), exitCode: exitCodeSchema })
       .optional()
@@ -256,6 +266,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
+  onCopy: copyProgressSchema.optional(),
   slots: occupied.slots,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
   jobSlot: occupied.jobSlot,

@@ -50,6 +50,7 @@ export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } f
 export { takePage } from './values/pages.js';
 export * from './values/copies/job-mode.js';
 export * from './values/copies/participation.js';
+export * from './values/copies/copy-progress.js';
 export * from './values/copies/stored-fit.js';
 export * from './nodes/running-attempts.js';
 export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';

@@ -49,6 +49,10 @@ describe('the progress of a job', () => {
       / 0 running\. The nodes .*2\.$/,
     );
   });
+  it('names a node that fetches while parts run', () =>
+    expect(formatProgress({ ...progress, waiting: 'lab is fetching.', isFetching: true })).toMatch(
+      /12 s\. lab is fetching\.$/,
+    ));
   it('contains no items if the job has none', () =>
     expect(formatProgress({ ...progress, done: 0, total: 0 })).toBe('8 running, ETA 12 s'));
 });

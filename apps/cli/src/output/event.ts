@@ -6,7 +6,16 @@ type Progress = Extract<JobEvent, { event: 'progress' }>;
 
 /** Converts a progress event into the form that the command line shows. */
 export function toJobProgress({ committed, failed, items, sealed, running, waiting, etaMs }: Progress): JobProgress {
-  return { done: committed, failed, total: items, final: sealed, running, waiting: waiting?.text, etaMs };
+  return {
+    done: committed,
+    failed,
+    total: items,
+    final: sealed,
+    running,
+    waiting: waiting?.text,
+    isFetching: waiting?.code === 'fetch',
+    etaMs,
+  };
 }
 
 /** Formats an event as a line, for example `2026-01-01T00:00:00.000Z j-… state   running`. */

@@ -9,6 +9,7 @@ import {
   type stopAttempts,
   jobEnded,
   attemptFinished,
+  spareReasons,
 } from '@das/contracts';
 import {
   type Attempt,
@@ -213,6 +214,8 @@ export class ExecutorShell {
         return this.#stop(effect.attempt);
       case 'finishEarly':
         return this.#finishEarly(effect.attempt, effect.graceMs);
+      case 'takeBack':
+        return void this.#takeBack(effect.attempt).catch(this.#logStopError);
       case 'refuse': {
         const run = this.#runs.get(effect.attempt.key);
         this.#stop(effect.attempt);
@@ -225,6 +228,16 @@ export class ExecutorShell {
       case 'saveTerm':
         return this.terms.keep(effect.term);
     }
+  }
+
+  /** Heartbeats list the attempt until its worker has exited. Otherwise the leader could start its part while the worker still runs. */
+  async #takeBack({ key, assignment }: Attempt): Promise<void> {
+    const stopping = this.#runs.get(key)?.takeBack();
+    if (stopping === undefined) return;
+    this.#runs.delete(key);
+    await stopping;
+    const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
+    this.#end(key, assignment, 'returned', { ...emptyReport, ...report });
   }
 
   /** Reports to the leader that this node will not start an attempt. */
@@ -315,7 +328,8 @@ export class ExecutorShell {
     const run = this.#runs.get(key);
     this.#runs.delete(key);
     void (kind === 'returned' ? run?.stop() : run?.close(report.outcome === 'committed'));
-    this.#reporter.tell(key, assignment, { ...report, ...(report.outcome === 'abandoned' && run?.preventStart()) });
+    const details = report.outcome === 'abandoned' ? run?.preventStart() : run?.copy.describe();
+    this.#reporter.tell(key, assignment, { ...report, ...details });
     this.#handle({ kind, key });
   }
 

@@ -399,3 +399,45 @@ describe('an attempt that ends with an error', () => {
     expect(shell.listAttempts()).toEqual([]);
   });
 });
+
+describe('a take-back', () => {
+  /** Starts an attempt on a copy, and asks for it. The worker exits when the test calls `exit`. */
+  async function askBack(copy: object, options: object = {}, use: Assignment['copy'] = 'trial') {
+    let exit = quiet;
+    const worker = silent(quiet);
+    worker.cancel = () => new Promise((resolve) => (exit = resolve));
+    const part = { mustStay: false, discard: jest.fn(), begin: quiet, noteRefusal: quiet, ...copy };
+    const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy: part }) };
+    const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
+    const publish = jest.fn();
+    const context = { node, log: quietLog, bus: { publish, subscribe: async () => quiet } };
+    const [terms, outbox] = [{ read: () => 1 }, { start: quiet, drop: quiet }];
+    const shell = new ExecutorShell(context as never, tools, terms as never, outbox as never, 1, []);
+    const { options: defaults, ...rest } = createSpec();
+    const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
+    const [assignment, leaderRef] = [{ ...toAssignment('map'), copy: use }, { term: 1 } as never];
+    shell.assign({ leaderRef, spec, assignments: [assignment] });
+    await flushPromises();
+    shell.drop({ leaderRef, attempts: [assignment], isTakeBack: true });
+    await flushPromises();
+    return { shell, publish, discard: part.discard, exit: () => (exit(), flushPromises()) };
+  }
+
+  it('is confirmed only when the worker has exited', async () => {
+    const { shell, publish, discard, exit } = await askBack({});
+    expect([discard.mock.calls, publish.mock.calls, shell.listAttempts().length]).toEqual([[[false]], [], 1]);
+    await exit();
+    expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
+    expect(shell.listAttempts()).toEqual([]);
+  });
+
+  it.each([
+    ['has had an effect', { mustStay: true }, {}, 'trial'],
+    ['may write to a folder of the node', {}, { write: ['/data'] }, 'trial'],
+    ['has no other place', {}, {}, 'final'],
+  ] as const)('is declined if the part %s', async (_, copy, options, use) => {
+    const { shell, discard } = await askBack(copy, options, use);
+    expect(discard).not.toHaveBeenCalled();
+    expect(shell.listAttempts()).toMatchObject([{ phase: 'running', onCopy: { mustStay: true } }]);
+  });
+});

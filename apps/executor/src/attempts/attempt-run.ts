@@ -1,13 +1,5 @@
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import {
-  type Assignment,
-  Fault,
-  type JobSpec,
-  getMode,
-  graceMsDefault,
-  getOpenInput,
-  recordedBytesMax,
-} from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, getMode, graceMsDefault, recordedBytesMax } from '@das/contracts';
 import {
   type EffectiveLimits,
   NodeIncompatibleError,
@@ -18,11 +10,13 @@ import {
 import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
+import { acquireWorker } from './acquire-worker.js';
 import { AttemptLogs, openOutputs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
+import { CopyAttempt } from './copy-attempt.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
@@ -58,6 +52,7 @@ export class AttemptRun {
   #environment: JobEnvironment = { binding: {}, script: {}, mask: noMask };
   /** Resolves when the log lines of the attempt are stored. */
   #logged: Promise<void> | undefined;
+  readonly copy: CopyAttempt;
   readonly #stopper: WorkerStopper;
   readonly #early: EarlyFinish;
   readonly #bounds: EffectiveLimits;
@@ -80,6 +75,8 @@ export class AttemptRun {
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
+    const hasEffects = (): boolean => this.#attempt.locks.isUsed || this.#outputs?.hasLiveOutput === true;
+    this.copy = new CopyAttempt(context.clock, spec, assignment.copy, hasEffects);
     this.#early = new EarlyFinish(context.clock);
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     const items = (this.#items = new PartInput(context, spec.input, assignment, this.#input.signal));
@@ -133,7 +130,13 @@ export class AttemptRun {
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
     const progress = this.#progress.read(this.assignment, this.#worker, this.context.clock.monotonic());
-    return this.#attempt.locks.isUsed ? { ...progress, usesLocks: true } : progress;
+    return { ...progress, ...(this.#attempt.locks.isUsed && { usesLocks: true }), ...this.copy.describe() };
+  }
+
+  /** Discards an attempt on a copy, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
+  takeBack(): Promise<void> | undefined {
+    const mayOverlap = this.#worker !== undefined && (this.spec.options.itemsPerSlot ?? 1) > 1;
+    return this.copy.discard(mayOverlap || this.getProgress().items > 0) ? this.stop() : undefined;
   }
 
   /** Returns undefined while the attempt has no worker. */
@@ -186,7 +189,7 @@ export class AttemptRun {
     };
     this.#attempt.enter('fetch');
     try {
-      const commit = await this.#attempt.locks.guard(this.#runAll());
+      const commit = await this.#attempt.locks.guard(this.#runAll()).finally(() => this.copy.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
@@ -220,11 +223,13 @@ export class AttemptRun {
 
   async #runAll(): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
-    this.#environment = await this.context.environments.open(this.spec, this.assignment, this.#stop.signal);
+    this.#environment = await this.copy.start(
+      this.context.environments.open(this.spec, this.assignment, this.#stop.signal),
+    );
     if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
-        this.#environment.recover?.(),
+        this.copy.measure(Promise.resolve(this.#environment.recover?.())),
         waitUnlessStopped(this.#stop.signal, this.context.code.ensure(this.spec)),
         this.#items.pages?.waitForFirst(),
         this.#environment.copy === undefined && this.journal?.open(),
@@ -235,14 +240,9 @@ export class AttemptRun {
   }
 
   async #runInWorker(): Promise<Commit> {
-    const { job, generation } = this.assignment;
-    const { language, options } = this.spec;
-    const { python, gpus } = options;
+    const [{ options }, { copy }] = [this.spec, this.#environment];
     this.#attempt.enter('start');
-    const keepMs = getOpenInput(this.spec)?.idleMs;
-    const { binding, copy } = this.#environment;
-    const wanted = { language, job, generation, python, gpus, keepMs, share: Math.min(1, this.assignment.slots ?? 1) };
-    const worker = await this.context.pools.acquire({ ...binding, ...wanted });
+    const worker = await acquireWorker(this.context.pools, this.spec, this.assignment, this.#environment);
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#environment.mask);
     worker.onPrint = logs.hear;
     this.#outputs = openOutputs(this.context, this.spec, {
@@ -260,7 +260,7 @@ export class AttemptRun {
       if (copy !== undefined) this.#attempt.part.output.keepRows(recordedBytesMax);
       await copy?.begin(worker);
       const commit = await withSpan('worker-run', {}, () => this.#runIn(worker));
-      await copy?.complete(commit, worker, () => this.#attempt.readRows());
+      await this.copy.complete(commit, worker, () => this.#attempt.readRows());
       await drainEventLoop();
       if (this.#early.isRequested) await this.#early.end(worker, options.halt?.startsWith('soon') === true);
       else if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);

@@ -1,7 +1,10 @@
 import type { Assignment, NodeAttempt } from '@das/contracts';
 import type { PooledWorker } from '@das/workers';
 
-export type AttemptProgress = Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'importing' | 'usesLocks'>;
+export type AttemptProgress = Pick<
+  NodeAttempt,
+  'items' | 'runningMs' | 'itemMs' | 'importing' | 'usesLocks' | 'onCopy'
+>;
 
 /** Measures the progress of one attempt. Workers do not record when an item starts, so that time is as exact as the interval of the reads. */
 export class ProgressMeter {

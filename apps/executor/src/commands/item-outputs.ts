@@ -34,6 +34,8 @@ interface RunningItem extends Record<OutputStream, StreamCollector> {
 export class ItemOutputs {
   readonly #items = new Map<number, RunningItem>();
   #failedInlineBytes = 0;
+  /** True if a client has possibly printed output of this attempt. */
+  hasLiveOutput = false;
 
   constructor(private readonly context: OutputsContext) {}
 
@@ -104,6 +106,7 @@ export class ItemOutputs {
 
   #addBytes(item: number, running: RunningItem, stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
     const collector = running[stream];
+    this.hasLiveOutput = this.context.live !== undefined;
     const showing = this.context.live?.add({ item, stream, from: collector.bytes }, bytes);
     const storing = collector.add(bytes);
     if (collector.lostBytes > lostBytesMax) this.context.onLost(item);

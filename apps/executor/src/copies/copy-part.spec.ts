@@ -125,6 +125,18 @@ it('fetches the inputs of a part, and the modules of a folder, with one request 
   expect(machines.asked.filter((ask) => ask === 'read')).toHaveLength(2);
 });
 
+it.each([
+  ['stage', false],
+  ['apply', true],
+])('can be taken back only before it requests the replay: at %s', async (ask, isApplied) => {
+  const machines = await createMachines();
+  const { part, write, complete } = await startPart(machines);
+  await write('out', Buffer.from('x'));
+  machines.before = async (request) => void (request.ask === ask && !part.mustStay && part.discard(true));
+  await complete().catch(() => undefined);
+  expect([readdirSync(machines.folder).includes('out'), machines.notes.length]).toEqual([isApplied, isApplied ? 0 : 1]);
+});
+
 it('does not ask for a library that a listing of software lacks', async () => {
   const machines = await createMachines();
   const { part, read } = await startPart(machines);

@@ -11,6 +11,7 @@ import {
   fileMessagePaths,
   nameItem,
   recordedBytesMax,
+  spareReasons,
 } from '@das/contracts';
 import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@das/execution';
 import { formatBytes } from '@das/kernel';
@@ -25,6 +26,7 @@ import { PartSource } from './part-source.js';
 import { encodeResults, recoverResults } from './recorded-results.js';
 import { returnChanges } from './return-changes.js';
 import { ServiceLine, isRefusal } from './service-line.js';
+import type { WaitMeter } from './wait-meter.js';
 import { WorkerSource } from './worker-source.js';
 
 export interface CopyPartContext {
@@ -62,10 +64,20 @@ export class CopyPart {
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
   #hasReturned = false;
+  #view: View | undefined;
+  /** Set before the replay is requested, and when a part without changes has ended. */
+  #isFinal = false;
+  requests = 0;
+  meter: WaitMeter | undefined;
 
   constructor(private readonly context: CopyPartContext) {
     const { spec, job, cache, send } = context;
-    this.#line = new ServiceLine(job, send, () => this.#process?.signal('SIGKILL'));
+    const watch: typeof send = (request) => {
+      this.requests += 1;
+      this.#isFinal ||= request.ask === 'apply';
+      return send(request);
+    };
+    this.#line = new ServiceLine(job, watch, () => this.#process?.signal('SIGKILL'));
     this.source = new PartSource(job, this.#line, cache, spec.owner ?? '');
   }
 
@@ -83,6 +95,19 @@ export class CopyPart {
     return this.source.fetchedBytes;
   }
 
+  /** Whether the part has possibly had an effect outside of its view. */
+  get mustStay(): boolean {
+    return this.#isFinal || this.#view?.hasUsedNetwork === true;
+  }
+
+  /** Kills the worker. No further request is sent, so the changes of the part cannot return. `hasFinishedItems` causes a note. */
+  discard(hasFinishedItems: boolean): void {
+    const { node, assignment, note } = this.context;
+    this.#line.fail(new Error(spareReasons.takenBack));
+    const message = `${node} gave ${describePart(assignment.part)} back to your machine, which is faster. The first run has changed no file`;
+    if (hasFinishedItems) void note(`back-${assignment.from}`, message);
+  }
+
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
   async readSettings(): Promise<CopySettings> {
     const { job } = this.context;
@@ -96,7 +121,7 @@ export class CopyPart {
       launch: async (...start) => {
         this.#line.check();
         const source = (this.#worker = new WorkerSource());
-        source.connect(this.source);
+        source.connect(this.source, this.meter);
         const launched = await launch(source, ...start).catch((error: unknown) => {
           throw this.failure ?? error;
         });
@@ -110,8 +135,8 @@ export class CopyPart {
   /** Must be called before the worker gets the part. */
   async begin(worker: PooledWorker): Promise<void> {
     const { view, source } = views.get((this.#process = worker.process))!;
-    this.#worker = source;
-    source.connect(this.source);
+    [this.#worker, this.#view] = [source, view];
+    source.connect(this.source, this.meter);
     this.#line.check();
     if (worker.loaded) await view.beginPart();
   }
@@ -170,7 +195,11 @@ export class CopyPart {
     source.connect();
     this.#line.check();
     this.#checkLocks(locked);
-    if (changes.length > 0) await returnChanges(this.#line, changes, this.#encode(commit, await readRows()));
+    if (changes.length > 0) {
+      const returning = returnChanges(this.#line, changes, this.#encode(commit, await readRows()));
+      await (this.meter?.measure(returning) ?? returning);
+    }
+    this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
     await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.

@@ -1,5 +1,6 @@
 import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
 import type { Block, Listing, ViewSource } from '@das/workspace';
+import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
 export class WorkerSource implements ViewSource {
@@ -7,6 +8,7 @@ export class WorkerSource implements ViewSource {
   /** The first refusal stops the worker. */
   #isRefused = false;
   #open = 0;
+  #meter: WaitMeter | undefined;
   readonly #waiting: Array<(part: ViewSource) => void> = [];
 
   /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
@@ -15,7 +17,8 @@ export class WorkerSource implements ViewSource {
   }
 
   /** Without `part`, the worker is idle. */
-  connect(part?: ViewSource): void {
+  connect(part?: ViewSource, meter?: WaitMeter): void {
+    this.#meter = meter;
     this.#part = part;
     if (part !== undefined) for (const use of this.#waiting.splice(0)) use(part);
   }
@@ -44,7 +47,10 @@ export class WorkerSource implements ViewSource {
 
   #ask<T>(ask: (part: ViewSource) => Promise<T>): Promise<T> {
     this.#open += 1;
-    return new Promise<T>((resolve) => this.#use((part) => resolve(ask(part)))).finally(() => (this.#open -= 1));
+    const measure = (answer: Promise<T>): Promise<T> => this.#meter?.measure(answer) ?? answer;
+    return new Promise<T>((resolve) => this.#use((part) => resolve(measure(ask(part))))).finally(
+      () => (this.#open -= 1),
+    );
   }
 
   #use(use: (part: ViewSource) => void): void {

@@ -39,6 +39,9 @@ const counterNames = {
   rangeRead: 'das_leader_range_reads_total',
 } as const satisfies Record<Incident['kind'], string>;
 
+/** A review that is due within this time gets its own tick (ms). */
+const soonMs = 100;
+
 type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K }>;
 
 /**
@@ -49,6 +52,7 @@ export class Scheduler {
   readonly #state: SchedulerState;
   readonly #loader: JobLoader;
   #cancelPlan: Cancel = () => undefined;
+  #awaitsReview = false;
   #waiting = { text: '', at: -Infinity };
 
   constructor(
@@ -99,6 +103,18 @@ export class Scheduler {
     for (const { kind, cause } of this.#state.assigner.incidents.splice(0))
       this.context.metrics.count(counterNames[kind], 1, `{cause="${cause}"}`);
     for (const effect of effects) this.#do(effect);
+    this.#awaitReview();
+  }
+
+  /** Adds a tick for a review that is due soon, such as the start of a copy. The next regular tick would be too late. */
+  #awaitReview(): void {
+    const dueMs = this.#state.assigner.reviews.leastRank - this.context.clock.monotonic();
+    if (this.#awaitsReview || dueMs <= 0 || dueMs > soonMs) return;
+    this.#awaitsReview = true;
+    this.context.clock.callAfter(Math.ceil(dueMs), () => {
+      this.#awaitsReview = false;
+      this.handle({ kind: 'tick' });
+    });
   }
 
   #do(effect: SchedulerEffect): void {

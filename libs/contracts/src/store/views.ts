@@ -50,6 +50,7 @@ export const listJobs = defineOperation(
 
 /** Reasons for the end of an attempt that are not errors: the attempt was no longer needed. */
 export const spareReasons = {
+  takenBack: 'it was taken back, because it ends sooner in place',
   outrun: 'another attempt committed',
   jobEnded: 'the job ended',
   displaced: 'other work needed the slot of this second attempt',

@@ -11,6 +11,7 @@ const waitingCodes = [
   'retry',
   'input',
   'files',
+  'fetch',
   'workspace',
   'steps',
   'leader',
@@ -21,7 +22,10 @@ export const waitingSchema = z
   .object({
     code: z.enum(waitingCodes),
     text: z.string().max(300).describe('one sentence, e.g. `All 32 slots are busy.`'),
-    used: z.int().optional().describe('for `slots`, `concurrency` and `rate`: number of slots in which the job runs'),
+    used: z
+      .int()
+      .optional()
+      .describe('for `slots`, `fetch`, `concurrency` and `rate`: number of slots in which the job runs'),
     until: z.number().optional().describe('time at which the reason ends, if it is known (ms since 1970)'),
   })
   .describe('why the job does not use more slots');

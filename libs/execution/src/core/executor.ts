@@ -17,12 +17,13 @@ export interface ExecutorState {
   readonly ended: readonly AttemptKey[];
 }
 
-/** With `graceMs`, the attempts commit their finished items. Otherwise their output is discarded. */
+/** With `graceMs`, the attempts commit their finished items. Otherwise their output is discarded. An attempt can decline a take-back. */
 interface StopRequested {
   readonly kind: 'stopRequested';
   readonly term: number;
   readonly attempts: readonly AttemptRef[];
   readonly graceMs?: number | undefined;
+  readonly isTakeBack?: boolean | undefined;
 }
 
 export type ExecutorEvent =
@@ -74,6 +75,8 @@ export type ExecutorEffect =
   | { readonly kind: 'stop'; readonly attempt: Attempt }
   /** Start no further item, interrupt the running ones after `graceMs`, and commit the finished ones. */
   | { readonly kind: 'finishEarly'; readonly attempt: Attempt; readonly graceMs: number }
+  /** If the attempt has had no effect, stop its worker, and then return it to the leader. */
+  | { readonly kind: 'takeBack'; readonly attempt: Attempt }
   /** Report to the leader that the attempt will not start, because the node stops or was drained. */
   | { readonly kind: 'refuse'; readonly attempt: Attempt }
   /**
@@ -178,11 +181,17 @@ function addAttempt(
   return [{ kind: 'prepare', attempt }];
 }
 
-function onStopRequested(before: ExecutorState, { term, attempts, graceMs }: StopRequested): Step {
+function onStopRequested(before: ExecutorState, { term, attempts, graceMs, isTakeBack }: StopRequested): Step {
   if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
   const { state, effects } = raiseTerm(before, term);
   const keys = new Set(attempts.map(toAttemptKey));
   const isNamed = ({ key }: Attempt): boolean => keys.has(key);
+  if (isTakeBack === true) {
+    const offers = [...state.attempts.values()]
+      .filter(isNamed)
+      .map((attempt) => ({ kind: 'takeBack' as const, attempt }));
+    return prependEffects([...effects, ...offers], toStep(state));
+  }
   if (graceMs === undefined) return prependEffects(effects, stopAll(state, isNamed));
   const running = [...state.attempts.values()].filter((attempt) => isNamed(attempt) && attempt.state === 'running');
   const finishing = running.map((attempt) => ({ kind: 'finishEarly' as const, attempt, graceMs }));

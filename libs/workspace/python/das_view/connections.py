@@ -14,7 +14,7 @@ import struct
 from das_sandbox import seccomp
 from das_sandbox.seccomp import ALLOW, ARGUMENTS, EQUAL, LOAD, NEW_LISTENER, NOTIFY, NUMBER, RECEIVE, RETURN, SEND
 
-from .local_services import LocalServices
+from .local_services import LocalServices, is_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -38,9 +38,10 @@ NSCD = tuple(struct.pack('=H', socket.AF_UNIX) + path for path in (b'/var/run/ns
 class ConnectionWatch:
     """Checks the calls of this process's future children. This process itself must name no destination afterwards,
     because it would wait for its own reply. The constructor raises OSError before Linux 5.5, and if a container runtime
-    has taken the only listener."""
+    has taken the only listener. `announce` is called once, before the first call to another machine continues."""
 
-    def __init__(self, root: str, refuse: Callable[[JsonObject], None]) -> None:
+    def __init__(self, root: str, refuse: Callable[[JsonObject], None], announce: Callable[[], None]) -> None:
+        self._announce, self._has_announced = announce, False
         self._services, self._refuse = LocalServices(root), refuse
         self._calls = {numbers[seccomp.get_column()]: name for name, numbers in CALLS.items()}
         try:
@@ -73,6 +74,9 @@ class ConnectionWatch:
         except (OSError, OverflowError, struct.error):
             service = 'an address that the node cannot check'
         if service is None:
+            if not self._has_announced and any(map(is_remote, addresses)):
+                self._announce()
+                self._has_announced = True
             return 0
         self._refuse({'kind': 'unsupported', 'detail': 'connects to ' + service})
         return errno.EACCES

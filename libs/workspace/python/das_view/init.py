@@ -38,7 +38,7 @@ class Init:
         try:
             self._mount()
             self._step = 'connections'
-            watch = ConnectionWatch(self._mounts.root, lambda refusal: self._executor.send({'refused': refusal}))
+            watch = ConnectionWatch(self._mounts.root, self._refuse, self._announce_network)
             self._serve(self._start_worker(), watch)
         except EOFError:
             pass
@@ -140,11 +140,26 @@ class Init:
             ready = select.select([self._executor.socket, awake, watch.listener], [], [])[0]
             if awake in ready:
                 os.read(awake, 4096)
-            if watch.listener in ready:
-                watch.answer()
+            # `answer` can read this socket too, so it comes last.
             if self._executor.socket in ready:
                 for request in self._executor.receive():
                     self._handle(request)
+            if watch.listener in ready:
+                watch.answer()
+
+    def _refuse(self, refusal: JsonObject) -> None:
+        self._executor.send({'refused': refusal})
+
+    def _announce_network(self) -> None:
+        """Waits for the reply, so the executor cannot agree to a take-back after a request has left (ADR 110)."""
+        self._executor.send({'connects': True})
+        has_reply = False
+        while not has_reply:
+            for message in self._executor.receive():
+                if 'reply' in message:
+                    has_reply = True
+                else:
+                    self._handle(message)
 
     def _reap(self, worker: int) -> bool:
         """Returns whether the worker has ended."""

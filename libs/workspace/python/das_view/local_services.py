@@ -30,9 +30,8 @@ class LocalServices:
         if family == socket.AF_UNIX and address[2:3] == b'\0':
             name = address[2:].replace(b'\0', b'@')
             return None if self._owns(set(list_named_sockets(name))) else 'the socket ' + ascii(name)[2:-1][:150]
-        host = address[8:24] if family == socket.AF_INET6 else address[4:8]
-        port = int.from_bytes(address[2:4], 'big')
-        if family not in (socket.AF_INET, socket.AF_INET6) or not is_local(host) or port in IGNORED_PORTS:
+        host, port = read_endpoint(address)
+        if not is_local(host) or port in IGNORED_PORTS:
             return None
         return None if self._owns(set(list_port_sockets(port))) else 'localhost:%d' % port
 
@@ -51,6 +50,20 @@ class LocalServices:
                     with contextlib.suppress(OSError):
                         targets.append(os.readlink(folder + name))
         return {target[8:-1] for target in targets if target.startswith(b'socket:[')}
+
+
+def read_endpoint(address: bytes) -> tuple[bytes, int]:
+    """Returns the host and the port of an Internet address. Any other address has the port 0."""
+    family = int.from_bytes(address[:2], 'little')
+    if family not in (socket.AF_INET, socket.AF_INET6):
+        return b'', 0
+    return address[8:24] if family == socket.AF_INET6 else address[4:8], int.from_bytes(address[2:4], 'big')
+
+
+def is_remote(address: bytes) -> bool:
+    """Returns whether a call with this address can have an effect on another machine."""
+    host, port = read_endpoint(address)
+    return port not in IGNORED_PORTS and not is_local(host)
 
 
 def is_local(host: bytes) -> bool:

@@ -86,6 +86,8 @@ export type Notice =
   | { readonly bytecode: Bytecode }
   | { readonly started: number }
   | { readonly refused: CopyRefusal }
+  /** The first call to another machine waits for a reply. */
+  | { readonly connects: true }
   | { readonly failed: StartFailure }
   | { readonly ended: number };
 

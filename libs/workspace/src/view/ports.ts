@@ -42,6 +42,8 @@ export const noWrites: PartWrites = { changes: [], locked: [], statePaths: [] };
 
 /** The root folder of one worker. */
 export interface View {
+  /** Becomes true before the worker first reaches another machine. It stays true, because a connection can outlive its part. */
+  readonly hasUsedNetwork: boolean;
   /** Forgets the answers about work folders, and the changes of the previous part. */
   beginPart(): Promise<void>;
   /** Calls `refuse` first if the changes cannot be returned, for example because a file is still open for writing. */

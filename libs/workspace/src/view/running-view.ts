@@ -20,6 +20,7 @@ let bytecode: Bytecode | undefined;
 /** A worker with its daemon and its init. `pid` identifies the worker, so the limits of a job do not apply to the daemon. */
 export class RunningView implements LaunchedProcess, View {
   pid = 0;
+  hasUsedNetwork = false;
   readonly view: View = this;
   /** The parent of the worker is the first process of its namespace. */
   readonly start = { parent: 1 };
@@ -33,6 +34,7 @@ export class RunningView implements LaunchedProcess, View {
   #onStarted = (): void => undefined;
   #failure: StartFailure | undefined;
   #exit: Exit | undefined;
+  #isKilled = false;
   #tempFiles = new Set<string>();
 
   constructor(
@@ -74,6 +76,7 @@ export class RunningView implements LaunchedProcess, View {
     }
     // A process that waits for a file dies only when the daemon has answered or exited.
     if (signal === 'SIGKILL') this.#daemon.end();
+    this.#isKilled ||= signal === 'SIGKILL';
   }
 
   async bind(folder: string, as: Parameters<LaunchedProcess['bind']>[1]): Promise<string> {
@@ -122,6 +125,7 @@ export class RunningView implements LaunchedProcess, View {
     else if ('bytecode' in notice) bytecode = notice.bytecode;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
     else if ('refused' in notice) this.source.refuse(notice.refused);
+    else if ('connects' in notice) this.#permitNetwork();
     else if ('started' in notice) {
       this.pid = notice.started;
       this.#onStarted();
@@ -132,6 +136,13 @@ export class RunningView implements LaunchedProcess, View {
         () => this.#daemon.send({ reply: notice.id }),
       );
     }
+  }
+
+  /** The part of a killed worker can run elsewhere, so none of its remaining processes may send a request. The init then exits. */
+  #permitNetwork(): void {
+    if (this.#isKilled) return this.#init.end();
+    this.hasUsedNetwork = true;
+    this.#init.send({ reply: 0 });
   }
 
   async #waitForEnd(child: ChildProcess): Promise<Exit> {

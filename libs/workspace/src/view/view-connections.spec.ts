@@ -93,6 +93,16 @@ describe.each<NodeKind>(['root', 'ordinary'])('an item on a node of the user %s'
     expect(bench.source.refusals).toEqual([]);
   });
 
+  it('is known to use the network when it reaches another machine, and not before', async () => {
+    const shell = await bench.startShell();
+    const connect = (address: string) =>
+      shell.run(`${python} -I -S -c "from socket import *; socket(type=SOCK_DGRAM).connect_ex((${address}))"`);
+    await connect(`'192.0.2.1', 53`);
+    expect(shell.view.hasUsedNetwork).toBe(false);
+    await connect(`'192.0.2.1', 9`);
+    expect(shell.view.hasUsedNetwork).toBe(true);
+  });
+
   it('cannot reach an abstract socket of the machine by changing the address after the check', async () => {
     // Some versions of Node.js pad a shorter name.
     const names = ['a', 'b'].map((letter) => `${letter}${bench.root}`.padEnd(107, '.').slice(0, 107));

@@ -154,6 +154,8 @@ export class Executor {
         return this.#stop(effect.attempt.key);
       case 'finishEarly':
         return this.runs.get(effect.attempt.key)?.finishEarly();
+      case 'takeBack':
+        return this.runs.get(effect.attempt.key)?.takeBack();
       case 'refuse':
         this.#stop(effect.attempt.key);
         return this.#report(effect.attempt.key, effect.attempt.assignment, drainReport);

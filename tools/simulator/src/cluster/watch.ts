@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, countNeededSlots } from '@das/contracts';
+import { type Assignment, type JobSpec, countNeededSlots, spareReasons, toAttemptKey } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store/testing';
 import type { VirtualTime } from '@das/memberlist';
@@ -18,6 +18,9 @@ const attemptsKept = 32;
 export class Watch {
   /** Attempts that each executor process has started. */
   readonly #started = new WeakMap<Process, Set<string>>();
+
+  /** The attempts whose workers have exited in a take-back. */
+  readonly #exited = new Set<string>();
 
   constructor(
     private readonly time: VirtualTime,
@@ -67,9 +70,21 @@ export class Watch {
       this.checker.fail('no node is overbooked', `the attempts of ${process.name} use ${slots} slots and ${gpus} GPUs`);
   }
 
+  recordExit(attempt: string): void {
+    this.#exited.add(attempt);
+  }
+
+  /** Checks that a leader frees a part in a take-back only after its worker has exited. */
+  #checkTakeBacks(effect: SchedulerEffect): void {
+    for (const ended of effect.kind === 'save' ? effect.request.ended : [])
+      if (ended.reason === spareReasons.takenBack && !this.#exited.has(toAttemptKey(ended)))
+        this.checker.fail('a part that is taken back never runs at two places', toAttemptKey(ended));
+  }
+
   /** Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. */
   checkEffects(machine: Machine, effects: readonly SchedulerEffect[]): void {
     for (const effect of effects) {
+      this.#checkTakeBacks(effect);
       const hasLostNodes =
         effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('node lost'));
       if (!hasLostNodes) continue;

@@ -1,4 +1,5 @@
 import { Cluster } from '../cluster/cluster.js';
+import type { Mutation } from '../cluster/mutation.js';
 import { type SimulationOptions, parseSimulationOptions } from '../cluster/options.js';
 import type { SimNode } from '../cluster/sim-node.js';
 import { settle } from '../runs/simulate.js';
@@ -86,6 +87,34 @@ export const copyDiesBeforeCommit: DirectedScenario = (mutation) => {
   copy.crash();
   wait(cluster, 10_000);
   copy.start();
+  settle(cluster);
+};
+
+/** Item 7 has large files, and a copy gets it. The node in place becomes idle before they have arrived. */
+function startSlowCopy(mutation: Mutation): Cluster {
+  const cluster = new Cluster(parseSimulationOptions(1, { loss: 0, nodes: 3, slots: 2, kind: 'copy', mutation }));
+  for (const node of cluster.nodes) node.start();
+  const { spec, ...plan } = createCommand('j1', submitterNode, 10_000, 10, 700);
+  cluster.users.submit({ ...plan, spec: { ...spec, options: { ...spec.options, itemsPerPart: 1 } } });
+  cluster.runUntil(10_000);
+  return cluster;
+}
+
+export const slowPartIsTakenBack: DirectedScenario = (mutation) => {
+  const cluster = startSlowCopy(mutation);
+  const { takenBack } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
+  settle(cluster);
+  expectThat(takenBack.size > 0, 'no part was taken back');
+};
+
+/** The request for a take-back arrives when the changes of the part have just been made. */
+export const takeBackIsLate: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
+  const [copy, { records }] = [cluster.getNode('n2'), cluster.site.openWorkspace(cluster.requirePlan('j1'))];
+  const findReturned = () => [...(copy.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
+  for (let step = 0; step < 50_000 && findReturned() === undefined; step += 1) wait(cluster, 0.1);
+  expectThat(findReturned() !== undefined, 'the copy has returned no part');
+  findReturned()?.takeBack();
   settle(cluster);
 };
 

@@ -1,6 +1,12 @@
 import type { Findings, Recovery } from '@das/execution';
 import type { Mutation } from '../cluster/mutation.js';
-import { copyDiesBeforeCommit, nodeInPlacePauses, submitterLosesPower } from './directed-default-mode.js';
+import {
+  copyDiesBeforeCommit,
+  nodeInPlacePauses,
+  slowPartIsTakenBack,
+  submitterLosesPower,
+  takeBackIsLate,
+} from './directed-default-mode.js';
 import type { Mutant } from './mutant.js';
 
 const changeFindings = (change: (findings: Findings) => Partial<Findings>): Mutation => ({
@@ -20,6 +26,14 @@ export const journalMutants: Readonly<Record<string, Mutant>> = {
   'a later attempt runs a part that a copy has returned': {
     mutation: { ignoresRecords: true },
     directed: copyDiesBeforeCommit,
+  },
+  'a copy agrees to a take-back after it has requested the replay': {
+    mutation: { agreesAlways: true },
+    directed: takeBackIsLate,
+  },
+  'a copy confirms a take-back before its worker has exited': {
+    mutation: { confirmsEarly: true },
+    directed: slowPartIsTakenBack,
   },
   'a journal counts as complete after a power cut': {
     mutation: changeFindings(({ journals, boot }) => ({

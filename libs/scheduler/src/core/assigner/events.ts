@@ -13,6 +13,8 @@ import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCount
 import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
+import { calculatePace } from './copies/pace.js';
+import { finishTakeBack } from './copies/take-backs.js';
 import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
@@ -193,8 +195,14 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   settleSuspicion(state, job, finished, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
-  updateCounts(job, finished, live?.isFetching !== true);
+  const pace = finished.onCopy && calculatePace(finished.onCopy);
+  const isCold = live?.isFetching === true;
+  if (pace !== undefined && !isCold) job.fits.scores.addPace(finished.node, pace);
+  updateCounts(job, finished, !isCold && (live?.copy !== 'trial' || (pace ?? 1) >= typicalPaceMin));
 }
+
+/** A part on trial with a lower pace does not change the time per item, because it mostly measures its link. */
+const typicalPaceMin = 0.8;
 
 /**
  * Handles an attempt that ended without a commit. Either the node returned the attempt, or the store reported that the attempt had already
@@ -211,6 +219,7 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
       endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
     startRepair(state, job, part.part, 'staleAttempt');
   } else if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  else if (finished.isTakenBack === true && live.copy === 'trial') finishTakeBack(state, job, live, now);
   else if (incompatible !== undefined) {
     if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
     const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);

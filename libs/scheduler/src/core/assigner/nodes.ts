@@ -1,6 +1,7 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode, limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { recordTick, slowMs } from './capacity/budget.js';
+import { recordCopyProgress } from './copies/take-backs.js';
 import { recordItemTime } from './progress.js';
 import {
   type AssignerState,
@@ -131,6 +132,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (live.jobSlot === undefined && needsJobSlots(job)) state.changed.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
   if (showsRun(job, live, reported)) recordRun(state, job, { node: live.node, attempt: live.ref }, now);
+  recordCopyProgress(state, job, live, reported);
   if (live.isFetching) return;
   recordItemTime(job, live, reported.itemMs ?? 0);
   // The rate keeps more slots busy if the items are slow.

@@ -20,6 +20,7 @@ import {
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import type { EndCause } from './checks/incidents.js';
+import { beginCopyAttempt } from './copies/outlook.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
@@ -127,12 +128,11 @@ export function addAttempt(
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = trackNode(state, node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
-  const isSecond = part.live.size > 0;
-  const isFetching = job.fits.isFetching(node);
+  const onCopy = beginCopyAttempt(job, part, node, now);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
-  const live: LiveAttempt = { ref, node, isSecond, copy: part.copy, isFetching, sentAt: now, ...size, ...unreported };
+  const live: LiveAttempt = { ref, node, isSecond: part.live.size > 0, sentAt: now, ...onCopy, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
-  part.hadSecond ||= isSecond;
+  part.hadSecond ||= live.isSecond;
   part.lostOn = undefined;
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);

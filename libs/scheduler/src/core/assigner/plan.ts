@@ -12,6 +12,7 @@ import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
+import { planTakeBacks } from './copies/take-backs.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
   type AssignerState,
@@ -103,11 +104,12 @@ export function plan(state: AssignerState, now: number): Plan {
   };
   state.loads.clear();
   resend(state, planned);
-  reviewJobs(state, planned, now);
-  planned.drops.push(...takeDrops(state));
+  const copied = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
   assignParts(state, planned, nodes, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
+  for (const job of copied) planTakeBacks(state, job, now);
+  planned.drops.push(...takeDrops(state));
   planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.notes.splice(0));
   planned.fits.push(...takeFits(state));
@@ -130,10 +132,11 @@ const sendsMax = 500;
 const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
   Math.max(parts.length, attempts.length) >= config.batchMax || sends.length >= sendsMax;
 
-/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. */
-function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
+/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with copies. */
+function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
+  const copied: TrackedJob[] = [];
   for (const id of listJobsToReview(state, now)) {
-    if (planned.parts.length >= state.config.batchMax) return;
+    if (planned.parts.length >= state.config.batchMax) break;
     const job = state.jobs.get(id);
     if (job === undefined) {
       forgetReady(state, id, now);
@@ -142,7 +145,9 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
     if (job.fits.limited.size > 0) job.fits.hasNodeInPlace = hasNodeInPlace(state, job, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
+    if (job.fits.limited.size > 0) copied.push(job);
   }
+  return copied;
 }
 
 /**
@@ -274,7 +279,8 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const input = {
     remaining: record.items - record.cut,
-    slots: countUsableSlots(state, job),
+    // A slow copy gets a smaller share of the last items, so that it ends with the other nodes.
+    slots: countUsableSlots(state, job) / (job.fits.hasNodeInPlace ? (job.fits.scores.getPace(node) ?? 1) : 1),
     openParts: job.parts.size,
     msPerItem: job.msPerItem,
     measuredItems: job.measuredItems,

@@ -1,6 +1,7 @@
 import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
+import { countLostSlots, listNodesInPlace } from './copies/outlook.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
@@ -28,10 +29,18 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     if (!job.progressed) continue;
     job.progressed = false;
     context ??= createWaitingContext(state, now, at);
-    job.etaMs = estimateLeftMs(job, countUsableSlots(state, job));
+    job.etaMs = estimateLeftMs(job, countEffectiveSlots(state, job));
     events.push(toProgressEvent(job, at, explainWaiting(state, job, context)));
   }
   return events;
+}
+
+/** The time per item is measured in place, so a slot of a copy counts only with its pace. */
+function countEffectiveSlots(state: AssignerState, job: TrackedJob): number {
+  const slots = countUsableSlots(state, job);
+  if (job.fits.limited.size === 0 || !job.fits.hasNodeInPlace) return slots;
+  const inPlace = listNodesInPlace(state, job).reduce((sum, node) => sum + node.slots, 0);
+  return Math.max(Math.min(slots, inPlace), slots - countLostSlots(state, job));
 }
 
 function estimateLeftMs(job: TrackedJob, slots: number): number | undefined {

@@ -164,6 +164,8 @@ export interface StopRequest {
   readonly attempts: readonly AttemptRef[];
   /** If set, the running items may end within this time (ms), and the node commits the finished ones. */
   readonly graceMs?: number | undefined;
+  /** If true, the node can decline, and the attempts stay live until it reports their end. */
+  readonly isTakeBack?: boolean;
 }
 
 export class AssignerState {

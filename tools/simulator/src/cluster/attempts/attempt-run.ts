@@ -1,4 +1,12 @@
-import { type Assignment, type CommitRequest, type Failure, type JobSpec, Fault } from '@das/contracts';
+import {
+  type Assignment,
+  type CommitRequest,
+  type Failure,
+  type JobSpec,
+  type NodeAttempt,
+  Fault,
+  spareReasons,
+} from '@das/contracts';
 import {
   type PartOutcome,
   type AttemptKey,
@@ -47,6 +55,8 @@ interface AttemptOwner {
 const firstPauseMs = 50;
 /** Maximum pause before a request is repeated (ms). */
 const longestPauseMs = 2_000;
+/** Time that a killed worker needs to exit (ms). */
+const exitMs = 40;
 const callOptions = { timeoutMs: 10_000, tryMs: 2_000 };
 
 /** One attempt with a simulated worker. Like the real executor, it repeats its requests to the store until there is a reply. */
@@ -58,6 +68,7 @@ export class AttemptRun {
   #work: Work | undefined;
   #copy: Copy | undefined;
   #hasFinished = false;
+  #hasCommit = false;
 
   constructor(
     readonly cluster: Environment,
@@ -105,14 +116,30 @@ export class AttemptRun {
     if (this.#copy !== undefined && !isOnce(this.spec)) this.giveBack('abandoned');
     else this.#work?.finishEarly?.();
   }
+  /** Stops the attempt unless it has had an effect. The report follows when the worker has exited. */
+  takeBack(): void {
+    const isQueued = this.#startedMs === undefined;
+    const isFinal = this.#hasCommit || this.#copy?.mustStay !== false;
+    if (this.stopped || (!isQueued && isFinal && this.cluster.mutation.agreesAlways !== true)) return;
+    this.stop();
+    const { process } = this.executor;
+    this.cluster.site.openWorkspace(this.plan).takeBack(this.assignment, process);
+    const report = { ...emptyReport, outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
+    const end = (): void => this.executor.end(this.#key, this.assignment, 'returned', report);
+    if (this.cluster.mutation.confirmsEarly === true) process.runAfter(0, end);
+    process.runAfter(exitMs, () => {
+      this.cluster.watch.recordExit(this.#key);
+      end();
+    });
+  }
   crash(): void {
     if (!this.stopped) this.#work?.crash();
   }
-  getProgress(): { items: number; runningMs: number; itemMs?: number } {
+  getProgress(): Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'onCopy'> {
     if (this.#startedMs === undefined) return { items: 0, runningMs: 0 };
     const items = this.#work?.countFinished?.() ?? 0;
     const runningMs = this.#measureBusyMs();
-    return { items, runningMs, itemMs: this.#work?.measureItemMs?.() ?? runningMs };
+    return { items, runningMs, itemMs: this.#work?.measureItemMs?.() ?? runningMs, onCopy: this.#copy?.measure() };
   }
 
   /** Calls `run` after `ms`, unless the attempt was stopped. */
@@ -151,6 +178,7 @@ export class AttemptRun {
 
   /** Commits the output. If `staged` is set in the plan of the job, first stages the output. */
   #store({ outcome, output, sealed }: Worked): void {
+    this.#hasCommit = true;
     if (outcome.kept === undefined) this.#reportFinished();
     const request: CommitRequest = {
       attempt: this.getRef(),
@@ -182,6 +210,7 @@ export class AttemptRun {
 
   /** Fails the part permanently, because no other node could run it either. */
   failPart(fatal: Failure): void {
+    this.#hasCommit = true;
     this.#reportFinished();
     const { name: node } = this.executor.process;
     const nothing = { rows: [], done: [], failures: [], unfinished: [], busyMs: 0 };
@@ -224,7 +253,7 @@ export class AttemptRun {
       if (request.kept !== undefined) return this.#onDivided(result);
       this.stop();
       if (reply.outcome === 'committed' || reply.outcome === 'alreadyCommitted') this.#work?.handleCommit?.(request);
-      const report = toAttemptReport(result);
+      const report = { ...toAttemptReport(result), onCopy: this.#copy?.measure() };
       this.executor.end(this.#key, this.assignment, 'committed', report);
     };
     this.ask('commitPart', request, onReply, raw);

@@ -1,4 +1,12 @@
-import { type Assignment, type AttemptRef, type Failure, type JobSpec, getMode, hasBegunItems } from '@das/contracts';
+import {
+  type Assignment,
+  type AttemptRef,
+  type CopyProgress,
+  type Failure,
+  type JobSpec,
+  getMode,
+  hasBegunItems,
+} from '@das/contracts';
 import type { JobPlan } from '../../workload.js';
 import type { Environment } from '../environment.js';
 import type { Process } from '../machine.js';
@@ -18,8 +26,11 @@ interface CopyAttempt {
   giveBack(outcome: 'staleAttempt'): void;
 }
 
-/** Time that a copy needs to fetch the files of a part (ms). */
+/** Time that a copy needs to fetch the files of a part, and to send its changes (ms). */
 const fetchMs = 150;
+const stageMs = 20;
+/** One of this many parts has large files, which take this many times as long. */
+const large = { gap: 7, factor: 25 };
 
 const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount a view' },
@@ -51,7 +62,27 @@ export function takeOver({ cluster, plan, assignment }: CopyAttempt): Worked | u
 
 /** Connects one attempt to the file service, as `CopyPart` of the executor does. */
 export class Copy {
-  constructor(private readonly run: CopyAttempt) {}
+  /** Set when the replay is requested. */
+  mustStay = false;
+  readonly #startedMs: number;
+  readonly #factor: number;
+  #waitedMs = 0;
+  #waitsSinceMs: number | undefined;
+
+  constructor(private readonly run: CopyAttempt) {
+    this.#startedMs = this.#waitsSinceMs = this.#readClock();
+    this.#factor = run.assignment.from % large.gap === 0 ? large.factor : 1;
+  }
+
+  measure(): CopyProgress {
+    const now = this.#readClock();
+    const waitedMs = this.#waitedMs + now - (this.#waitsSinceMs ?? now);
+    return { elapsedMs: now - this.#startedMs, waitedMs, bytes: 0, requests: 2, mustStay: this.mustStay };
+  }
+
+  #readClock(): number {
+    return this.run.executor.process.readClock();
+  }
 
   fetch(done: (recorded: Worked | undefined) => void): void {
     const { cluster, plan, assignment } = this.run;
@@ -60,7 +91,11 @@ export class Copy {
       recorded = takeOver(this.run);
       if (recorded === undefined) cluster.site.openWorkspace(plan).checkCopy(assignment);
     };
-    this.#ask(serve, () => this.run.runAfter(fetchMs, () => done(recorded)));
+    const begin = (): void => {
+      [this.#waitedMs, this.#waitsSinceMs] = [this.measure().waitedMs, undefined];
+      done(recorded);
+    };
+    this.#ask(serve, () => this.run.runAfter(this.#factor * fetchMs, begin));
   }
 
   /** Returns the changes of the finished items to the submitter, and then calls `commit`. A trial can go home instead. */
@@ -74,10 +109,14 @@ export class Copy {
       return this.run.refuse(refusal);
     }
     let isRecorded = plan.hasEffects !== true;
-    this.#ask(
-      () => void (isRecorded ||= workspace.applyCopy(assignment, worked)),
-      () => (isRecorded ? commit() : this.run.refuse()),
-    );
+    this.#waitsSinceMs = this.#readClock();
+    this.run.runAfter(this.#factor * stageMs, () => {
+      this.mustStay = true;
+      this.#ask(
+        () => void (isRecorded ||= workspace.applyCopy(assignment, worked, executor.process)),
+        () => (isRecorded ? commit() : this.run.refuse()),
+      );
+    });
   }
 
   #findRefusal({ outcome: { failures, done } }: Worked): Failure | undefined {

@@ -1,6 +1,7 @@
-import type { Assignment, Range } from '@das/contracts';
+import { type Assignment, type Range, toAttemptKey } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { InvariantChecker } from '../invariant-checker.js';
+import type { Process } from '../machine.js';
 import { JournalFolder } from './journal-folder.js';
 import { PartRecords, type Worked } from './part-records.js';
 
@@ -19,6 +20,10 @@ export class Workspace {
   readonly #ended = new Set<number>();
   /** The items that may start once more. */
   readonly #excused = new Set<number>();
+  /** The attempts that their nodes have given up in a take-back, with their executors. */
+  readonly takenBack = new Map<string, Process>();
+  /** The attempts whose changes were made. After a restart, an attempt can run again in another executor. */
+  readonly #appliers = new Map<string, Process>();
 
   constructor(
     private readonly job: string,
@@ -47,6 +52,17 @@ export class Workspace {
     else this.#ended.add(item);
   }
 
+  /** Records that a node has agreed to a take-back. */
+  takeBack(assignment: Assignment, executor: Process): void {
+    this.bind(assignment);
+    this.takenBack.set(toAttemptKey(assignment), executor);
+    if (this.#appliers.get(toAttemptKey(assignment)) === executor) this.#failTakeBack(assignment);
+  }
+
+  #failTakeBack(assignment: Assignment): void {
+    this.checker.fail('a part that is taken back changes no file', toAttemptKey(assignment));
+  }
+
   /** A copy reads no journal, so it must not run an item that has started. */
   checkCopy(range: Range): void {
     const item = listItems([range]).find((one) => this.#started.has(one) && !this.#excused.has(one));
@@ -55,8 +71,10 @@ export class Workspace {
   }
 
   /** Records a part of a copy, and makes the changes of its finished items. Returns false if the attempt is fenced. */
-  applyCopy(assignment: Assignment, worked: Worked): boolean {
+  applyCopy(assignment: Assignment, worked: Worked, executor: Process): boolean {
     if (!this.records.record(assignment, worked)) return false;
+    if (this.takenBack.get(toAttemptKey(assignment)) === executor) this.#failTakeBack(assignment);
+    this.#appliers.set(toAttemptKey(assignment), executor);
     for (const item of listItems(worked.outcome.done)) {
       this.start(item);
       this.end(item, false);

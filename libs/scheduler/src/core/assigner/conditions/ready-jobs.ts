@@ -1,5 +1,6 @@
 import type { JobId, NodeId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
+import { assessOutlook } from '../copies/outlook.js';
 import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
@@ -28,6 +29,7 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   const isWaiting = hasWork(job, now);
   job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
   job.fits.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
+  if (job.fits.limited.size > 0) job.fits.outlook = assessOutlook(state, job, now);
   state.changed.delete(spec.job);
   const reviewAt = findNextReview(state, job, now);
   if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);

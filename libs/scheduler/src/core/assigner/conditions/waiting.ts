@@ -1,5 +1,6 @@
 import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
+import { explainFetching } from '../copies/fetch-notice.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
@@ -49,6 +50,11 @@ export function listWaiting(state: AssignerState, now: number, epochMs: number):
 
 /** Returns why a job does not use more slots. Returns undefined if its next part starts soon, or if nothing is left to start. */
 export function explainWaiting(state: AssignerState, job: TrackedJob, context: WaitingContext): Waiting | undefined {
+  const reason = findReason(state, job, context);
+  return reason === undefined || reason.code === 'slots' ? (explainFetching(state, job) ?? reason) : reason;
+}
+
+function findReason(state: AssignerState, job: TrackedJob, context: WaitingContext): Waiting | undefined {
   const { now, epochMs } = context;
   if (isPaused(job, now)) return { code: 'store', text: 'The database does not accept changes to this job.' };
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;

@@ -5,9 +5,6 @@ import { type Fit, isExcluded, isHeld } from './transitions.js';
 
 /* Answers whether a node may receive a part of a job now. */
 
-/** Time for which items must have waited for a slot before a node begins to fetch a copy (ms). So a short job sends no files. */
-export const copyDelayMs = 2_000;
-
 /** Returns the nodes on the machine of the submitter. */
 export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
 
@@ -39,12 +36,15 @@ function acceptsPart({ fits }: TrackedJob, node: TrackedNode, now: number): bool
   return isHeld(fit) ? now >= fit.until && !isProbing(fit, node) : !isExcluded(fit);
 }
 
-/** Returns whether a copy must leave the waiting parts to the nodes in place. */
-function givesWay({ fits, suspicions }: TrackedJob, { node, slots }: TrackedNode, now: number): boolean {
+/** Returns whether a copy must leave the waiting parts to other nodes. */
+function givesWay({ fits, suspicions, attempts, msPerItem = 0 }: TrackedJob, { node, slots }: TrackedNode): boolean {
+  const { outlook, scores } = fits;
+  if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
   if (fits.getCopyUse(node) !== 'trial') return false;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
   if (fits.hasOnlyPinnedWork || (suspicions.get(node) ?? 0) >= slots) return true;
-  return fits.get(node).kind === 'needsCopy' && now < (fits.waitingSince ?? now) + copyDelayMs;
+  // The last items stay in place if one of them would end later on the copy than all of them in place.
+  return fits.isFetching(node) ? !outlook.wantsColdCopy : msPerItem / (scores.getPace(node) ?? 1) > outlook.leftMs;
 }
 
 /** Like {@link canAssign}, but also true for a copy that gives way. */
@@ -52,13 +52,13 @@ export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean
   isPlacedOn(job, node) && acceptsPart(job, node, now);
 
 export const canAssign = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
-  canRun(job, node, now) && !givesWay(job, node, now);
+  canRun(job, node, now) && !givesWay(job, node);
 
 /** Returns the available nodes whose state keeps them from receiving a part now. */
 export const listWithheld = ({ nodes }: AssignerState, job: TrackedJob, now: number): TrackedNode[] =>
   [...job.fits.limited.keys()]
     .flatMap((name) => nodes.get(name) ?? [])
-    .filter((node) => !acceptsPart(job, node, now) || givesWay(job, node, now));
+    .filter((node) => !acceptsPart(job, node, now) || givesWay(job, node));
 
 /** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {

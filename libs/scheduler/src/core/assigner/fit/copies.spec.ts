@@ -8,7 +8,7 @@ import {
   openPart,
 } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { copyDelayMs } from './admission.js';
+import { backlogMsMin } from '../copies/outlook.js';
 import { awayMs } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 
@@ -59,7 +59,7 @@ function start(nodes: Record<string, number>, record = createRecord()): void {
   for (const name of Object.keys(nodes).filter((one) => one !== 'own'))
     for (const _ of listLive(name)) giveBack(name, needed, { unstarted: true });
 }
-const waitForCopies = (): Plan => (cluster.wait(copyDelayMs), report('own'));
+const waitForCopies = (): Plan => (cluster.wait(backlogMsMin), report('own'));
 /** `own` runs item 0, and `lab` runs item 1 on trial, after it has committed item 2. */
 function startTrial(record = createRecord()): void {
   start({ own: 1, lab: 1 }, record);
@@ -95,7 +95,7 @@ describe('a part that may have begun in place', () => {
     for (const name of Object.keys(slots)) report(name);
     cluster.load({ ...record, spec: { ...record.spec, workspace: { ...record.spec.workspace!, ownNodes: [] } } });
     giveBack('lab', needed, { unstarted: true });
-    cluster.wait(copyDelayMs);
+    cluster.wait(backlogMsMin);
     reportAs('nfs', { runningMs: 1 });
     commit('lab');
     expect(listSent(lose('nfs'))).toEqual(sent);
@@ -103,19 +103,19 @@ describe('a part that may have begun in place', () => {
 });
 
 describe('a node that needs a copy', () => {
-  it('gets parts on trial after items have waited, without a note, although it has returned several', () => {
+  it('gets parts on trial when its first item shows that the job is long, without a note, although it has returned several', () => {
     start({ own: 1, lab: 3 });
-    cluster.wait(copyDelayMs - 1);
+    cluster.wait(100);
     expect(listSent(report('lab'))).toEqual([]);
-    cluster.wait(1);
+    cluster.wait(100);
     expect(listSent(report('lab'))).toEqual(['lab map:4-5 trial', 'lab map:5-6 trial', 'lab map:6-7 trial']);
     expect([listNotes(), listSent(commit('lab'))]).toEqual([[], ['lab map:1-2 trial']]);
   });
 
   it('gets no part if the items have stopped waiting in between', () => {
     start({ own: 1, lab: 1 }, createRecord(2));
-    commit('own');
-    cluster.wait(copyDelayMs);
+    commit('own', { busyMs: 10 });
+    cluster.wait(backlogMsMin);
     expect(listSent(cluster.load(createRecord(3)))).toEqual([]);
     expect(listSent(waitForCopies())).toEqual(['lab map:2-3 trial']);
   });

@@ -7,6 +7,7 @@ interface Score {
   strikes: number;
   struckAt: number;
   disproofs: number;
+  pace?: number;
   /** For each exit code, the number of items that have ended with it on the copy, and then in place. */
   readonly confirmations: Map<number, number>;
 }
@@ -39,6 +40,17 @@ export class CopyScores {
   /** Counts an item that has failed on the copy and succeeded in place. Returns the number of such items. */
   addDisproof(node: NodeId): number {
     return (this.#get(node).disproofs += 1);
+  }
+
+  /** Adds the pace of a committed part to a moving mean. */
+  addPace(node: NodeId, pace: number): void {
+    const score = this.#get(node);
+    score.pace = ((score.pace ?? pace) + pace) / 2;
+  }
+
+  /** Returns the share of their time in which the recent parts of the node have not waited for files. Its first parts do not count. */
+  getPace(node: NodeId): number | undefined {
+    return this.#scores.get(node)?.pace;
   }
 
   addConfirmation(node: NodeId, exitCode: number): void {

@@ -24,6 +24,18 @@ export interface Verdict {
   readonly until?: number;
 }
 
+/** The expected course of a job without its copies. */
+export interface Outlook {
+  /** Time after which the slots in place would have finished the waiting items (ms). */
+  readonly leftMs: number;
+  /** Limit of `wastedMs`. */
+  readonly wasteMsMax: number;
+  /** The job is long enough for a copy that must fetch its software. */
+  readonly wantsColdCopy: boolean;
+  /** One more node may begin to fetch. */
+  readonly admitsColdNode: boolean;
+}
+
 /** The states of the nodes for one job. They survive a reload of the job. */
 export class JobFits {
   /** The nodes that are in place. They have their own set, so that a plan never walks them. */
@@ -42,6 +54,11 @@ export class JobFits {
   waitingSince: number | undefined;
   /** True if all parts that wait must run in place. */
   hasOnlyPinnedWork = false;
+  /** Time at which a part has last started in place. */
+  placedAt = Number.NEGATIVE_INFINITY;
+  /** CPU time that the submitter has spent on cold copies whose parts were taken back (ms). */
+  wastedMs = 0;
+  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, wantsColdCopy: false, admitsColdNode: true };
 
   get(node: NodeId): Fit {
     return this.limited.get(node) ?? (this.inPlace.has(node) ? { kind: 'inPlace' } : untried);

@@ -2,7 +2,7 @@ import { getMode, isPermitted, namesNodes, toLabelledNode } from '@das/contracts
 import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
 import { type AssignerState, type TrackedJob, failJob, notify } from '../state.js';
-import { copyDelayMs, isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
+import { isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
 import type { Refusal, Verdict } from './job-fits.js';
 import { describeFailure, describeWaitNote } from './sentences.js';
 import { isExcluded, isHeld, toStoredFit } from './transitions.js';
@@ -11,8 +11,10 @@ import { isExcluded, isHeld, toStoredFit } from './transitions.js';
 const firstHeartbeatsMs = 2_000;
 /** A job that has run gives up on new nodes after this number of them have refused it in a row. One node may only lack a mount. */
 const newRefusalsMax = 3;
-/** Pause between two checks of a job that waits or has copies (ms). No event reports that an allocator has ended or a node is drained. */
+/** Pause between two checks of a job that waits (ms). No event reports that an allocator has ended or a node is drained. */
 const reviewMs = 1_000;
+/** Pause between two checks of a job with copies (ms). It is short while the age of the first items decides whether a copy starts. */
+const copyReviewMs = { first: 80, later: 400 };
 
 /** Lets a job that no available node can run wait or fail. Its clients get one note each time it begins to wait. */
 export function reviewFits(state: AssignerState, job: TrackedJob, now: number): void {
@@ -123,11 +125,13 @@ export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: numbe
 
 /** Returns the next time at which a pause or a wait of the job can end without an event. */
 export function findNextFitReview(state: AssignerState, job: TrackedJob, now: number): number {
-  const { verdict, limited, waitingSince } = job.fits;
+  const { verdict, limited, waitingSince, outlook } = job.fits;
   const times = [...limited.values()].flatMap((fit) => (isHeld(fit) ? [fit.until] : []));
   if (verdict !== undefined) times.push(verdict.until ?? now + reviewMs);
   if (isRestricted(job)) times.push(state.graceUntil);
-  if (limited.size > 0 && waitingSince !== undefined && job.record.spec.workspace?.mayCopy === true)
-    times.push(waitingSince + copyDelayMs, now + reviewMs);
+  const isActive = waitingSince !== undefined || job.liveAttempts > 0;
+  const isFirst = waitingSince !== undefined && job.msPerItem === undefined && !outlook.wantsColdCopy;
+  if (limited.size > 0 && isActive && job.record.spec.workspace?.mayCopy === true)
+    times.push(now + copyReviewMs[isFirst ? 'first' : 'later']);
   return Math.min(...times.filter((at) => at > now));
 }

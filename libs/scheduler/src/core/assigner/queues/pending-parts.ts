@@ -5,7 +5,7 @@ import { RankedQueue } from './ranked-queue.js';
  * lowest items come first, because the results of later items wait for them.
  */
 export class PendingParts<
-  Part extends { readonly tries: number; readonly from: number; readonly cooldownUntil: number },
+  Part extends { readonly tries: number; readonly from: number; readonly to: number; readonly cooldownUntil: number },
 > {
   readonly #retries = new RankedQueue<Part>();
   readonly #others = new RankedQueue<Part>();
@@ -14,10 +14,17 @@ export class PendingParts<
   /** The parts of `#others` that may run on a copy. So a part that waits for a node in place blocks no copy. */
   readonly #portable = new RankedQueue<Part>();
 
+  #portableItems = 0;
+
   constructor(private readonly isPortable: (part: Part) => boolean) {}
 
   get size(): number {
     return this.#retries.size + this.#others.size + this.#cooling.size;
+  }
+
+  /** Number of items in the parts that may start on a copy. */
+  get portableItems(): number {
+    return this.#portableItems;
   }
 
   /** The part whose cooldown ends first. */
@@ -31,6 +38,7 @@ export class PendingParts<
   }
 
   delete(part: Part): void {
+    if (this.#portable.has(part)) this.#portableItems -= part.to - part.from;
     for (const queue of [this.#cooling, this.#retries, this.#others, this.#portable]) queue.delete(part);
   }
 
@@ -55,6 +63,8 @@ export class PendingParts<
 
   #enqueue(part: Part): void {
     (part.tries > 0 ? this.#retries : this.#others).set(part, part.from, 0);
-    if (this.isPortable(part)) this.#portable.set(part, part.from, 0);
+    if (!this.isPortable(part) || this.#portable.has(part)) return;
+    this.#portable.set(part, part.from, 0);
+    this.#portableItems += part.to - part.from;
   }
 }

@@ -1,4 +1,4 @@
-import type { Assignment, AttemptRef, LabelledNode, NodeAttempt } from '@das/contracts';
+import type { Assignment, AttemptRef, CopyProgress, LabelledNode, NodeAttempt } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 
 /** A live attempt as the leader knows it. */
@@ -11,6 +11,14 @@ export interface LiveAttempt {
   readonly copy: Assignment['copy'];
   /** The attempt is one of the first on its copy. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
+  /** The measurements of the latest heartbeat. */
+  onCopy?: CopyProgress | undefined;
+  /** The attempt has mostly waited for files since the heartbeat before. The first attempts of a copy begin in this state. */
+  waitsForFiles: boolean;
+  /** The attempt is on a copy, and had no slot at its assignment or at the latest heartbeat. */
+  isQueued: boolean;
+  /** Time of the last request for a take-back. */
+  askedBackAt?: number | undefined;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
   sentAt: number;
   /** Number of consecutive heartbeats that did not list the attempt. */

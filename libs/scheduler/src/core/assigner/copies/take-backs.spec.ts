@@ -1,0 +1,156 @@
+import type { AttemptFinished, CopyProgress, JobSpec, NodeAttempt } from '@das/contracts';
+import { type EpochMs, parseNodeId } from '@das/kernel';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
+import { collectProgress } from '../progress.js';
+import type { Plan } from '../plan.js';
+
+const needed = { code: 'COPY_NEEDED', message: 'no proof' };
+const toProgress = (elapsedMs: number, waitedMs: number, more: Partial<CopyProgress> = {}): CopyProgress => ({
+  elapsedMs,
+  waitedMs,
+  bytes: 0,
+  requests: 0,
+  ...more,
+});
+
+let cluster: Scenario;
+
+const listLive = (name: string) =>
+  [...cluster.state.nodes.get(parseNodeId(name))!.live.values()].map(({ ref, node }) => ({ ...ref, node }));
+const finish = (name: string, more: Partial<AttemptFinished> = {}): Plan =>
+  cluster.finish(listLive(name)[0]!, { busyMs: 1_000, isOnCopy: name !== 'own', ...more });
+/** Sends a heartbeat in which the oldest attempt of the node has these measurements. */
+function report(name: string, onCopy?: CopyProgress): Plan {
+  const toEntry = (attempt: NodeAttempt, at: number): NodeAttempt =>
+    at === 0 ? { ...attempt, onCopy } : { ...attempt, phase: 'queued' };
+  return cluster.sendHeartbeat(name, 1, cluster.listAttempts(parseNodeId(name)).map(toEntry));
+}
+const confirm = (name: string): Plan => finish(name, { outcome: 'abandoned', isTakenBack: true });
+const listAsked = ({ drops }: Plan): string[] =>
+  drops.flatMap(({ attempts, isTakeBack }) => (isTakeBack === true ? attempts.map(({ part }) => part) : []));
+const listSent = ({ attempts }: Plan): string[] => attempts.map(({ node, part }) => `${node} ${part}`);
+const readProgress = () => collectProgress(cluster.state, 0 as EpochMs, cluster.now)[0];
+
+/** Starts a job on nodes with one slot. The first item takes `itemMs` in place. */
+function start(
+  items: number,
+  itemMs = 1_000,
+  labs = ['lab'],
+  more: Partial<JobSpec['options']> = { itemsPerPart: 1 },
+): void {
+  cluster = new Scenario().wait(5_000);
+  for (const name of ['own', ...labs]) cluster.sendHeartbeat(name, 1);
+  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+  const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, ...more };
+  cluster.load(createJobRecord('j', items, { spec: { workspace, options } }));
+  for (const name of labs) finish(name, { outcome: 'abandoned', incompatible: needed, unstarted: true });
+  finish('own', { busyMs: itemMs });
+}
+/** Commits the parts in place until none is left. Returns the last plan. */
+function finishInPlace(): Plan {
+  while (listLive('own').length > 0) finish('own');
+  return cluster.plans.at(-1)!;
+}
+
+describe('a copy starts', () => {
+  it.each([
+    [22, 100, 1],
+    [21, 100, 0],
+    [3, 2_000, 1],
+  ])('without a wait if the job is long: %d items of %d ms', (items, itemMs, attempts) => {
+    start(items, itemMs);
+    expect(listLive('lab')).toHaveLength(attempts);
+  });
+
+  it('although the job seems short, if its items have had no slot for 2 s', () => {
+    start(10, 1);
+    cluster.wait(2_000);
+    expect(listSent(report('own'))).toEqual(['lab map:2-3']);
+  });
+
+  it('on two nodes at a time, until one of them has its files', () => {
+    const labs = ['a', 'b', 'c', 'd'];
+    const countStarted = (): number => labs.flatMap(listLive).length;
+    start(100, 1_000, labs);
+    report('a', toProgress(1_000, 900));
+    expect(countStarted()).toBe(2);
+    report('a', toProgress(2_000, 1_000));
+    expect(countStarted()).toBe(3);
+    cluster.wait(10_000);
+    report('own');
+    expect(countStarted()).toBe(4);
+  });
+});
+
+describe('an idle slot in place', () => {
+  it('takes a slow part back, and starts it only after the report of the node', () => {
+    start(5);
+    expect(listAsked(report('lab', toProgress(3_000, 2_700)))).toEqual([]);
+    const asking = finishInPlace();
+    expect([listAsked(asking), listSent(asking), asking.ended]).toEqual([['map:2-3'], [], []]);
+    expect(listAsked(report('lab', toProgress(3_100, 2_800)))).toEqual([]);
+    cluster.wait(500);
+    expect(listAsked(report('own'))).toEqual(['map:2-3']);
+    const { ended, notes } = confirm('lab');
+    expect([ended, notes]).toEqual([[expect.objectContaining({ pin: {} })], []]);
+    expect([ended[0]!.isReturn, listLive('own')]).toMatchObject([undefined, [{ part: 'map:2-3' }]]);
+  });
+
+  it.each([
+    ['is almost done', toProgress(1_500, 700)],
+    ['is only long', toProgress(600_000, 5_000)],
+    ['must stay', toProgress(3_000, 2_700, { mustStay: true })],
+  ])('leaves a part that %s', (_, progress) => {
+    start(5);
+    report('lab', progress);
+    expect(listAsked(finishInPlace())).toEqual([]);
+  });
+
+  it('gives the node no strike and no pause', () => {
+    start(100);
+    for (let round = 0; round < 5; round += 1) {
+      cluster.wait(1);
+      confirm('lab');
+    }
+    expect(listLive('lab')).toHaveLength(1);
+  });
+});
+
+describe('a cold node in a job of 20 s', () => {
+  it.each([
+    ['is served while it costs little', toProgress(9_000, 8_950, { bytes: 40e6 }), []],
+    ['is served while its pace promises an item', toProgress(9_000, 8_200, { bytes: 200e6 }), []],
+    ['is served at its start', toProgress(1_000, 1_000, { bytes: 90e6 }), []],
+    ['loses its part otherwise', toProgress(9_000, 8_950, { bytes: 40e6, requests: 1_000 }), ['map:2-3']],
+  ])('%s', (_, progress, asked) => {
+    start(20);
+    expect(listAsked(report('lab', progress))).toEqual(asked);
+  });
+
+  it('gets no further part after it has wasted its share', () => {
+    start(20);
+    report('lab', toProgress(9_000, 8_950, { bytes: 60e6 }));
+    expect(listSent(confirm('lab'))).toEqual([]);
+  });
+
+  it('is named in the progress while it fetches, and does not count for the estimate', () => {
+    start(20);
+    report('lab', toProgress(1_000, 900, { bytes: 3 * 2 ** 20 }));
+    const waiting = { code: 'fetch', text: expect.stringMatching(/^lab is fetching your files \(3.* MiB so far\)\.$/) };
+    expect(readProgress()).toMatchObject({ waiting, etaMs: 19_000 });
+    report('lab', toProgress(2_000, 1_000));
+    expect(readProgress()?.waiting?.code).toBe('slots');
+    finish('lab', { busyMs: 9_000, onCopy: toProgress(9_000, 8_000) });
+    expect(readProgress()?.etaMs).toBe(9_000);
+  });
+});
+
+describe('a copy on a slow link', () => {
+  it('does not change the time per item, and leaves the last items in place', () => {
+    start(12);
+    finish('lab');
+    while (listLive('lab').length > 0) finish('lab', { busyMs: 5_000, onCopy: toProgress(5_000, 4_000) });
+    const { msPerItem, record } = [...cluster.state.jobs.values()][0]!;
+    expect([msPerItem, record.items - record.cut]).toEqual([1_000, 4]);
+  });
+});

@@ -1,0 +1,95 @@
+import { type CopyProgress, type NodeAttempt, spareReasons } from '@das/contracts';
+import { canCut, mayStartAttempt } from '../conditions/ready-jobs.js';
+import { canAssign } from '../fit/admission.js';
+import { endAttempt } from '../parts.js';
+import { countFree } from '../queues/tracked-node.js';
+import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from '../state.js';
+import { listAttemptsOn, listCopies, listNodesInPlace } from './outlook.js';
+import { calculateServingMs, hasMostlyWaited, isSlowerThanNewRun, promisesItem } from './pace.js';
+
+/*
+ * Asks copies to return parts that would delay their job. The node decides. The attempt stays live until the node reports that its worker
+ * has ended, so a part never runs at two places (ADR 110).
+ */
+
+/** Interval at which a request is repeated (ms). It can be lost, or arrive before its assignment. */
+const repeatMs = 500;
+
+/** Takes the measurements of an attempt from a heartbeat. */
+export function recordCopyProgress(
+  state: AssignerState,
+  job: TrackedJob,
+  live: LiveAttempt,
+  reported: NodeAttempt,
+): void {
+  const { phase, onCopy } = reported;
+  if (live.copy === undefined) return;
+  live.isQueued = phase === 'queued';
+  // A heartbeat can omit an unchanged attempt, and its old report is then compared again.
+  if (live.isQueued || (onCopy !== undefined && onCopy === live.onCopy)) return;
+  const waitsForFiles = phase === 'running' && onCopy !== undefined && hasMostlyWaited(live.onCopy, onCopy);
+  if (waitsForFiles || live.waitsForFiles) {
+    job.progressed = true;
+    state.changed.add(live.ref.job);
+  }
+  Object.assign(live, { onCopy, waitsForFiles });
+}
+
+/** Returns whether an attempt still waits for a slot on its node. The last heartbeat can be older than the end of the part before it. */
+export const isStillQueued = (node: TrackedNode, live: LiveAttempt): boolean => live.isQueued && countFree(node) < 0;
+
+/** Must be called after the plan has assigned all other work. */
+export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number): void {
+  if (!job.fits.hasNodeInPlace || !mayStartAttempt(job, now)) return;
+  for (const live of new Set([...listLateAttempts(state, job, now), ...listWastefulAttempts(state, job)])) {
+    if (now - (live.askedBackAt ?? -Infinity) < repeatMs) continue;
+    live.askedBackAt = now;
+    state.stops.push({ node: live.node, attempts: [live.ref], isTakeBack: true });
+  }
+}
+
+/** Returns the measurements of an attempt that its node would probably return. */
+const findOffer = ({ copy, onCopy }: LiveAttempt): CopyProgress | undefined =>
+  copy === 'trial' && onCopy?.mustStay !== true ? onCopy : undefined;
+
+function estimateWorkMs({ parts, msPerItem = 0 }: TrackedJob, { ref }: LiveAttempt): number {
+  const part = parts.get(ref.part);
+  return part === undefined ? 0 : (part.to - part.from) * msPerItem;
+}
+
+/** Returns one attempt for each idle slot in place. Queued attempts come first, because they lose nothing. */
+function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): LiveAttempt[] {
+  if (job.pending.size > 0 || canCut(job)) return [];
+  const places = listNodesInPlace(state, job).filter((node) => canAssign(job, node, now));
+  const idle = places.reduce((sum, node) => sum + Math.max(0, Math.floor(countFree(node))), 0);
+  if (idle === 0) return [];
+  const [queued, slow]: [LiveAttempt[], LiveAttempt[]] = [[], []];
+  for (const node of listCopies(state, job))
+    for (const live of listAttemptsOn(node, job)) {
+      const offer = findOffer(live);
+      if (live.copy === 'trial' && isStillQueued(node, live)) queued.push(live);
+      else if (offer !== undefined && isSlowerThanNewRun(offer, estimateWorkMs(job, live))) slow.push(live);
+    }
+  const late = [...queued, ...slow];
+  return late.slice(0, Math.floor(idle / Math.max(1, late[0]?.slots ?? 1)));
+}
+
+/** Returns the first parts of copies that cost the submitter too much, and that will not end before the job does. */
+function listWastefulAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
+  const { fits, msPerItem, record } = job;
+  if (msPerItem === undefined || !record.sealed || fits.waitingSince === undefined) return [];
+  const cold = listCopies(state, job).flatMap((node) => (fits.isFetching(node.node) ? listAttemptsOn(node, job) : []));
+  const costMs = cold.reduce((sum, { onCopy }) => sum + (onCopy ? calculateServingMs(onCopy) : 0), fits.wastedMs);
+  if (costMs < fits.outlook.wasteMsMax) return [];
+  return cold.filter((live) => {
+    const offer = live.waitsForFiles ? findOffer(live) : undefined;
+    return offer !== undefined && !promisesItem(offer, estimateWorkMs(job, live), fits.outlook.leftMs);
+  });
+}
+
+/** Ends an attempt whose node has agreed to a take-back. Its part runs in place, and the node gets no strike. */
+export function finishTakeBack(state: AssignerState, job: TrackedJob, live: LiveAttempt, now: number): void {
+  if (live.onCopy !== undefined && job.fits.isFetching(live.node)) job.fits.wastedMs += calculateServingMs(live.onCopy);
+  job.progressed = true;
+  endAttempt(state, live, spareReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
+}
