@@ -118,6 +118,15 @@ export const takeBackIsLate: DirectedScenario = (mutation) => {
   settle(cluster);
 };
 
+/** A node gets no reply of the store for longer than a request waits. */
+export const commitRepliesAreLost: DirectedScenario = (mutation) => {
+  const cluster = startCommand({ nodes: 3, kind: 'inPlace', mutation }, 180, 1_000, 1);
+  cluster.bus.links.cutOneWay('store', cluster.getNode('n2').name);
+  wait(cluster, 15_000);
+  cluster.bus.links.heal();
+  settle(cluster);
+};
+
 /** A copy is cut off while it runs an item. */
 export function cutLink(ms: number): void {
   const cluster = startCommand({ nodes: 3, kind: 'copy' }, 6, 20_000);

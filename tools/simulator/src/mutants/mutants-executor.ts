@@ -1,5 +1,6 @@
 import type { ExecutorEvent, ExecutorState } from '@das/execution';
 import * as directed from './directed.js';
+import { commitRepliesAreLost } from './directed-default-mode.js';
 import { keptAttemptHasEnded } from './directed-recall.js';
 import type { Mutant } from './mutant.js';
 import type { Mutation } from '../cluster/mutation.js';
@@ -64,7 +65,7 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     },
     directed: directed.jobEnds,
   },
-  'a commit is not repeated after a lost reply': { mutation: { commitOnce: true }, seedsMax: 40 },
+  'a commit is not repeated after a lost reply': { mutation: { commitOnce: true }, directed: commitRepliesAreLost },
   'a client that changes its node reads the results from the start': {
     mutation: { forgetfulClient: true },
     seedsMax: 60,
