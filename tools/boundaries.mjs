@@ -221,7 +221,8 @@ export const folders = {
   'libs/workspace': {
     core: [],
     view: [],
-    service: ['core', 'machine', 'proofs'],
+    stream: [],
+    service: ['core', 'machine', 'proofs', 'stream'],
     machine: ['core'],
     proofs: ['core', 'machine'],
   },
@@ -265,7 +266,7 @@ export const folders = {
   'apps/job-splitter': {
     core: [],
     api: ['submission', 'relay'],
-    relay: ['core'],
+    relay: [],
     grpc: ['api', 'submission'],
     submission: ['core'],
     leader: [],

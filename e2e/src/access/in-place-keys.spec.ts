@@ -104,7 +104,7 @@ describe('without the key', () => {
   it('no client answers for the file service, or sees the requests of a copy', async () => {
     const job = await run(`das run --detach --range 0:1 --command '${hold}; : {}'`);
     const { workspace = '' } = await admin.rest.view(job);
-    const body = JSON.stringify({ replies: [], working: [], waits: false, isFirst: true });
+    const body = '{}';
     const poll = async (more: object): Promise<unknown> => {
       const init = { method: 'POST', headers: { 'content-type': 'application/json', ...more }, body };
       return (await admin.rest.raw(`/v1/jobs/${job}/workspace`, init)).json();
@@ -112,7 +112,7 @@ describe('without the key', () => {
     try {
       for (const headers of [{}, withKey(workspace), withKey(createWorkspaceKey())])
         expect(await poll(headers)).toMatchObject({ code: 'WORKSPACE_KEY_MISSING' });
-      expect(await poll(withKey((await victim.readProof(job)).key))).toEqual({ requests: [] });
+      expect(await poll(withKey((await victim.readProof(job)).key))).toEqual({ isWanted: false, offers: [] });
     } finally {
       await run('touch go');
     }

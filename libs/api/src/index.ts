@@ -9,6 +9,8 @@ export { Cluster } from './cluster/cluster.js';
 export { checkKeyChange } from './cluster/gossip-key-rules.js';
 export { type NodeRows, readNodeRows } from './cluster/node-rows.js';
 export { Nodes } from './cluster/nodes.js';
+export { RestAddress } from './cluster/rest-address.js';
+export { serveUpgrades } from './cluster/serve-upgrades.js';
 export { readClientCa, readOwnIdentity } from './cluster/tls-files.js';
 export { readItemLines } from './jobs/item-texts.js';
 export { JobEndSignal, JobSignals } from './jobs/job-end-signals.js';

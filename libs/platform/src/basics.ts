@@ -18,6 +18,7 @@ export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
+export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { sleep } from './sleep.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';

@@ -71,6 +71,9 @@ export const commonConfig = z.object({
     { min: 1, max: 65_535 },
     'Loopback port that leads to the broker. Services connect to it, and TLS still verifies the host in the URL of the broker. `das join --via` sets it. Default: a direct connection.',
   ),
+  DAS_JOINED_URLS: textSetting(
+    'Addresses at which this node reaches the API, separated by commas. The files of a copy travel through them if the node cannot reach the address that an API node announces. `das join` sets it.',
+  ).meta({ isSaved: false }),
   DAS_TOKEN_FILE: textSetting(
     'File with the cluster token for the message bus and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',
   ).meta({ isSaved: false }),

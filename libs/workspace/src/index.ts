@@ -1,5 +1,15 @@
 export { toStamp, toTypedPath } from './core/paths.js';
-export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/copies/packs.js';
+export { Habits } from './core/copies/habits.js';
+export { LinkMeter } from './core/copies/link-meter.js';
+export {
+  type KnownFile,
+  type WantedBlock,
+  listBlocks,
+  listNextBlocks,
+  measureBlock,
+  selectNeighbours,
+} from './core/copies/packs.js';
+export { hasOwnZone } from './core/copies/zones.js';
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
@@ -26,5 +36,8 @@ export { findCredentials, isCredentialFile } from './machine/find-credentials.js
 export type { ListedRecord } from './proofs/part-record.js';
 export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';
-export { FileService } from './service/file-service.js';
-export { createSettingsKey } from './service/sealing.js';
+export { FileService, toRefusedReply } from './service/file-service.js';
+export { StreamServer } from './service/stream-server.js';
+export { FrameSocket, beatMs } from './stream/frame-socket.js';
+export { type Frame, FrameError } from './stream/frames.js';
+export { StreamKey } from './stream/stream-key.js';

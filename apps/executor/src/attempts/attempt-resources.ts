@@ -21,7 +21,8 @@ import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
 import { BlockCache } from '../copies/block-cache.js';
-import { FileRelayClient } from '../copies/file-relay-client.js';
+import { FileLink } from '../copies/file-link.js';
+import { ApiRoutes, RelayDialer } from '../copies/relay-dialer.js';
 import { Copies } from '../environments/copies.js';
 import type { Environments } from '../environments/environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
@@ -149,7 +150,8 @@ export class AttemptResources {
     limits: AttemptContext['limits'],
     cluster: string | undefined,
   ): Pick<AttemptContext, 'environments' | 'workspaces' | 'copies'> {
-    const { node, clock, createId, env, settings, logs } = this;
+    const { node, clock, env, settings, logs, common } = this;
+    const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_PORT !== undefined);
     const own = { node, limits, note: logs.note.bind(logs) };
     const sandboxes: Environments = new Sandboxes(variables, folders);
     const proofs = new ProofFolder(env);
@@ -159,7 +161,7 @@ export class AttemptResources {
       clock,
       folders,
       python: python.path,
-      relay: new FileRelayClient(this.bus, clock, createId),
+      createLink: (spec) => new FileLink(new RelayDialer(this.bus, routes, spec), clock),
       openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
     const open: Environments['open'] = (spec, ...attempt) =>
@@ -187,6 +189,7 @@ export class AttemptResources {
   async close(): Promise<void> {
     this.#stopped.abort();
     this.#cancelTimer();
+    this.#context?.copies.close();
     await this.logs.flush();
     await this.#workers?.close();
   }

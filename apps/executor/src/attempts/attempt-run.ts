@@ -209,7 +209,7 @@ export class AttemptRun {
 
   /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
   close(isCommitted: boolean): Promise<void> | undefined {
-    if (isCommitted) this.#environment.copy?.markCommitted();
+    this.#environment.copy?.close(isCommitted);
     return this.journal?.close(isCommitted);
   }
 

@@ -1,7 +1,7 @@
 import { readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { BlockCache, toBlockKey } from './block-cache.js';
+import { BlockCache, toOwnerPrefix } from './block-cache.js';
 
 let folder = '';
 beforeEach(() => void (folder = createTestFolder()));
@@ -32,5 +32,5 @@ it('forgets a block whose file was deleted', async () => {
 });
 
 it('separates the users of a cluster', () => {
-  expect(toBlockKey('ann', 'v', 0)).not.toBe(toBlockKey('bob', 'v', 0));
+  expect(toOwnerPrefix('ann')).not.toBe(toOwnerPrefix('bob'));
 });

@@ -1,20 +1,22 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { readFileSync, rename, writeFile as writeWithCallback } from 'node:fs';
+import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { LRUCache } from 'lru-cache';
 
-/** Names a block. No other submitter can guess `version`, and `owner` separates the users of the cluster even if one could. */
-export const toBlockKey = (owner: string, version: string, block: number): string =>
-  createHash('sha256')
-    .update(JSON.stringify([owner, version, block]))
-    .digest('hex');
+/** Begins the key of a block of software. No other submitter can guess its version, and `owner` separates the users even if one could. */
+export const toOwnerPrefix = (owner: string): string =>
+  `${createHash('sha256').update(owner).digest('hex').slice(0, 32)}-`;
 
-/** Names a block that leaves the cache with its scope, or when the node starts again. */
-export const toScopedKey = (key: string, scope: string): string => `${key}.${scope}`;
+/** Begins the key of a block that leaves the cache with its scope, or when the node starts again. */
+export const toScopePrefix = (scope: string): string => `${scope}.`;
 
 /** A file occupies at least this much of a disk (bytes). */
 const fileBytesMin = 4_096;
+
+/** These need half the CPU time of their siblings in `fs/promises`. */
+const [writeBlock, renameBlock] = [promisify(writeWithCallback), promisify(rename)];
 
 const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8');
 
@@ -45,8 +47,14 @@ export class BlockCache {
     return cache;
   }
 
+  /** Counts as a use, because a view reads a block without the cache. */
   has(key: string): boolean {
-    return this.#keys.has(key);
+    return this.#keys.get(key) !== undefined;
+  }
+
+  /** Returns the path that the file of a block has. */
+  locate(key: string): string {
+    return join(this.folder, key);
   }
 
   /** Returns the file of a block, or undefined if the cache lacks it. */
@@ -66,9 +74,9 @@ export class BlockCache {
   }
 
   /** Deletes the blocks of a scope. @throws file system errors. */
-  async removeScope(scope: string): Promise<void> {
+  async removeScope(prefix: string): Promise<void> {
     await Promise.allSettled(this.#storing);
-    for (const key of [...this.#keys.keys()].filter((one) => one.endsWith(`.${scope}`))) {
+    for (const key of [...this.#keys.keys()].filter((one) => one.startsWith(prefix))) {
       this.#keys.delete(key);
       await rm(join(this.folder, key), { force: true });
     }
@@ -87,8 +95,8 @@ export class BlockCache {
   async #write(key: string, content: Uint8Array): Promise<void> {
     const partial = join(this.folder, `${(this.#writes += 1)}.partial`);
     try {
-      await writeFile(partial, content, { mode: 0o600 });
-      await rename(partial, join(this.folder, key));
+      await writeBlock(partial, content, { mode: 0o600 });
+      await renameBlock(partial, join(this.folder, key));
     } catch (error) {
       await rm(partial, { force: true });
       throw error;

@@ -1,35 +1,98 @@
 import type { CopySettings, JobAttempt } from '@das/contracts';
-import { createId } from '@das/platform/basics';
-import { KnownPaths } from './known-paths.js';
+import type { BlockCache } from './block-cache.js';
+import { BlockFetcher } from './block-fetcher.js';
+import { FactBatcher } from './fact-batcher.js';
+import type { FileLink } from './file-link.js';
+import { Profile, type Profiles } from './profiles.js';
+import { SoftwareGuesses } from './software-guesses.js';
+import { SoftwareIndex } from './software-index.js';
+
+export interface CopyJobContext {
+  readonly link: FileLink;
+  readonly cache: BlockCache;
+  readonly profiles: Profiles;
+  readonly owner: string;
+}
+
+/** The knowledge of a node about the software of a job. A change of the software replaces it as a whole. */
+export interface Software {
+  readonly index: SoftwareIndex;
+  readonly guesses: SoftwareGuesses;
+}
 
 /** The state that the parts of one job share on this node. */
 export class CopyJob {
-  settings: CopySettings | undefined;
-  /** The answers that hold for the whole job. */
-  readonly software = new KnownPaths();
+  readonly link: FileLink;
+  readonly blocks: BlockFetcher;
+  readonly batcher: FactBatcher;
+  /** The files that a view tries before it asks for a block begin with these texts. */
+  readonly blockPrefixes: readonly string[];
   /** The attempts whose records the file service can delete. The next part passes them on. */
   readonly committed: JobAttempt[] = [];
   /** The causes for which parts have gone home, and which have a note. */
   readonly causes = new Set<string>();
-  /** The workers of an earlier edition have outdated answers, so they get no further part. */
-  edition = 0;
   /** The software that items change in place, until the file service knows it. */
   readonly changing = new Set<string>();
-  /** Marks the blocks that leave the cache with the job. */
-  readonly scope = createId();
-  readonly #pending = new Map<string, Promise<unknown>>();
+  /** The workers of an earlier edition have outdated answers, so they get no further part. */
+  edition = 0;
+  profile = new Profile();
+  #settings: CopySettings | undefined;
+  #software: Software | undefined;
+  #hasBegun = false;
+  #hasShared = false;
 
-  /**
-   * Runs `ask` after all earlier calls with the same topic have ended. So the workers of a job, which start together and read the same
-   * files, find each other's answers. They do not share a request, because a request ends with its attempt.
-   */
-  async takeTurn<T>(topic: string, ask: () => Promise<T>): Promise<T> {
-    const asking = this.#pending.get(topic)?.then(ask, ask) ?? ask();
-    this.#pending.set(topic, asking);
-    try {
-      return await asking;
-    } finally {
-      if (this.#pending.get(topic) === asking) this.#pending.delete(topic);
-    }
+  constructor(private readonly context: CopyJobContext) {
+    const { link, cache, owner } = context;
+    [this.link, this.blocks, this.batcher] = [link, new BlockFetcher(link, cache, owner), new FactBatcher(link)];
+    this.blockPrefixes = this.blocks.prefixes.map((prefix) => cache.locate(prefix));
+  }
+
+  get settings(): CopySettings | undefined {
+    return this.#settings;
+  }
+
+  get software(): Software {
+    if (this.#software !== undefined) return this.#software;
+    const index = new SoftwareIndex(this.link, this.batcher);
+    return (this.#software = { index, guesses: new SoftwareGuesses(this.link, index, this.blocks, this.profile) });
+  }
+
+  /** Keeps the first settings, and returns them. */
+  adoptSettings(settings: CopySettings): CopySettings {
+    if (this.#settings === undefined) this.profile = this.context.profiles.open(this.context.owner, settings.profile);
+    return (this.#settings ??= settings);
+  }
+
+  /** Forgets the software if items have begun to change more of it. The first call asks for the paths of the profile. */
+  adoptEdition(edition: number): void {
+    if (edition > this.edition) this.forgetSoftware();
+    this.edition = Math.max(edition, this.edition);
+    if (!this.#hasBegun) this.#recall().catch(() => undefined);
+    this.#hasBegun = true;
+  }
+
+  /** Running parts keep their answers. */
+  forgetSoftware(): void {
+    this.#software = undefined;
+  }
+
+  /** Call it after each part. So only the first nodes of a job discover its files one by one. */
+  shareProfile(): void {
+    if (!this.#hasShared) this.link.ask({ ask: 'profile', used: this.profile.list() }).catch(() => undefined);
+    this.#hasShared = true;
+  }
+
+  /** Closes the stream, and deletes the files other than software. Never rejects. */
+  close(): Promise<void> {
+    this.link.close();
+    return this.blocks.close();
+  }
+
+  async #recall(): Promise<void> {
+    const [{ guesses }, own] = [this.software, this.profile.list()];
+    if (own.length > 0) return guesses.recall(own);
+    const reply = await this.link.ask({ ask: 'profile' });
+    this.#hasShared = reply.answer === 'profile' && reply.used.length > 0;
+    if (reply.answer === 'profile') await guesses.recall(reply.used);
   }
 }

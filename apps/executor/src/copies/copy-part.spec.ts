@@ -1,16 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Assignment, type FileReply, type FileRequest, type JobSpec, partIdSchema } from '@das/contracts';
+import { type Assignment, type FileRequest, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { Command, LaunchContext } from '@das/sandbox';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
 import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
+import { FakeDialer } from '../testing/streams.js';
 import { BlockCache } from './block-cache.js';
 import { CopyJob } from './copy-job.js';
 import { CopyPart } from './copy-part.js';
+import { FileLink } from './file-link.js';
+import { Profiles } from './profiles.js';
 
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
 const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
@@ -40,18 +43,20 @@ async function createMachines() {
   };
   const proofs = new ProofFolder({ HOME: home });
   await proofs.create(proof);
+  const openService = () => FileService.open(proof, { proofs, clock: new FakeClock(), findNode: async () => 'lab-2' });
   const machines = {
+    profiles: new Profiles(),
     home,
     folder,
     node,
     notes: [] as string[],
     asked: [] as FileRequest['ask'][],
     cache: await BlockCache.open(join(node, 'cache'), 1e9),
-    service: await FileService.open(proof, { proofs, clock: new FakeClock() }),
+    service: await openService(),
     before: async (_request: FileRequest): Promise<void> => undefined,
     restart: async () => {
       await machines.service.close();
-      machines.service = await FileService.open(proof, { proofs, clock: new FakeClock() });
+      machines.service = await openService();
     },
   };
   closers.push(() => machines.service.close());
@@ -61,26 +66,31 @@ type Machines = Awaited<ReturnType<typeof createMachines>>;
 
 let attempts = 0;
 
-async function startPart(machines: Machines, job = new CopyJob(), items = ['a.txt'], copy = 'trial') {
+/** The requests pass a real stream, and reach the service in their order. */
+function createJob(machines: Machines, owner = 'ann'): CopyJob {
+  const [clock, { cache, profiles }] = [new FakeClock(), machines];
+  let turn: Promise<unknown> = Promise.resolve();
+  const dialer = new FakeDialer(clock, async (call) => {
+    machines.asked.push(call.request.ask);
+    await (turn = turn.then(() => machines.before(call.request)));
+    return machines.service.answer({ ...call, node: 'lab-2' });
+  });
+  return new CopyJob({ link: new FileLink(dialer, clock), cache, profiles, owner });
+}
+
+async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
-  const send = async (request: FileRequest): Promise<FileReply> => {
-    machines.asked.push(request.ask);
-    await machines.before(request);
-    return machines.service.answer({ node: 'lab-2', attempt, request });
-  };
   const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
-  const { cache } = machines;
   const part = new CopyPart({
     spec,
     assignment: { ...attempt, copy } as Assignment,
     job,
-    cache,
-    send,
+    signal: new AbortController().signal,
     node: 'lab-2',
     note: (_, message) => void machines.notes.push(message),
   });
   await part.readSettings();
-  const edition = await part.source.renew();
+  const edition = await part.renew();
   const changes: ViewChange[] = [];
   const locked: string[] = [];
   const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, statePaths: [] }) };
@@ -117,12 +127,12 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
   };
 }
 
-it('fetches the inputs of a part, and the modules of a folder, with one request each', async () => {
+it('fetches the inputs of a part, and the modules of a folder, with two requests each', async () => {
   const machines = await createMachines();
   const { read } = await startPart(machines, undefined, ['a.txt', 'b.txt']);
   const names = ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py'];
   expect(await Promise.all(names.map(read))).toEqual(names);
-  expect(machines.asked.filter((ask) => ask === 'read')).toHaveLength(2);
+  expect(machines.asked.filter((ask) => ask === 'read')).toHaveLength(4);
 });
 
 it.each([
@@ -150,7 +160,8 @@ it('does not ask for a library that a listing of software lacks', async () => {
 });
 
 it('keeps answers about software for the job, and about the project for one part', async () => {
-  const [machines, job] = [await createMachines(), new CopyJob()];
+  const machines = await createMachines();
+  const job = createJob(machines);
   const readBoth = async (): Promise<string[]> => {
     const { read } = await startPart(machines, job);
     return [await read('project/a.txt'), await read('bin/a.py')];
@@ -161,7 +172,8 @@ it('keeps answers about software for the job, and about the project for one part
 });
 
 it('forgets a folder of software on all nodes when a part goes home to change it', async () => {
-  const [machines, writer, other] = [await createMachines(), new CopyJob(), new CopyJob()];
+  const machines = await createMachines();
+  const [writer, other] = [createJob(machines), createJob(machines)];
   const read = async (job: CopyJob) => {
     const { edition, read } = await startPart(machines, job);
     return [edition, await read('bin/a.py')];
@@ -180,7 +192,8 @@ it('forgets a folder of software on all nodes when a part goes home to change it
 });
 
 it('fetches no file that the items neither read nor name, and keeps only software after the job', async () => {
-  const [machines, job] = [await createMachines(), new CopyJob()];
+  const machines = await createMachines();
+  const job = createJob(machines);
   const { part, read } = await startPart(machines, job, ['none']);
   const folder = join(machines.node, 'cache');
   const listCached = () =>
@@ -190,7 +203,7 @@ it('fetches no file that the items neither read nor name, and keeps only softwar
   await part.source.list(machines.folder);
   for (const name of ['project/a.txt', 'bin/a.py']) await read(name);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py', 'project/a.txt']);
-  await machines.cache.removeScope(job.scope);
+  await machines.cache.removeScope(job.blocks.prefixes[1]);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
   await read('project/a.txt');
   await BlockCache.open(folder, 1e9);
@@ -199,9 +212,76 @@ it('fetches no file that the items neither read nor name, and keeps only softwar
 
 it('fetches nothing for a second job', async () => {
   const machines = await createMachines();
-  const [first, second] = [await startPart(machines), await startPart(machines)];
-  for (const { read } of [first, second]) await read('bin/a.py');
-  expect([first.part.fetchedBytes, second.part.fetchedBytes]).toEqual([16, 0]);
+  const fetch = async (job: CopyJob): Promise<number> => {
+    const { read, part } = await startPart(machines, job, ['none']);
+    for (const name of ['bin/a.py', 'bin/b.py']) await read(name);
+    return part.fetchedBytes;
+  };
+  expect([await fetch(createJob(machines)), await fetch(createJob(machines))]).toEqual([16, 0]);
+  expect(await fetch(createJob(machines, 'bob'))).toBe(16);
+});
+
+describe('the paths that a program has used', () => {
+  /** Returns the software that arrives without a question of the view. */
+  async function waitForGuess(machines: Machines, job: CopyJob): Promise<string> {
+    const stored = new Promise<Uint8Array>((resolve) =>
+      jest.spyOn(machines.cache, 'store').mockImplementation(async (_, bytes) => resolve(bytes)),
+    );
+    await startPart(machines, job, ['none']);
+    return Buffer.from(await stored).toString();
+  }
+  async function runFirstJob(): Promise<Machines> {
+    const machines = await createMachines();
+    const { read, complete } = await startPart(machines);
+    for (const name of ['bin/a.py', 'bin/b.py']) await read(name);
+    await complete();
+    await flushPromises();
+    writeFileSync(join(machines.home, 'bin/b.py'), 'changed');
+    return machines;
+  }
+
+  it('are asked for again in the next job, which so gets the changed software', async () => {
+    const machines = await runFirstJob();
+    await machines.restart();
+    expect(await waitForGuess(machines, createJob(machines))).toBe('changed');
+  });
+
+  it('reach a cold node through the service', async () => {
+    const machines = await runFirstJob();
+    machines.profiles = new Profiles();
+    expect(await waitForGuess(machines, createJob(machines))).toBe('changed');
+  });
+
+  it('never serve another user', () => {
+    const profiles = new Profiles();
+    profiles.open('ann', 'p').add('/usr/bin/a');
+    expect([profiles.open('ann', 'p').list(), profiles.open('bob', 'p').list()]).toEqual([[['/usr/bin/a', []]], []]);
+  });
+
+  it('fetch no private file and no work, even if a hostile node has named them', async () => {
+    const machines = await createMachines();
+    const used = ['notes', 'project/a.txt', 'bin/a.py'].map((name): [string, number[]] => [
+      join(machines.home, name),
+      [0],
+    ]);
+    await machines.service.answer({ node: 'evil', request: { ask: 'profile', used } });
+    const reads: unknown[] = [];
+    machines.before = async (request) => void (request.ask === 'read' && reads.push(request.blocks.length));
+    expect([await waitForGuess(machines, createJob(machines)), reads]).toEqual(['bin/a.py', [1]]);
+  });
+});
+
+it('asks in one request for the inputs and outputs of a later part, and no guess about a private item counts', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  const first = await startPart(machines, job);
+  await first.read('project/a.txt');
+  await first.part.source.stat(join(machines.folder, 'a.out'));
+  machines.asked.length = 0;
+  const { part, read } = await startPart(machines, job, ['b.txt', '../notes']);
+  await part.source.stat(join(machines.folder, 'b.out'));
+  await read('project/b.txt');
+  expect([machines.asked.toSorted(), part.failure]).toEqual([['edition', 'read', 'recover', 'stat'], undefined]);
 });
 
 it('kills the worker and commits nothing after a refusal', async () => {
@@ -215,7 +295,8 @@ it('kills the worker and commits nothing after a refusal', async () => {
 });
 
 it('lets the other parts continue after a refusal, and writes one note for each cause', async () => {
-  const [machines, job] = [await createMachines(), new CopyJob()];
+  const machines = await createMachines();
+  const job = createJob(machines);
   const [refused, running] = [await startPart(machines, job), await startPart(machines, job)];
   await refused.read('notes').catch(() => undefined);
   await running.write('out', Buffer.from('x'));
@@ -271,7 +352,8 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
 });
 
 it('counts as waiting while another part fetches the file that it needs', async () => {
-  const [machines, job] = [await createMachines(), new CopyJob()];
+  const machines = await createMachines();
+  const job = createJob(machines);
   const [first, second] = [await startPart(machines, job), await startPart(machines, job)];
   for (const { read } of [first, second]) await read('project/a.txt');
   const waiting: boolean[] = [];

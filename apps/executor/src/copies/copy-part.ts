@@ -3,8 +3,6 @@ import process from 'node:process';
 import {
   type Assignment,
   type CopySettings,
-  type FileReply,
-  type FileRequest,
   type JobSpec,
   appendHint,
   describePart,
@@ -17,9 +15,8 @@ import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@
 import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type View, type ViewSource, createSettingsKey, listStateFolders, noWrites } from '@das/workspace';
+import { type View, type ViewSource, listStateFolders, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
-import type { BlockCache } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
@@ -33,8 +30,8 @@ export interface CopyPartContext {
   readonly spec: JobSpec;
   readonly assignment: Assignment;
   readonly job: CopyJob;
-  readonly cache: BlockCache;
-  readonly send: (request: FileRequest) => Promise<FileReply>;
+  /** Aborts when the attempt is stopped. */
+  readonly signal: AbortSignal;
   /** Adds a note to the job, once for each topic. */
   readonly note: (topic: string, message: string) => Promise<void> | undefined;
   readonly node: string;
@@ -65,20 +62,18 @@ export class CopyPart {
   #itemBytes = 0;
   #hasReturned = false;
   #view: View | undefined;
-  /** Set before the replay is requested, and when a part without changes has ended. */
+  /** Set when the part has ended. */
   #isFinal = false;
-  requests = 0;
+  #requests = 0;
   meter: WaitMeter | undefined;
+  #fetchedBytes = 0;
+  #recovering: Promise<RecordedPart | undefined> | undefined;
 
   constructor(private readonly context: CopyPartContext) {
-    const { spec, job, cache, send } = context;
-    const watch: typeof send = (request) => {
-      this.requests += 1;
-      this.#isFinal ||= request.ask === 'apply';
-      return send(request);
-    };
-    this.#line = new ServiceLine(job, watch, () => this.#process?.signal('SIGKILL'));
-    this.source = new PartSource(job, this.#line, cache, spec.owner ?? '');
+    const { assignment, job, signal } = context;
+    this.#line = new ServiceLine(job, () => this.#process?.signal('SIGKILL'));
+    this.#line.attach(assignment, signal);
+    this.source = new PartSource(job, this.#line);
   }
 
   /** Set after a refusal, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
@@ -91,13 +86,18 @@ export class CopyPart {
     return this.#worker?.isWaiting === true;
   }
 
+  /** The parts of a job share their requests, so each byte counts for the part that reports next. */
   get fetchedBytes(): number {
-    return this.source.fetchedBytes;
+    return (this.#fetchedBytes += this.context.job.blocks.takeFetchedBytes());
+  }
+
+  get requests(): number {
+    return (this.#requests += this.context.job.link.takeRequestCount());
   }
 
   /** Whether the part has possibly had an effect outside of its view. */
   get mustStay(): boolean {
-    return this.#isFinal || this.#view?.hasUsedNetwork === true;
+    return this.#isFinal || this.#line.hasAskedForReplay || this.#view?.hasUsedNetwork === true;
   }
 
   /** Kills the worker. No further request is sent, so the changes of the part cannot return. `hasFinishedItems` causes a note. */
@@ -111,8 +111,16 @@ export class CopyPart {
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
   async readSettings(): Promise<CopySettings> {
     const { job } = this.context;
-    this.#line.check();
-    return job.takeTurn('describe', async () => (job.settings ??= await this.#askSettings()));
+    return (
+      job.settings ??
+      job.adoptSettings((await this.#line.ask({ ask: 'describe', arch: process.arch }, 'describe')).settings)
+    );
+  }
+
+  /** Returns the edition for the worker. Asks for the record of the part in the same round trip. @throws like {@link readSettings}. */
+  renew(): Promise<number> {
+    this.recover().catch(() => undefined);
+    return this.source.renew();
   }
 
   /** Returns the launcher with which this part starts a worker if the job has no idle one. */
@@ -146,21 +154,21 @@ export class CopyPart {
     return async () => {
       const page = await pages();
       if (page === undefined || (this.#itemBytes += page.raw.length) > itemBytesMax) return page;
-      if (this.#items.push(page.raw) === 1 && this.#areFiles)
-        this.source.foresee(this.#listPaths(page.raw).slice(0, fileMessagePaths));
+      if (this.#items.push(page.raw) === 1) this.source.foresee(this.#listPaths(page.raw));
       return page;
     };
   }
 
   /** Returns the results of an earlier attempt whose changes have reached the submitter. @throws the errors of {@link recoverResults}. */
   recover(): Promise<RecordedPart | undefined> {
-    return recoverResults(this.#line, this.context.job.committed.splice(0, fileMessagePaths));
+    return (this.#recovering ??= recoverResults(this.#line, this.context.job.committed.splice(0, fileMessagePaths)));
   }
 
-  /** Must be called when the store has accepted the commit of this attempt. */
-  markCommitted(): void {
+  /** Must be called when the store has replied to the commit of this attempt. */
+  close(isCommitted: boolean): void {
     const { generation, part, attempt } = this.context.assignment;
-    if (this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
+    this.#line.close();
+    if (isCommitted && this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
   }
 
   /** Names the items that run again in place, once for each cause. Must be called before the part is returned to the leader. */
@@ -201,16 +209,10 @@ export class CopyPart {
     }
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
+    this.context.job.shareProfile();
     await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;
-  }
-
-  async #askSettings(): Promise<CopySettings> {
-    const key = createSettingsKey();
-    return key.open(
-      await this.#line.ask({ ask: 'describe', publicKey: key.publicKey, arch: process.arch }, 'describe'),
-    );
   }
 
   #encode(commit: Commit, rows: readonly FilledRow[] | undefined): Buffer {

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
+import { filePathCharsMax } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-
-const pathCharsMax = 4_096;
 
 function parseItem(line: string): unknown {
   return tryOr((): unknown => JSON.parse(line), line);
@@ -17,5 +16,5 @@ export function listItemPaths(page: Uint8Array, folder: string, areFiles: boolea
   return items
     .flatMap((item) => listTexts(areFiles ? (item as { readonly path?: unknown } | null)?.path : item))
     .map((text) => resolve(folder, text))
-    .filter((path) => path.length <= pathCharsMax && !path.includes('\0'));
+    .filter((path) => path.length <= filePathCharsMax && !path.includes('\0'));
 }

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import type { PathFacts, Zone } from '@das/contracts';
+import type { PathFacts } from '@das/contracts';
 import type { KnownFile, Listing } from '@das/workspace';
 
 interface KnownFolder {
@@ -27,34 +27,26 @@ export class KnownPaths {
     return this.#folders.get(path)?.listing;
   }
 
-  /** Returns whether anything in the folder is known. */
-  hasVisited(folder: string): boolean {
-    return this.#folders.has(folder);
-  }
-
   /** Keeps the first answer about a path, because a view may have shown it to a program. */
   addFacts(path: string, facts: PathFacts): PathFacts {
-    if ((this.#bytes += measureFacts(path, facts)) > bytesMax) this.clear();
+    if ((this.#bytes += measureFacts(path, facts)) > bytesMax) {
+      this.#folders.clear();
+      this.#bytes = 0;
+    }
     const { names } = this.#open(dirname(path));
     const first = names.get(basename(path)) ?? facts;
     names.set(basename(path), first);
     return first;
   }
 
-  clear(): void {
-    this.#folders.clear();
-    this.#bytes = 0;
-  }
-
   addListing(path: string, listing: Listing): void {
     this.#open(path).listing = listing;
   }
 
-  /** Yields the known files of a zone in the folder of a path. */
-  *listNeighbours(path: string, wanted: Zone | undefined): Generator<KnownFile> {
-    const folder = dirname(path);
-    for (const [name, { entry, zone }] of this.#folders.get(folder)?.names ?? [])
-      if (entry !== undefined && zone === wanted) yield { path: join(folder, name), entry };
+  /** Yields the known entries of a folder. */
+  *listFiles(folder: string): Generator<KnownFile> {
+    for (const [name, { entry }] of this.#folders.get(folder)?.names ?? [])
+      if (entry !== undefined) yield { path: join(folder, name), entry };
   }
 
   #open(path: string): KnownFolder {

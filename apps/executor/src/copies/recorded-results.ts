@@ -30,11 +30,11 @@ export function decodeResults(results: Buffer, failure?: string): RecordedPart {
 
 /** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the line; Fault. */
 export async function recoverResults(line: ServiceLine, committed: JobAttempt[]): Promise<RecordedPart | undefined> {
-  const pages: Buffer[] = [];
+  const pages: Uint8Array[] = [];
   for (let offset = 0; ;) {
     const reply = await line.ask({ ask: 'recover', offset, committed }, 'done', 'recover');
     if (reply.answer === 'done') return undefined;
-    const page = Buffer.from(reply.content, 'base64');
+    const page = reply.content;
     pages.push(page);
     offset += page.length;
     if (offset >= reply.resultBytes || page.length === 0) return decodeResults(Buffer.concat(pages), reply.failure);

@@ -1,5 +1,5 @@
-import { createReadStream } from 'node:fs';
-import { type FileRequest, fileBlockBytes, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import { open } from 'node:fs/promises';
+import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import type { ViewChange } from '@das/workspace';
 import { createReplayFault } from './recorded-results.js';
 import type { ServiceLine } from './service-line.js';
@@ -10,6 +10,8 @@ type Load = Pick<Stage, 'changes' | 'pieces'> & { readonly bytes: number };
 
 /** The number of new file services for which one part sends its changes again. */
 const restartsMax = 5;
+/** The number of requests that can be on their way. */
+const windowRequests = 6;
 
 /**
  * Sends the changes and the results of a part to the submitter. They are durable there when this function returns.
@@ -21,37 +23,50 @@ export async function returnChanges(line: ServiceLine, changes: readonly ViewCha
   throw new Error('the file service has restarted each time that the files of the part were returned');
 }
 
+/** The service answers the requests of an attempt in order, and `apply` fails if a step is missing. So a small part needs one round trip. */
 async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], results: Buffer): Promise<boolean> {
-  const isDone = async (request: FileRequest): Promise<boolean> => {
-    const reply = await line.ask(request, 'done', 'restart');
-    if (reply.answer === 'done' && reply.failure !== undefined) throw createReplayFault(reply.failure);
-    return reply.answer === 'done';
-  };
-  for (let offset = 0; offset < results.length; offset += fileMessageBytes) {
-    const content = results.toString('base64', offset, offset + fileMessageBytes);
-    if (!(await isDone({ ask: 'save', offset, content }))) return false;
+  const sent: Promise<Extract<FileReply, { answer: 'done' | 'restart' }>>[] = [];
+  for await (const request of listRequests(changes, results)) {
+    if (sent.length === windowRequests && (await sent.shift()!).answer === 'restart') return false;
+    sent.push(line.ask(request, 'done', 'restart'));
+    // The line keeps the first failure, and each later request reports it.
+    sent.at(-1)!.catch(() => undefined);
   }
+  const applied = await sent.at(-1)!;
+  if (applied.answer === 'done' && applied.failure !== undefined) throw createReplayFault(applied.failure);
+  return applied.answer === 'done';
+}
+
+async function* listRequests(changes: readonly ViewChange[], results: Buffer): AsyncGenerator<FileRequest> {
+  for (let offset = 0; offset < results.length; offset += fileMessageBytes)
+    yield { ask: 'save', offset, content: results.subarray(offset, offset + fileMessageBytes) };
   let steps = 0;
   for await (const loads of groupLoads(listLoads(changes))) {
     const [staged, pieces] = [loads.flatMap((load) => load.changes), loads.flatMap((load) => load.pieces)];
-    if (!(await isDone({ ask: 'stage', step: steps, changes: staged, pieces }))) return false;
-    steps += 1;
+    yield { ask: 'stage', step: steps++, changes: staged, pieces };
   }
-  return isDone({ ask: 'apply', steps, resultBytes: results.length });
+  yield { ask: 'apply', steps, resultBytes: results.length };
 }
 
 async function* listLoads(changes: readonly ViewChange[]): AsyncGenerator<Load> {
   for (const { change } of changes)
     yield { changes: [change], pieces: [], bytes: Buffer.byteLength(JSON.stringify(change)) };
-  for (const [change, { content }] of changes.entries())
-    for (const [start, end] of content?.ranges ?? []) {
-      let offset = start;
-      const stream = createReadStream(content!.file, { start, end: end - 1, highWaterMark: fileBlockBytes });
-      for await (const chunk of stream as AsyncIterable<Buffer>) {
-        yield { changes: [], pieces: [{ change, offset, content: chunk.toString('base64') }], bytes: chunk.length };
-        offset += chunk.length;
+  for (const [change, { content }] of changes.entries()) if (content?.ranges.length) yield* readPieces(change, content);
+}
+
+async function* readPieces(change: number, { file, ranges }: NonNullable<ViewChange['content']>): AsyncGenerator<Load> {
+  const handle = await open(file);
+  try {
+    for (const [start, end] of ranges)
+      for (let offset = start; offset < end; offset += fileMessageBytes) {
+        const content = Buffer.allocUnsafe(Math.min(fileMessageBytes, end - offset));
+        const { bytesRead } = await handle.read(content, 0, content.length, offset);
+        if (bytesRead < content.length) throw new Error('a file that an item has written is incomplete');
+        yield { changes: [], pieces: [{ change, offset, content }], bytes: content.length };
       }
-    }
+  } finally {
+    await handle.close();
+  }
 }
 
 async function* groupLoads(loads: AsyncIterable<Load>): AsyncGenerator<Load[]> {

@@ -1,7 +1,12 @@
-import type { CopyRefusal, FileReply, FileRequest } from '@das/contracts';
+import type { Assignment, AttemptRef, CopyRefusal, FileReply, FileRequest } from '@das/contracts';
+import type { Cancel } from '@das/kernel';
+import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal } from '@das/workspace';
+import { RefusedError } from '../output/output.js';
 import type { CopyJob } from './copy-job.js';
+import { RequestRefusedError } from './fact-batcher.js';
+import { createInvalidError } from './file-link.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 
@@ -9,33 +14,70 @@ type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 export const isRefusal = (error: unknown): error is NodeIncompatibleError =>
   error instanceof NodeIncompatibleError && error.failure === 'COPY_REFUSED';
 
-/** The connection of one attempt to the file service. After its first refusal or error, the attempt must not commit. */
+/** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
 export class ServiceLine {
   /** The reason why the attempt is returned to the leader. */
   failure: Error | undefined;
   /** Is equal for all refusals that have the same remedy. */
   cause: string | undefined;
+  /** From then on, the changes of the part can appear at any time. */
+  hasAskedForReplay = false;
+  readonly #waiting = new Set<(error: Error) => void>();
+  #attempt: AttemptRef | undefined;
+  #detach: Cancel | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly job: CopyJob,
-    private readonly send: (request: FileRequest) => Promise<FileReply>,
     private readonly onFailure: () => void,
   ) {}
 
-  /** Returns any reply, also a refusal. @throws {@link failure}. */
-  async tryAsk(request: FileRequest): Promise<FileReply> {
-    this.check();
-    try {
-      return await this.send(request);
-    } catch (error) {
-      throw this.fail(error as Error);
-    }
+  get isOpen(): boolean {
+    return !this.#isClosed;
+  }
+
+  /** Lets the requests speak for an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
+  attach({ job, generation, part, attempt, copy }: Assignment, signal: AbortSignal): void {
+    this.#attempt = { job, generation, part, attempt };
+    const onStale = (error: Error): void => void this.fail(error);
+    this.#detach = this.job.link.attach({ attempt: this.#attempt, isFinal: copy === 'final', onStale });
+    if (signal.aborted) this.close();
+    else signal.addEventListener('abort', () => this.close(), { once: true });
+  }
+
+  /** Ends all waiting. */
+  close(): void {
+    this.#isClosed = true;
+    for (const reject of this.#waiting) reject(this.failure ?? new StoppedError());
+    this.#waiting.clear();
+    this.#detach?.();
+  }
+
+  /** Waits for work that the parts of a job can share. @throws {@link failure}, which an error of the work sets. */
+  guard<T>(work: Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      work
+        .then(resolve, reject)
+        .finally(() => this.#waiting.delete(reject))
+        .catch(() => undefined);
+      if (this.#isClosed) reject(new StoppedError());
+      else this.#waiting.add(reject);
+    }).catch((error: Error) => {
+      throw error instanceof RequestRefusedError ? this.refuse(error.refusal) : this.fail(error);
+    });
   }
 
   /** Returns a reply of an expected kind. @throws {@link failure}, which any other reply sets. */
   async ask<Answer extends FileReply['answer']>(request: FileRequest, ...expected: Answer[]): Promise<Reply<Answer>> {
-    const reply = await this.tryAsk(request);
+    if (this.#isClosed) throw this.fail(new StoppedError());
+    this.hasAskedForReplay ||= request.ask === 'apply';
+    return this.expect(await this.guard(this.job.link.ask(request, this.#attempt)), ...expected);
+  }
+
+  /** Returns the reply if it has an expected kind. @throws {@link failure}, which any other reply sets. */
+  expect<Answer extends FileReply['answer']>(reply: FileReply, ...expected: Answer[]): Reply<Answer> {
     if (expected.some((answer) => answer === reply.answer)) return reply as Reply<Answer>;
+    if (reply.answer === 'stale') throw this.fail(new RefusedError('staleAttempt'));
     if (reply.answer === 'fenced') throw this.fail(new Error('another attempt has taken the part over'));
     throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
   }
@@ -52,16 +94,14 @@ export class ServiceLine {
 
   /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */
   rejectReply(): Error {
-    const hint = 'Install one version of das on both machines';
-    return this.fail(
-      new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', 'the file service has sent an invalid reply', hint),
-    );
+    return this.fail(createInvalidError());
   }
 
   /** Stops the attempt. Returns the first reason. */
   fail(error: Error): Error {
     this.failure ??= error;
     this.onFailure();
+    this.close();
     return this.failure;
   }
 

@@ -11,6 +11,10 @@ export class WorkerSource implements ViewSource {
   #meter: WaitMeter | undefined;
   readonly #waiting: Array<(part: ViewSource) => void> = [];
 
+  get blockPrefixes(): readonly string[] | undefined {
+    return this.#part?.blockPrefixes;
+  }
+
   /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
   get isWaiting(): boolean {
     return this.#open > 0;

@@ -6,7 +6,8 @@ import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart } from '../copies/copy-part.js';
-import type { FileRelayClient } from '../copies/file-relay-client.js';
+import type { FileLink } from '../copies/file-link.js';
+import { Profiles } from '../copies/profiles.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
@@ -16,18 +17,20 @@ export interface CopiesContext extends OwnContext {
   readonly clock: Clock;
   /** The Python of the node, which runs the views. */
   readonly python: string;
-  readonly relay: Pick<FileRelayClient, 'ask'>;
+  readonly createLink: (spec: JobSpec) => FileLink;
   readonly folders: Pick<FolderAccess, 'grant'>;
   readonly openCache: () => Promise<BlockCache>;
 }
 
-const jobsMax = 16;
+/** The end of a job can go unnoticed. */
+const idleJobsMax = 16;
 /** A node that cannot mount a view tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
 /** Runs a job in place if this node can, and otherwise on a copy: in a view of the submitter's files (ADR 83). */
 export class Copies implements Environments {
   readonly #jobs = new Map<JobId, CopyJob>();
+  readonly #profiles = new Profiles();
   #cache: Promise<BlockCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
@@ -63,10 +66,13 @@ export class Copies implements Environments {
 
   /** Drops the variables of a job that has ended, and its files other than software. */
   forget(job: JobId): void {
-    const scope = this.#jobs.get(job)?.scope;
+    void this.#jobs.get(job)?.close();
     this.#jobs.delete(job);
-    // The next start of the node deletes the blocks that remain after an error.
-    if (scope !== undefined) this.#cache?.then((cache) => cache.removeScope(scope)).catch(() => undefined);
+  }
+
+  /** Closes all streams. */
+  close(): void {
+    for (const job of this.#jobs.keys()) this.forget(job);
   }
 
   async #findObstacle(): Promise<string | undefined> {
@@ -80,7 +86,7 @@ export class Copies implements Environments {
     const { python, folders } = this.context;
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
-    const edition = await copy.source.renew();
+    const edition = await copy.renew();
     // The namespace of a view counts its own processes, so this limit works without control groups.
     const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
     const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
@@ -107,18 +113,19 @@ export class Copies implements Environments {
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
-    const { node, note, relay } = this.context;
-    const job = this.#jobs.get(spec.job) ?? new CopyJob();
+    const { node, note, createLink } = this.context;
+    const shared = { cache: await this.#openCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
+    const job = this.#jobs.get(spec.job) ?? new CopyJob({ ...shared, link: createLink(spec) });
     this.#jobs.set(spec.job, job);
-    for (const old of [...this.#jobs.keys()].slice(0, -jobsMax)) this.forget(old);
+    const idle = [...this.#jobs].filter(([, other]) => other !== job && other.link.isIdle);
+    for (const [old] of idle.slice(0, -idleJobsMax)) this.forget(old);
     return new CopyPart({
       spec,
       assignment,
       job,
       node,
+      signal,
       note: (topic, message) => note(spec.job, topic, message),
-      cache: await this.#openCache(),
-      send: (request) => relay.ask(spec, assignment, request, signal),
     });
   }
 

@@ -1,17 +1,24 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
 import {
+  type FilePollReply,
   type JobView,
-  type RelayedRequest,
+  fileRelayLimits,
   filesServed,
   findLiveAttempt,
-  relayFileRequest,
+  formatPartId,
+  openFileStream,
   workspaceKeyHeader,
 } from '@das/contracts';
+import { dialUpgrade } from '@das/platform/basics';
 import { natsServer } from '@das/testing';
-import { createPoll, createRelayed } from '../testing/file-requests.js';
-import { testApi } from '../testing/test-api.js';
+import { restToken, testApi } from '../testing/test-api.js';
 
 const map = { code: { text: 'def map(item): return item' }, input: { range: [0, 2] } };
 const [key, otherKey] = ['1f'.repeat(32), '2e'.repeat(32)];
+const [ofService, ofNode] = [{ publicKey: 'c2VydmljZQ==' }, { publicKey: 'bm9kZQ==' }];
+const part = formatPartId('map', 0, 2, 0);
 
 describe('the relay of files', () => {
   const api = testApi(natsServer());
@@ -23,28 +30,96 @@ describe('the relay of files', () => {
       .send(body);
   const submit = async (given?: string, client?: Client, more = {}) =>
     ((await post('/v1/jobs', { ...map, ...more }, given, client)).body as JobView).id;
-  const poll = async (job: string, given: string | undefined, body: object = createPoll(), client?: Client) =>
-    (await post(`/v1/jobs/${job}/workspace`, body, given, client)).body as { requests: RelayedRequest[] };
+  const poll = async (job: string, given: string | undefined, body: object = ofService, client?: Client) =>
+    (await post(`/v1/jobs/${job}/workspace`, body, given, client)).body as FilePollReply;
+  const ask = async (job: JobView['id'], fields: object = ofNode, attempt = 1) =>
+    (
+      await api.bus.request(openFileStream, {
+        node: api.bus.node,
+        attempt: { job, generation: 1, part, attempt },
+        ...fields,
+      })
+    ).body;
 
-  function ask(job: JobView['id']) {
-    const request = createRelayed('1', 'node-1', { ask: 'stat', paths: ['/not-utf-8-\udcff'] });
-    return api.bus.request(relayFileRequest, { ...request, attempt: { ...request.attempt, job } });
+  /** Resolves when the poll waits at the relay. */
+  async function startPoll(job: JobView['id'], body?: object) {
+    let onServed!: () => void;
+    const served = new Promise<void>((resolve) => (onServed = resolve));
+    await api.bus.subscribe(filesServed, () => onServed(), { key: job });
+    const polled = poll(job, key, body);
+    await served;
+    return { polled };
   }
 
-  beforeAll(() => api.bus.handle(findLiveAttempt, async () => ({ node: api.bus.node })));
-
-  it('announces a service, and passes on a request and its reply', async () => {
+  async function openStream() {
     const job = await submit(key);
-    expect((await ask(job)).body).toEqual({ outcome: 'again' });
-    const served = jest.fn();
-    await api.bus.subscribe(filesServed, (body) => served(body), { key: job });
-    await poll(job, key);
-    const asking = ask(job);
-    const { requests } = await poll(job, key, createPoll({ waits: true }));
-    expect(requests).toMatchObject([{ node: 'node-1', request: { paths: ['/not-utf-8-\udcff'] } }]);
-    await poll(job, key, createPoll({ replies: [{ id: requests[0]!.id, reply: { answer: 'done' } }] }));
-    expect((await asking).body).toEqual({ outcome: 'answered', reply: { answer: 'done' } });
-    expect(served).toHaveBeenCalledWith({ job, node: 'node-1' });
+    const { polled } = await startPoll(job);
+    const [offer, { offers }] = [await ask(job), await polled];
+    if (offer.outcome !== 'offered') throw new Error(offer.outcome);
+    expect([offer, offers]).toMatchObject([{ ...ofService, url: api.url }, [{ ...ofNode, node: 'node-1' }]]);
+    const targets = [offer.target, offers[0]!.target];
+    const [node, service] = await Promise.all(targets.map((target) => dialUpgrade(api.url + target)));
+    return { job, targets, node: node!.resume(), service: service!.resume() };
+  }
+
+  beforeAll(() =>
+    api.bus.handle(findLiveAttempt, async ({ attempt }) => (attempt === 1 ? { node: api.bus.node } : {})),
+  );
+
+  it('joins a node and a service, and admits each ticket once', async () => {
+    const { targets, node, service } = await openStream();
+    node.write('question');
+    expect(String(await once(service, 'data'))).toBe('question');
+    for (const target of [...targets, `/v1/streams/node-9/${'0'.repeat(32)}`, '/v1/streams/'])
+      await expect(dialUpgrade(api.url + target)).rejects.toThrow('404');
+    service.end('answer');
+    expect(await text(node)).toBe('answer');
+  });
+
+  it('ends a stream whose node no longer runs a part', async () => {
+    const { job, node, service } = await openStream();
+    api.clock.advance(0.6 * fileRelayLimits.leaseMs);
+    expect(await ask(job, {})).toEqual({ outcome: 'extended' });
+    api.clock.advance(0.6 * fileRelayLimits.leaseMs);
+    expect(await ask(job, {}, 2)).toEqual({ outcome: 'staleAttempt' });
+    node.write('still open');
+    await once(service, 'data');
+    api.clock.advance(0.4 * fileRelayLimits.leaseMs);
+    await once(node, 'close');
+  });
+
+  it('ends the streams with the job, and reports that to the service', async () => {
+    const { job, node } = await openStream();
+    await Promise.all([once(node, 'close'), api.rest.post(`/v1/jobs/${job}/cancel`).expect(200)]);
+    expect(await poll(job, key)).toMatchObject({ code: 'JOB_ENDED' });
+  });
+
+  it('offers nothing without a service or a live attempt, and passes on a refusal', async () => {
+    const job = await submit(key);
+    expect(await ask(job)).toEqual({ outcome: 'again' });
+    const { polled } = await startPoll(job, {});
+    expect([await ask(job, ofNode, 2), await ask(job)]).toEqual([{ outcome: 'staleAttempt' }, { outcome: 'again' }]);
+    expect(await polled).toEqual({ isWanted: true, offers: [] });
+    const refusal = { kind: 'untrusted' };
+    const refusing = await startPoll(job, { refusal });
+    expect(await ask(job)).toEqual({ outcome: 'refused', refusal });
+    await api.passTimeFor(refusing.polled);
+  });
+
+  it('names the node of a live attempt to the service', async () => {
+    const url = `/v1/jobs/${await submit(key)}/workspace/attempt?generation=1&part=${part}&attempt=`;
+    expect([(await api.rest.get(`${url}1`)).body, (await api.rest.get(`${url}2`)).body]).toEqual([
+      { node: 'node-1' },
+      {},
+    ]);
+  });
+
+  it('serves a request that offers HTTP/2 as an ordinary one', async () => {
+    const offer = { connection: 'upgrade, http2-settings', upgrade: 'h2c', 'http2-settings': '' };
+    const headers = { ...offer, authorization: `Bearer ${restToken}`, 'content-type': 'application/json' };
+    const sent = request(`${api.url}/v1/jobs`, { method: 'POST', headers, agent: false }).end(JSON.stringify(map));
+    const [response] = (await once(sent, 'response')) as [NodeJS.ReadableStream];
+    expect(JSON.parse(await text(response))).toMatchObject({ id: expect.stringMatching(/^j-/) });
   });
 
   it('refuses an admin without the key, before and after the service has started', async () => {
@@ -52,21 +127,9 @@ describe('the relay of files', () => {
     const tryAll = () => Promise.all([poll(job, undefined), poll(job, otherKey), poll(sandboxJob, undefined)]);
     const refusals = Array.from({ length: 3 }, () => ({ code: 'WORKSPACE_KEY_MISSING' }));
     expect(await tryAll()).toMatchObject(refusals);
-    expect(await poll(job, key)).toEqual({ requests: [] });
+    const { polled } = await startPoll(job);
     expect(await tryAll()).toMatchObject(refusals);
-  });
-
-  it('reports the end of a job to its service', async () => {
-    const job = await submit(key);
-    await poll(job, key);
-    await api.rest.post(`/v1/jobs/${job}/cancel`).expect(200);
-    await poll(job, key, createPoll({ waits: true }));
-    expect(await poll(job, key)).toMatchObject({ code: 'JOB_ENDED' });
-  });
-
-  it('refuses a reply that is not valid', async () => {
-    const body = { ...createPoll(), replies: [{ id: '1', reply: { answer: 'other' } }] };
-    expect(await poll(await submit(key), key, body)).toMatchObject({ code: 'REQUEST_INVALID' });
+    await api.passTimeFor(polled);
   });
 
   it.each([
@@ -79,8 +142,8 @@ describe('the relay of files', () => {
     const user = await api.createUser('ann', [...scopes]);
     const job = await submit(key, user, options);
     expect(api.store.job(job).spec.workspace).toMatchObject({ mayCopy });
-    expect(await poll(job, key, createPoll(), user)).toMatchObject(
-      mayCopy ? { requests: [] } : { code: 'SCOPE_MISSING' },
+    expect(await api.passTimeFor(poll(job, key, ofService, user))).toMatchObject(
+      mayCopy ? { offers: [] } : { code: 'SCOPE_MISSING' },
     );
   });
 });

@@ -1,125 +1,134 @@
+import { RestAddress } from '@das/api';
 import {
   type AttemptRef,
   Fault,
   type FilePoll,
+  type FilePollReply,
   type JobRecord,
-  type RelayedRequest,
+  type ReplyOf,
+  type RequestOf,
+  fileRelayLimits,
   filesServed,
   findLiveAttempt,
   getJob,
   isJobEnded,
   jobEnded,
-  relayFileRequest,
+  openFileStream,
   workspaceKeyHeader,
 } from '@das/contracts';
-import type { Cancel, Clock, JobId } from '@das/kernel';
+import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
-import { fileQueueLimits } from '../core/file-queue.js';
-import { FileChannel, type Outcome } from './file-channel.js';
+import { ServedJob } from './served-job.js';
+import { StreamGate } from './stream-gate.js';
 
-/** Interval at which requests expire, and minimum time between two announcements of a service (ms). */
-const tickMs = 1_000;
 /** Interval at which a job is read again, because the announcement of its end can be lost (ms). */
 const rereadMs = 10_000;
+/** A service without a poll for this time is away (ms). Its job is forgotten when it has no stream left. */
+const silenceMs = 2 * fileRelayLimits.pollMs;
 const servedJobsMax = 4_096;
 
-/** A job whose file service polls at this node. The times are monotonic (ms). */
-interface ServedJob {
-  readonly workspace: string | undefined;
-  readonly channel: FileChannel;
-  readonly cancels: readonly Cancel[];
-  announcedAt: number;
-  polledAt: number;
-}
+type Outcome = ReplyOf<typeof openFileStream>;
 
-/** Passes the requests of copies to the file services that poll at this node (ADR 83). It neither stores nor logs a request or a reply. */
+/** Gives the nodes of a job streams to the file service that polls at this node (ADR 108). */
 @Injectable()
 export class FileRelay implements OnModuleInit, OnModuleDestroy {
-  readonly #served = new Map<JobId, ServedJob>();
+  readonly #jobs = new Map<JobId, { readonly served: ServedJob; readonly cancels: readonly Cancel[] }>();
   #isStopping = false;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
+    private readonly gate: StreamGate,
+    private readonly address: RestAddress,
   ) {}
 
-  /** A program waits for each of thousands of requests, so their handler avoids the pipeline of Nest. */
   async onModuleInit(): Promise<void> {
-    await this.bus.handle(
-      relayFileRequest,
-      async (request, { json }): Promise<Outcome> =>
-        (await this.#served.get(request.attempt.job)?.channel.ask(request, json.length)) ?? { outcome: 'again' },
-    );
+    await this.bus.handle(openFileStream, (request) => this.#answerNode(request));
   }
 
-  /** Ends waiting requests before the connections close. Otherwise the shutdown would wait for them. */
+  /** Ends polls and streams before the server closes. Otherwise the shutdown would wait for them. */
   onModuleDestroy(): void {
     this.#isStopping = true;
-    for (const job of this.#served.keys()) this.#close(job);
+    for (const job of this.#jobs.keys()) this.#close(job);
   }
 
   /**
-   * Handles a poll. `workspace` is the hash of the presented key. The body is read only after the key has been accepted.
-   * @throws Fault WORKSPACE_KEY_MISSING, SCOPE_MISSING, JOB_ENDED, JOB_NOT_FOUND, SERVICE_UNAVAILABLE; the faults of the store and of `read`.
+   * Handles a poll. `workspace` is the hash of the presented key. `gone` aborts when the service disconnects.
+   * @throws Fault WORKSPACE_KEY_MISSING, SCOPE_MISSING, JOB_ENDED, JOB_NOT_FOUND, SERVICE_UNAVAILABLE; the faults of the store.
    */
-  async poll(
-    job: JobId,
-    workspace: string | undefined,
-    read: () => Promise<FilePoll>,
-    gone?: AbortSignal,
-  ): Promise<RelayedRequest[]> {
-    const served = this.#served.get(job) ?? this.#open((await this.store.readJob(job)).record, workspace);
+  async poll(job: JobId, workspace: string | undefined, body: FilePoll, gone?: AbortSignal): Promise<FilePollReply> {
+    const served = this.#jobs.get(job)?.served ?? this.#open((await this.store.readJob(job)).record, workspace);
     if (served.workspace !== workspace) throw createKeyFault(job);
-    served.polledAt = this.clock.monotonic();
-    if (served.polledAt - served.announcedAt >= tickMs) {
-      served.announcedAt = served.polledAt;
-      this.bus.publish(filesServed, { job, node: this.bus.node });
-    }
-    return served.channel.poll(await read(), gone);
+    const polling = served.poll(body, gone);
+    this.bus.publish(filesServed, { job, node: this.bus.node });
+    return polling;
+  }
+
+  /** Returns the node of an attempt if the attempt may use the files of its job. @throws the faults of the store. */
+  async findLiveNode(attempt: AttemptRef): Promise<NodeId | undefined> {
+    return (await this.store.ask(findLiveAttempt, attempt)).body.node;
+  }
+
+  async #answerNode({ node, attempt, publicKey }: RequestOf<typeof openFileStream>): Promise<Outcome> {
+    if (!this.#jobs.has(attempt.job)) return { outcome: 'again' };
+    if ((await this.findLiveNode(attempt)) !== node) return { outcome: 'staleAttempt' };
+    const served = this.#jobs.get(attempt.job)?.served;
+    if (served === undefined) return { outcome: 'again' };
+    if (publicKey !== undefined) return this.#offer(served, node, publicKey);
+    served.streams.get(node)?.extend();
+    return { outcome: 'extended' };
+  }
+
+  #offer(served: ServedJob, node: NodeId, nodeKey: string): Outcome {
+    const [{ publicKey, refusal }, { url }] = [served.service, this.address];
+    if (this.#isSilent(served) || url === undefined) return { outcome: 'again' };
+    if (refusal !== undefined) return { outcome: 'refused', refusal };
+    if (publicKey === undefined) return (served.announce(), { outcome: 'again' });
+    served.streams.get(node)?.close();
+    const { junction, targets } = this.gate.createJunction(() => served.streams.delete(node));
+    served.streams.set(node, junction);
+    served.announce({ node, target: targets[0]!, publicKey: nodeKey });
+    return { outcome: 'offered', url, target: targets[1]!, publicKey };
   }
 
   #open(record: JobRecord, workspace: string | undefined): ServedJob {
     checkService(record, workspace);
     const { job } = record.spec;
-    const known = this.#served.get(job);
-    if (known !== undefined) return known;
-    if (this.#isStopping || this.#served.size >= servedJobsMax)
+    const known = this.#jobs.get(job);
+    if (known !== undefined) return known.served;
+    if (this.#isStopping || this.#jobs.size >= servedJobsMax)
       throw new Fault('SERVICE_UNAVAILABLE', `${this.bus.node} accepts no further file service`, {
         hint: 'use another node, or try again later',
       });
-    const findLiveNode = async (attempt: AttemptRef) => (await this.store.ask(findLiveAttempt, attempt)).body.node;
+    const served = new ServedJob(this.clock, workspace);
     const cancels = [
-      this.clock.callEvery(tickMs, () => this.#expire(job, served)),
-      this.clock.callEvery(rereadMs, () => void this.#closeIfEnded(job)),
+      this.clock.callEvery(rereadMs, () => void this.#closeIfNeedless(job, served)),
       listen(this.bus, jobEnded, ({ belowGeneration }) => belowGeneration ?? this.#close(job), { key: job }),
     ];
-    const channel = new FileChannel(this.clock, findLiveNode);
-    const served: ServedJob = { workspace, channel, cancels, announcedAt: -Infinity, polledAt: 0 };
-    this.#served.set(job, served);
+    this.#jobs.set(job, { served, cancels });
     return served;
   }
 
-  #expire(job: JobId, { channel, polledAt }: ServedJob): void {
-    const now = this.clock.monotonic();
-    if (now - polledAt >= fileQueueLimits.silenceMs) this.#close(job);
-    else channel.expire(now);
+  #isSilent({ polledAt }: ServedJob): boolean {
+    return this.clock.monotonic() - polledAt >= silenceMs;
   }
 
   /** After a fault of the store, the next interval reads the job again. */
-  async #closeIfEnded(job: JobId): Promise<void> {
+  async #closeIfNeedless(job: JobId, served: ServedJob): Promise<void> {
+    if (this.#isSilent(served) && served.streams.size === 0) return this.#close(job);
     const reply = await this.store.ask(getJob, { job }).catch(() => undefined);
     if (reply !== undefined && (reply.body.job === undefined || isJobEnded(reply.body.job.state))) this.#close(job);
   }
 
   #close(job: JobId): void {
-    const served = this.#served.get(job);
-    this.#served.delete(job);
-    served?.cancels.forEach((cancel) => cancel());
-    served?.channel.close();
+    const known = this.#jobs.get(job);
+    this.#jobs.delete(job);
+    known?.cancels.forEach((cancel) => cancel());
+    known?.served.close();
   }
 }
 

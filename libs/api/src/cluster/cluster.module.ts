@@ -22,7 +22,7 @@ import { RestAddress } from './rest-address.js';
     RestAddress,
     { provide: READINESS, useFactory: createReadiness, inject: [Cluster] },
   ],
-  exports: [Cluster, Nodes],
+  exports: [Cluster, Nodes, RestAddress],
 })
 export class ClusterModule {}
 

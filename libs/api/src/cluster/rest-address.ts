@@ -23,6 +23,8 @@ import { TlsFront } from './tls-front.js';
 /** Gives this API its TLS, and publishes its address to the cluster. */
 @Injectable()
 export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShutdown {
+  /** The base URL that this API has announced. */
+  url: string | undefined;
   #front: TlsFront | undefined;
 
   constructor(
@@ -75,7 +77,7 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
     const scheme = this.#front === undefined ? 'http' : 'https';
     const rest = this.settings.DAS_REST_URL ?? `${scheme}://${toHostAndPort(address, findOutwardAddress(address))}`;
     this.log.info({ rest }, `the API listens on ${rest}`);
-    this.describe({ restUrl: rest });
+    this.describe({ restUrl: (this.url = rest) });
   }
 }
 

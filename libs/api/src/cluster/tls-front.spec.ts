@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type Server, createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { requestHttp } from '@das/platform/basics';
+import { acceptUpgrade, dialUpgrade, requestHttp } from '@das/platform/basics';
 import { FakeClock } from '@das/testing';
 import { TlsFront } from './tls-front.js';
 
@@ -54,6 +54,20 @@ describe('a TlsFront', () => {
   it('tells a client without TLS what to change', async () => {
     const response = await requestHttp(`http://127.0.0.1:${port}/v1/jobs`);
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('by https://')]);
+  });
+
+  it('passes on a file stream without TLS, and nothing else', async () => {
+    server.on('upgrade', (_, socket) => (acceptUpgrade(socket), socket.pipe(socket)));
+    const stream = await dialUpgrade(`https://127.0.0.1:${port}/v1/streams/a`);
+    clock.advance(10_000);
+    stream.write('echo');
+    expect([String(await once(stream, 'data')), 'encrypted' in stream]).toEqual(['echo', false]);
+    expect((await requestHttp(`http://127.0.0.1:${port}/v1/streams/a`)).status).toBe(400);
+  });
+
+  it('gets a stream within TLS if the plain request is refused, as by a proxy', async () => {
+    server.on('upgrade', (_, socket) => acceptUpgrade(socket));
+    expect('encrypted' in (await dialUpgrade(`https://127.0.0.1:${port}/below/v1/streams/a`))).toBe(true);
   });
 
   it('closes a connection that sends nothing', async () => {

@@ -1,8 +1,9 @@
 import { AsyncResource } from 'node:async_hooks';
-import type { Server } from 'node:http';
+import { type IncomingMessage, type Server, createServer as createHttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Server as TlsServer, createServer } from 'node:tls';
-import type { Clock } from '@das/kernel';
+import { streamPath } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
 import { getCaMark } from '@das/platform/basics';
 
 /** A certificate with its private key (PEM). */
@@ -19,6 +20,14 @@ const [handshakeType, lengthOffset, headerBytes] = [22, 3, 5];
 const plainText = 'This port uses TLS. Replace http:// by https:// in the address.\n';
 const plainReply = `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${plainText.length}\r\nConnection: close\r\n\r\n${plainText}`;
 
+const streamStart = `GET ${streamPath}`;
+
+/** Returns whether the first bytes of a connection contain a whole record of TLS, or the start of a request for a stream. */
+const isComplete = (hello: Buffer): boolean =>
+  hello[0] === handshakeType
+    ? hello.length >= headerBytes && hello.length >= headerBytes + hello.readUInt16BE(lengthOffset)
+    : hello.length >= streamStart.length;
+
 /**
  * Puts TLS in front of an HTTP server. Unlike `https.Server`, it reads the first record itself. So it can explain the mistake to a client
  * without TLS, and choose between two certificates for the same name.
@@ -27,6 +36,10 @@ export class TlsFront {
   readonly #sockets = new Set<Socket>();
   readonly #ofCluster: TlsServer;
   readonly #ofUser: TlsServer | undefined;
+  /** A file stream has its own encryption, so it may come without TLS. This server serves nothing else. */
+  readonly #ofStreams = createHttpServer(({ socket }) => socket.end(plainReply));
+  /** Cancels the time limit of a connection without TLS. */
+  readonly #opening = new WeakMap<Socket, Cancel>();
   #mark = '';
 
   /** With `own`, only clients that ask for the cluster's CA get its certificate. Call {@link renew} before the server listens. */
@@ -46,6 +59,12 @@ export class TlsFront {
       );
     this.#ofCluster = create();
     this.#ofUser = own && create(own);
+    const upgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
+      if (!request.url?.startsWith(streamPath)) return void socket.end(plainReply);
+      this.#opening.get(socket)?.();
+      server.emit('upgrade', request, socket, head);
+    };
+    this.#ofStreams.on('upgrade', AsyncResource.bind(upgrade));
     server.removeAllListeners('connection').on('connection', (socket: Socket) => this.#accept(socket));
   }
 
@@ -69,12 +88,16 @@ export class TlsFront {
     let hello = Buffer.alloc(0);
     const read = (chunk: Buffer): void => {
       hello = Buffer.concat([hello, chunk]);
-      if (hello[0] !== handshakeType) return void socket.off('data', read).end(plainReply);
-      if (hello.length < headerBytes || hello.length < headerBytes + hello.readUInt16BE(lengthOffset)) return;
-      cancel();
+      const isTls = hello[0] === handshakeType;
+      if (!isTls && !streamStart.startsWith(hello.toString('latin1', 0, streamStart.length)))
+        return void socket.off('data', read).end(plainReply);
+      if (!isComplete(hello)) return;
       socket.off('data', read).off('end', close).pause().unshift(hello);
+      if (isTls) cancel();
+      else this.#opening.set(socket, cancel);
       const chosen = hello.includes(this.#mark) ? undefined : this.#ofUser;
-      (chosen ?? this.#ofCluster).emit('connection', socket);
+      (isTls ? (chosen ?? this.#ofCluster) : this.#ofStreams).emit('connection', socket);
+      if (!isTls) socket.resume();
     };
     socket.on('data', read);
   }

@@ -3,28 +3,31 @@ import { digestSchema, partIdSchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 
 /*
- * The requests of a node that runs a job on a copy to the file service of the submitter (ADR 83). Neither side trusts the other, so both parse
+ * The requests of a node that runs a job on a copy to the file service of the submitter (ADR 108). Neither side trusts the other, so both parse
  * every message with these schemas.
  */
 
 /** A file travels, and is cached, in blocks of this size (bytes). */
 export const fileBlockBytes = 256 * 1024;
-/** A request or a reply contains at most this much content (bytes), so that it fits into one message of the bus. */
+/** A request or a reply contains at most this much content (bytes). */
 export const fileMessageBytes = 4 * fileBlockBytes;
 /** A request or a reply names at most this number of paths. */
 export const fileMessagePaths = 256;
+/** A path has at most this length. */
+export const filePathCharsMax = 4_096;
 
 /** A part that changes files has at most this many bytes of results, because they pass through the memory of its node. */
 export const recordedBytesMax = 64 * 1024 * 1024;
 
 const bytes = z.int().min(0);
 const resultBytes = bytes.max(recordedBytesMax);
-const jobAttemptSchema = z.object({ generation: z.int().min(1), part: partIdSchema, attempt: z.int().min(1) });
 /** An attempt of the job that a file service serves. */
+export const jobAttemptSchema = z.object({ generation: z.int().min(1), part: partIdSchema, attempt: z.int().min(1) });
 export type JobAttempt = z.infer<typeof jobAttemptSchema>;
 /** The exact state of the files after a replay that could not be completed. */
 const replayFailure = z.string().max(limits.messageChars).optional();
-const content = z.base64().max(Math.ceil(fileMessageBytes / 3) * 4);
+/** The frame of a message limits the size. */
+const content = z.custom<Uint8Array>((value) => ArrayBuffer.isView(value));
 const several = <T extends z.ZodType>(schema: T) => z.array(schema).max(fileMessagePaths);
 const timeNs = z.string().regex(/^-?\d{1,19}$/);
 const errorName = z.string().regex(/^E[A-Z\d]{2,16}$/);
@@ -37,7 +40,7 @@ const name = z
 /** The kernel of the node follows links itself, so a path has none before its last name. */
 const path = z
   .string()
-  .max(4_096)
+  .max(filePathCharsMax)
   .regex(/^(\/|(\/(?!\.\.?(\/|$))[^/\0]+)+)$/, 'expected an absolute path without . and ..');
 
 /**
@@ -149,18 +152,38 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type FileChange = z.infer<typeof fileChangeSchema>;
 
+/** A profile names at most this number of paths, and of blocks for each. */
+export const profileLimits = { paths: 8_192, blocks: 1_024 } as const;
+const blockIndexes = z.array(z.int().min(0)).max(profileLimits.blocks);
+/** The software that a program has used, with the blocks that it has read. */
+const usedPaths = z.array(z.tuple([path, blockIndexes])).max(profileLimits.paths);
+export type UsedPaths = z.infer<typeof usedPaths>;
+
 export const fileRequestSchema = z.discriminatedUnion('ask', [
-  /** `publicKey`: X25519, for the variables. */
-  z.object({ ask: z.literal('describe'), publicKey: z.base64().max(100), arch: z.string().max(32) }),
+  z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
+  /** Leaves the paths of this node for the nodes that start later. Without `used`, asks for them. */
+  z.object({ ask: z.literal('profile'), used: usedPaths.optional() }),
   /** Precedes each part. `changing`: software that items change in place. Its folders become `readable` for all nodes. */
   z.object({ ask: z.literal('edition'), changing: several(path) }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
   z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
+  /** Returns all names of a folder of software. Their facts come along if there are at most `factsMax` names. */
+  z.object({
+    ask: z.literal('names'),
+    path,
+    factsMax: z
+      .int()
+      .min(0)
+      .max(fileMessagePaths * 2),
+  }),
+  /** Guesses the libraries of a program, and the blocks that the loader will read. */
+  z.object({ ask: z.literal('hints'), path }),
   /** Together, the blocks have at most {@link fileMessageBytes}. */
   z.object({
     ask: z.literal('read'),
     blocks: several(z.object({ path, version: digestSchema, block: z.int().min(0) })),
+    mayCompress: z.boolean().optional(),
   }),
   z.object({ ask: z.literal('attributes'), path }),
   /**
@@ -186,6 +209,9 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
 ]);
 export type FileRequest = z.infer<typeof fileRequestSchema>;
 
+/** A folder with more names has no reply to `names`. */
+export const folderNamesMax = 16_384;
+
 const limit = z.number().min(0).nullable();
 
 /** All that a worker on a copy needs besides the files. */
@@ -204,12 +230,28 @@ export const copySettingsSchema = z.object({
   variables: z.record(z.string(), z.string()),
   /** The names of the variables whose values are masked in logs. */
   secrets: z.array(z.string()),
+  /** Is equal for the jobs that run one program in one folder. No other user can guess it. */
+  profile: digestSchema,
 });
 export type CopySettings = z.infer<typeof copySettingsSchema>;
 
 export const fileReplySchema = z.discriminatedUnion('answer', [
-  /** The JSON of {@link CopySettings}, encrypted for the key of the request. */
-  z.object({ answer: z.literal('describe'), publicKey: z.base64().max(100), sealed: content }),
+  z.object({ answer: z.literal('describe'), settings: copySettingsSchema }),
+  z.object({ answer: z.literal('profile'), used: usedPaths }),
+  /** With `missing`, a name that the list lacks does not exist, and has this zone unless `hasOwnZone` applies to it. */
+  z.object({
+    answer: z.literal('names'),
+    names: z.array(name).max(folderNamesMax),
+    facts: z
+      .array(pathFactsSchema)
+      .max(fileMessagePaths * 2)
+      .optional(),
+    missing: z.enum(['software', 'cache']).optional(),
+  }),
+  z.object({
+    answer: z.literal('hints'),
+    paths: z.array(z.object({ path, facts: pathFactsSchema, blocks: blockIndexes })).max(profileLimits.paths),
+  }),
   /** If the number has changed, the node must forget the answers that hold for the whole job. */
   z.object({ answer: z.literal('edition'), edition: z.int().min(0) }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
@@ -223,7 +265,12 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({
     answer: z.literal('read'),
     blocks: several(
-      z.object({ content: content.optional(), error: errorName.optional(), refusal: copyRefusalSchema.optional() }),
+      z.object({
+        content: content.optional(),
+        isCompressed: z.literal(true).optional().describe('with Brotli'),
+        error: errorName.optional(),
+        refusal: copyRefusalSchema.optional(),
+      }),
     ),
   }),
   z.object({ answer: z.literal('attributes'), attributes: z.array(fileAttributeSchema).max(1_024) }),
@@ -232,6 +279,8 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({ answer: z.literal('recover'), content, resultBytes, failure: replayFailure }),
   /** Another attempt has taken the part over. The changes are discarded. */
   z.object({ answer: z.literal('fenced') }),
+  /** The attempt has ended, or belongs to another node. */
+  z.object({ answer: z.literal('stale') }),
   /** The service has restarted and lacks earlier steps. The node begins again with step 0. */
   z.object({ answer: z.literal('restart') }),
   z.object({ answer: z.literal('refused'), refusal: copyRefusalSchema }),

@@ -46,7 +46,7 @@ export class JoinedNode {
     return this.#readCredential()?.natsJwt !== undefined;
   }
   get nodeEnv(): Record<string, string> {
-    return this.#gossipBind === undefined ? {} : { DAS_GOSSIP_BIND: this.#gossipBind };
+    return { DAS_JOINED_URLS: this.#urls.join(','), ...(this.#gossipBind && { DAS_GOSSIP_BIND: this.#gossipBind }) };
   }
 
   /** Returns the address of this machine on the way to the cluster. Without `--bind`, only gossip listens on it, which is encrypted. */

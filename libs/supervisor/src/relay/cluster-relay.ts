@@ -49,7 +49,13 @@ export class ClusterRelay {
     if (relayPort !== undefined) await this.#relay.listenForNeighbours(relayPort, bind);
     if (via === undefined || this.#isStopped) return;
     const port = await this.#relay.listenForServices();
-    this.nodeEnv = { DAS_TUNNEL_PORT: String(port), DAS_ROUTE_FILE: this.#file, DAS_GOSSIP_NETWORK: 'bus' };
+    const api = `https://127.0.0.1:${await this.#relay.listenForServices('api')}`;
+    this.nodeEnv = {
+      DAS_TUNNEL_PORT: String(port),
+      DAS_JOINED_URLS: api,
+      DAS_ROUTE_FILE: this.#file,
+      DAS_GOSSIP_NETWORK: 'bus',
+    };
     await waitForRoute(this.#relay, this.options, () => this.#isStopped);
   }
 

@@ -7,11 +7,13 @@ export const newcomerLimits = {
   perAddress: 512,
   /** A broker closes a connection without a valid credential within this time (ms). So an older tunnel is proven. */
   provenMs: 10_000,
-  /** Maximum age of a tunnel to the API (ms). Such a tunnel only serves `das join`, and is never proven. */
+  /** Maximum age of a tunnel to the API (ms). An upgrade proves it, because the API accepts one only with a ticket. */
   apiMs: 30_000,
   /** A tunnel closes after at least this time without a byte from its client (ms). Nodes send a ping much more often. */
   idleMs: 300_000,
 } as const;
+
+const upgraded = 'HTTP/1.1 101 ';
 
 /** Keeps strangers from filling a relay, which cannot check credentials because it sees only TLS. */
 export class Newcomers {
@@ -28,20 +30,22 @@ export class Newcomers {
     socket.once('close', () => this.#forget(address, socket));
   }
 
-  /** Limits the time of a connection that has become a tunnel. */
-  watchTunnel(socket: Socket, target: Target): void {
+  /** Limits the time of a connection that has become a tunnel. Returns a function that must get the first bytes of the server. */
+  watchTunnel(socket: Socket, target: Target): (reply: Buffer) => void {
     const { apiMs, provenMs, idleMs } = newcomerLimits;
     const address = socket.remoteAddress ?? '';
     let bytes = socket.bytesRead;
+    let canStay = target === 'bus';
     const checkAfter = (ms: number) =>
       this.clock.callAfter(ms, () => {
-        if (target === 'api' || socket.bytesRead === bytes) return void socket.destroy();
+        if (!canStay || socket.bytesRead === bytes) return void socket.destroy();
         bytes = socket.bytesRead;
         this.#forget(address, socket);
         cancel = checkAfter(idleMs);
       });
     let cancel = checkAfter(target === 'api' ? apiMs : provenMs);
     socket.once('close', () => cancel());
+    return (reply) => void (canStay ||= reply.toString('latin1', 0, upgraded.length) === upgraded);
   }
 
   #forget(address: string, socket: Socket): void {

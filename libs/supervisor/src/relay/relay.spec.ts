@@ -38,12 +38,15 @@ async function startRelay(name: string, upstream: number[] | RelayOptions['upstr
   return { relay, clock, port: await relay.listenForNeighbours(0, host) };
 }
 
-async function startRoot(tunnelsMax?: number) {
+async function startRoot(tunnelsMax?: number, greeting = 'API') {
   const broker = await serve((socket) => {
     socket.write('INFO ');
     socket.on('data', (data) => (String(data) === 'quit' ? socket.end(data) : socket.write(data)));
   });
-  const [plain, api] = [await serve((socket) => socket.write('PLAIN')), await serve((socket) => socket.write('API'))];
+  const [plain, api] = [
+    await serve((socket) => socket.write('PLAIN')),
+    await serve((socket) => socket.write(greeting) && greeting !== 'API' && socket.pipe(socket)),
+  ];
   const servers = {
     listBrokerUrls: () => [`mqtt://${host}:${broker}`],
     listApiUrls: () => [`http://${host}:${plain}`, `https://${host}:${api}`],
@@ -84,6 +87,17 @@ describe('a relay', () => {
     tunnel.socket.write('busy');
     await root.clock.advanceAsync(newcomerLimits.apiMs);
     expect(await tunnel.closed).toBe(`${ok}API`);
+  });
+
+  it('keeps a tunnel in which the API has accepted a file stream', async () => {
+    const { port, clock } = await startRoot(undefined, 'HTTP/1.1 101 Switching Protocols');
+    const tunnel = openTunnel(port, 'api');
+    await tunnel.receive('101');
+    for (const text of ['one', 'two']) {
+      tunnel.socket.write(text);
+      await tunnel.receive(text);
+      await clock.advanceAsync(newcomerLimits.apiMs);
+    }
   });
 
   it('closes a silent tunnel, and keeps a used one', async () => {

@@ -145,12 +145,17 @@ export class Relay {
     if (headers.via !== undefined && !isRoute(via)) return refuse(400);
     if (!canExtend(this.options.name, via)) return refuse(508);
     socket.unshift(head);
-    this.#newcomers.watchTunnel(socket, target);
-    void this.#carry(socket, target, via, reply);
+    void this.#carry(socket, target, via, reply, this.#newcomers.watchTunnel(socket, target));
   }
 
   /** Connects a socket with a new tunnel, or closes it. `reply` receives the outcome as an HTTP status. */
-  async #carry(socket: Socket, target: Target, via: Route, reply: (status: number) => void): Promise<void> {
+  async #carry(
+    socket: Socket,
+    target: Target,
+    via: Route,
+    reply: (status: number) => void,
+    onFirstBytes?: (bytes: Buffer) => void,
+  ): Promise<void> {
     const { name, tunnelsMax = relayLimits.tunnels } = this.options;
     const isFull = this.#tunnels >= tunnelsMax;
     const uplink = isFull ? undefined : chooseNeighbour(name, this.#uplinks);
@@ -166,6 +171,7 @@ export class Relay {
     reply(200);
     forward(socket, tunnel);
     forward(tunnel, socket);
+    if (onFirstBytes) tunnel.once('data', onFirstBytes);
   }
 }
 

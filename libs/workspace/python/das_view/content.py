@@ -72,8 +72,7 @@ class Content:
     def read(self, offset: int, size: int) -> bytes:
         source, end = self._source, min(offset + size, self.size)
         pieces = list(self._list_old_pieces(offset, min(end, self.kept)))
-        ask_together([partial(source.fetch, self.origin, self._entry, at // source.block_bytes) for at, _ in pieces])
-        old = [source.read(self.origin, self._entry, start, stop - start) for start, stop in pieces]
+        old = ask_together([partial(source.read, self.origin, self._entry, at, stop - at) for at, stop in pieces])
         if self.file is None:
             return b''.join(old)
         with open(self.file, 'rb', buffering=0) as file:

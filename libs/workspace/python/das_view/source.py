@@ -13,20 +13,22 @@ from .outcomes import PATH_CHARS_MAX, Failure, Pending, Refusal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
-    from typing import Any
+    from collections.abc import Callable, Sequence
+    from typing import Any, TypeVar
 
     from das_sandbox.json_types import JsonObject
 
     Key = tuple[Any, ...]
+    T = TypeVar('T')
 
 # A cache that deletes a block this often before it can be read is too small.
 LOSSES_MAX = 5
 
 
 class Source:
-    def __init__(self, send: Callable[[JsonObject], None], block_bytes: int) -> None:
+    def __init__(self, send: Callable[[JsonObject], None], block_bytes: int, prefixes: Sequence[str]) -> None:
         self.block_bytes = block_bytes
+        self._prefixes = prefixes
         self._send = send
         self._numbers = itertools.count()
         self._keys: dict[int, Key] = {}
@@ -68,8 +70,9 @@ class Source:
         block, start = divmod(offset, self.block_bytes)
         key = ('fetch', entry['version'], block)
         try:
-            with open(self.fetch(path, entry, block), 'rb', buffering=0) as file:
-                data = os.pread(file.fileno(), size, start)
+            data = self._read_cached(entry, block, start, size)
+            if data is None:
+                data = read_file(self.fetch(path, entry, block), start, size)
         except FileNotFoundError:
             self._losses[key] += 1
             if self._losses[key] > LOSSES_MAX:
@@ -98,6 +101,15 @@ class Source:
         """Forgets all answers. The executor knows which of them still hold."""
         self._answers.clear()
 
+    def _read_cached(self, entry: JsonObject, block: int, start: int, size: int) -> bytes | None:
+        """The name of a block contains the version of its file, so a block that exists is valid."""
+        for prefix in self._prefixes:
+            try:
+                return read_file('%s%s-%d' % (prefix, entry['version'], block), start, size)
+            except FileNotFoundError:
+                continue
+        return None
+
     def _keep_facts(self, path: str, facts: JsonObject) -> JsonObject:
         """The first answer about a path holds for the whole part."""
         return self._answers.setdefault(('stat', path), facts) or facts
@@ -116,13 +128,22 @@ class Source:
         raise Pending(key)
 
 
-def ask_together(questions: list[Callable[[], object]]) -> None:
+def read_file(path: str, start: int, size: int) -> bytes:
+    handle = os.open(path, os.O_RDONLY)
+    try:
+        return os.pread(handle, size, start)
+    finally:
+        os.close(handle)
+
+
+def ask_together(questions: list[Callable[[], T]]) -> list[T]:
     """Sends all questions before it waits for one, so that their latencies overlap."""
-    last = None
+    answers, last = [], None
     for question in questions:
         try:
-            question()
+            answers.append(question())
         except Pending as pending:
             last = pending
     if last is not None:
         raise last
+    return answers

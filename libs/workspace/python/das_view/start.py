@@ -73,7 +73,7 @@ def create_store(plan: JsonObject) -> None:
 
 
 def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
-    source = Source(executor.send, plan['blockBytes'])
+    source = Source(executor.send, plan['blockBytes'], plan.get('blockPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
     return Overlay(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))
 

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { CopySettings } from '@das/contracts';
@@ -9,7 +10,7 @@ import { tryRead } from '../machine/read-stamps.js';
 import { readUser } from '../machine/read-user.js';
 
 /** Describes a job for the nodes that run it on a copy. @throws file system errors. */
-export function describeJob(proof: Proof): CopySettings {
+export function describeJob(proof: Proof, salt: string): CopySettings {
   const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = proof;
   const user = readUser();
   const readAccounts = (name: string): string => tryRead(() => readFileSync(`/etc/${name}`, 'utf8')) ?? '';
@@ -26,5 +27,14 @@ export function describeJob(proof: Proof): CopySettings {
     accounts: selectAccounts({ passwd: readAccounts('passwd'), group: readAccounts('group') }, user),
     variables: selectCopyVariables(proof.variables, grants.variables),
     secrets: [...grants.variables],
+    profile: nameProfile(proof, salt),
   };
+}
+
+/** The first word of a command stands for its program. Jobs with one name only share their guesses, so a wrong name costs only time. */
+function nameProfile({ folder, code, resumable, interpreter }: Proof, salt: string): string {
+  const [program] = (resumable?.shellText ?? code.command?.words?.[0] ?? code.filename).trim().split(/\s/, 1);
+  return createHash('sha256')
+    .update(JSON.stringify([salt, folder, interpreter, program]))
+    .digest('hex');
 }

@@ -1,29 +1,26 @@
 import process from 'node:process';
 import { ServedHome } from '../testing/served-home.js';
-import { createSettingsKey } from './sealing.js';
 
 let home: ServedHome;
 beforeEach(() => void (home = new ServedHome()));
 
-const key = createSettingsKey();
-const request = { ask: 'describe', publicKey: key.publicKey, arch: process.arch } as const;
+const request = { ask: 'describe', arch: process.arch } as const;
 const variables = { LANG: 'de_DE', DAS_TOKEN: 'stays', API_KEY: 'travels', TOKEN: 'travels' };
 
-it('encrypts the settings for the node that asks, and reports each node once', async () => {
+it('describes the job, and reports each node once', async () => {
   await home.open({ variables, grants: { include: [], variables: ['TOKEN'] } });
   await home.ask(request);
   const reply = await home.ask(request);
   if (reply.answer !== 'describe') throw new Error(JSON.stringify(reply));
-  const settings = key.open(reply);
+  const { settings } = reply;
   expect(settings).toMatchObject({ folder: home.at('p'), uid: process.getuid?.(), secrets: ['TOKEN'] });
   expect(settings.variables).toEqual({ HOME: home.path, LANG: 'de_DE', API_KEY: 'travels', TOKEN: 'travels' });
-  expect(() => createSettingsKey().open(reply)).toThrow('meant for another node');
   expect(home.events).toEqual([{ node: 'lab-2', workFolders: [home.at('p')] }]);
 });
 
-it.each([[{ arch: 'vax' }], [{ publicKey: 'AAAA' }]])('refuses a node with %j', async (changes) => {
+it('refuses a node with another processor', async () => {
   await home.open();
-  expect(await home.ask({ ...request, ...changes })).toMatchObject({ refusal: { kind: 'unsupported' } });
+  expect(await home.ask({ ...request, arch: 'vax' })).toMatchObject({ refusal: { kind: 'unsupported' } });
 });
 
 it('announces a node that skips describe', async () => {

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import type { CopySettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
+import type { CopySettings, FileReply, FileRequest, JobAttempt, UsedPaths } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
@@ -8,13 +8,15 @@ import { readSalt } from '../proofs/salt.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
+import { readFolderNames } from './folder-names.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
+import { LibraryHints } from './library-hints.js';
+import { type FindNode, LiveAttempts, toCaller } from './live-attempts.js';
 import { ReadLog } from './read-log.js';
 import { Reader } from './reader.js';
 import { RefusalError, toRefusal } from './refusal.js';
 import { Returns } from './returns.js';
-import { sealSettings } from './sealing.js';
 import { Writer } from './writer.js';
 
 /** A node has sent its first request, which is not answered yet. */
@@ -26,127 +28,122 @@ export interface FileServiceEvent {
 
 export interface FileServiceOptions {
   readonly proofs: ProofFolder;
+  readonly findNode: FindNode;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
   readonly clock?: Clock | undefined;
 }
 
-/** A request that has passed its schema, from an attempt that is live. */
+/** A request that has passed its schema, from a node that runs the job. Reading needs no attempt. */
 export interface FileCall {
   readonly node: string;
-  readonly attempt: JobAttempt;
+  readonly attempt?: JobAttempt | undefined;
   readonly request: FileRequest;
 }
 
-interface Handlers {
-  readonly settings: CopySettings;
-  readonly rules: JobRules;
-  readonly reader: Reader;
-  readonly attributes: AttributeReader;
-  readonly writer: Writer;
-}
+type Return = Extract<FileRequest, { ask: 'recover' | 'save' | 'stage' | 'apply' }>;
 
 /** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the proof. */
 export class FileService {
-  readonly #servedBytes = new Map<string, number>();
   readonly #announced = new Set<string>();
-  #handlers: Promise<Handlers> | undefined;
+  readonly #settings: CopySettings;
+  readonly #inspector: Inspector;
+  readonly #reader: Reader;
+  readonly #attributes: AttributeReader;
+  readonly #hints: LibraryHints;
+  readonly #attempts: LiveAttempts;
+  readonly #writer: Writer;
+  /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
+  #used: UsedPaths = [];
   #isClosed = false;
 
   private constructor(
-    private readonly proof: Proof,
+    proof: Proof,
     private readonly options: FileServiceOptions,
     private readonly returns: Returns,
-  ) {}
+    private readonly rules: JobRules,
+  ) {
+    const { proofs, findNode, clock = new SystemClock() } = options;
+    const salt = readSalt(proofs);
+    this.#settings = describeJob(proof, salt);
+    this.#inspector = new Inspector(rules, salt);
+    this.#reader = new Reader(this.#inspector, new ReadLog(rules.grants));
+    this.#attributes = new AttributeReader(this.#inspector);
+    this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
+    this.#attempts = new LiveAttempts(findNode);
+    this.#writer = new Writer(this.#inspector, proofs, clock, returns);
+  }
 
-  /** Completes or deletes what killed services have left. All other work waits for the first request, which most jobs never get. @throws file system errors. */
+  /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
   static async open(proof: Proof, options: FileServiceOptions): Promise<FileService> {
     const returns = new Returns(proof, options.proofs);
     await returns.completeAll();
     removeStagedLeftovers(options.proofs);
-    return new FileService(proof, options, returns);
+    return new FileService(proof, options, returns, await JobRules.open(proof, options.proofs));
   }
 
-  /** Never rejects: a failure becomes a refusal. Calls may overlap. */
-  async answer(call: FileCall): Promise<FileReply> {
+  /** Never fails: a failure becomes a refusal. Calls may overlap. Answers a read at once. */
+  answer(call: FileCall): FileReply | Promise<FileReply> {
     try {
-      const handlers = await this.#getHandlers();
-      this.#announce(call.node, handlers);
-      return await this.#dispatch(handlers, call);
+      this.#announce(call.node);
+      this.rules.grantNewItems();
+      const reply = this.#dispatch(call);
+      return 'then' in reply ? reply.catch(toRefusedReply) : reply;
     } catch (error) {
-      return { answer: 'refused', refusal: toRefusal(error) };
+      return toRefusedReply(error);
     }
-  }
-
-  /** Returns how much content this service has sent to a node (bytes). */
-  getServedBytes(node: string): number {
-    return this.#servedBytes.get(node) ?? 0;
   }
 
   /** Waits for the changes that are being applied, and deletes all other staged files. Later changes are not accepted. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    const handlers = await this.#handlers?.catch(() => undefined);
-    await Promise.all([handlers?.writer.close(), handlers?.attributes.close()]);
+    await Promise.all([this.#writer.close(), this.#attributes.close()]);
   }
 
-  /** After a failure, such as a full disk, the next request tries again. */
-  #getHandlers(): Promise<Handlers> {
-    return (this.#handlers ??= this.#prepare().catch((error: unknown) => {
-      this.#handlers = undefined;
-      throw error;
-    }));
-  }
-
-  async #prepare(): Promise<Handlers> {
-    const { proofs, clock = new SystemClock() } = this.options;
-    const rules = await JobRules.open(this.proof, proofs);
-    const inspector = new Inspector(rules, readSalt(proofs));
-    return {
-      settings: describeJob(this.proof),
-      rules,
-      reader: new Reader(inspector, new ReadLog(rules.grants)),
-      attributes: new AttributeReader(inspector),
-      writer: new Writer(inspector, proofs, clock, this.returns),
-    };
-  }
-
-  #dispatch(handlers: Handlers, { node, attempt, request }: FileCall): FileReply | Promise<FileReply> {
-    const caller = `${node} ${attempt.generation} ${attempt.part} ${attempt.attempt}`;
-    handlers.rules.grantNewItems();
+  #dispatch({ node, attempt, request }: FileCall): FileReply | Promise<FileReply> {
     switch (request.ask) {
       case 'describe':
-        return describe(handlers.settings, request);
+        return describe(this.#settings, request.arch);
+      case 'profile':
+        this.#used = request.used ?? this.#used;
+        return request.used === undefined ? { answer: 'profile', used: this.#used } : { answer: 'done' };
       case 'edition':
-        return { answer: 'edition', edition: handlers.rules.markChanging(request.changing) };
+        return { answer: 'edition', edition: this.rules.markChanging(request.changing) };
       case 'stat':
-        return handlers.reader.stat(request);
+        return this.#reader.stat(request);
       case 'list':
-        return handlers.reader.list(request, caller, node);
+        return this.#reader.list(request, node);
+      case 'names':
+        return readFolderNames(this.#inspector, this.rules.places, request);
+      case 'hints':
+        return { answer: 'hints', paths: this.#hints.list(request.path) };
       case 'attributes':
-        return handlers.attributes.read(request);
-      case 'read': {
-        const { reply, bytes } = handlers.reader.read(request, node);
-        this.#servedBytes.set(node, this.getServedBytes(node) + bytes);
-        return reply;
-      }
-      case 'recover':
-        return this.returns.recover(attempt, request);
-      case 'save':
-      case 'stage':
-      case 'apply':
-        return this.#isClosed ? { answer: 'restart' } : handlers.writer.answer(caller, attempt, request);
+        return this.#attributes.read(request);
+      case 'read':
+        return this.#reader.read(request, node);
+      default:
+        return attempt === undefined ? { answer: 'stale' } : this.#return(node, attempt, request);
     }
   }
 
+  /** `apply` changes the files of the submitter, so it gets a check of its own. */
+  async #return(node: string, attempt: JobAttempt, request: Return): Promise<FileReply> {
+    if (!(await this.#attempts.check(node, attempt, request.ask === 'apply'))) return { answer: 'stale' };
+    if (request.ask === 'recover') return this.returns.recover(attempt, request);
+    return this.#isClosed ? { answer: 'restart' } : this.#writer.answer(toCaller(node, attempt), attempt, request);
+  }
+
   /** A node can skip `describe`, so every kind of request counts. */
-  #announce(node: string, { rules: { workFolders } }: Handlers): void {
-    if (!this.#announced.has(node)) this.options.onEvent?.({ node, workFolders });
+  #announce(node: string): void {
+    if (!this.#announced.has(node)) this.options.onEvent?.({ node, workFolders: this.rules.workFolders });
     this.#announced.add(node);
   }
 }
 
-function describe(settings: CopySettings, { arch, publicKey }: Extract<FileRequest, { ask: 'describe' }>): FileReply {
+/** Returns the reply for what the service has thrown. */
+export const toRefusedReply = (error: unknown): FileReply => ({ answer: 'refused', refusal: toRefusal(error) });
+
+function describe(settings: CopySettings, arch: string): FileReply {
   if (arch !== process.arch)
     throw new RefusalError({ kind: 'unsupported', detail: `needs the processor ${process.arch}` });
-  return { answer: 'describe', ...sealSettings(settings, publicKey) };
+  return { answer: 'describe', settings };
 }

@@ -20,8 +20,8 @@ describe('a node', () => {
     expect(await home.read('p/a.txt')).toBe('hello'.padEnd(fileBlockBytes, '\0'));
     expect(await home.read('p/a.txt', { block: Number.MAX_SAFE_INTEGER })).toBe('');
     const block = { path: home.at('p/a.txt'), version: await home.getVersion('p/a.txt'), block: 1 };
-    await home.ask({ ask: 'read', blocks: Array.from({ length: 256 }, () => block) });
-    expect(home.service.getServedBytes('lab-2')).toBe(5 * fileBlockBytes);
+    const reply = await home.ask({ ask: 'read', blocks: Array.from({ length: 256 }, () => block) });
+    expect(reply.answer === 'read' && reply.blocks.filter(({ content }) => content)).toHaveLength(4);
   });
 
   it('is refused a file that has changed, unless it is a cache', async () => {

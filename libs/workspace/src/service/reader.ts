@@ -1,5 +1,6 @@
 import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { brotliCompressSync, constants as zlibConstants } from 'node:zlib';
 import { decodeExactly } from '@das/bundles';
 import {
   type FileReply,
@@ -35,6 +36,12 @@ export function listNames(walker: Walker, folder: string): string[] {
   }
 }
 
+/** The fastest level halves a library. */
+function compress(content: Buffer): Reply<'read'>['blocks'][number] {
+  const compressed = brotliCompressSync(content, { params: { [zlibConstants.BROTLI_PARAM_QUALITY]: 0 } });
+  return compressed.length < content.length ? { content: compressed, isCompressed: true } : { content };
+}
+
 /** Answers the requests that change nothing. The calls are synchronous, because that is several times faster and a request is small. */
 export class Reader {
   /** The pages of a listing come from the same names. Otherwise, a deletion between two pages would hide another file. */
@@ -53,15 +60,15 @@ export class Reader {
     };
   }
 
-  /** `caller` identifies who will ask for the next page. @throws file system errors and RefusalError. */
-  list({ path, from }: Request<'list'>, caller: string, node: string): Reply<'list'> {
+  /** @throws file system errors and RefusalError. */
+  list({ path, from }: Request<'list'>, node: string): Reply<'list'> {
     return withWalker((walker) => {
       const { zone, secret, error } = this.inspector.look(walker, path);
       if (error !== undefined) return { answer: 'list', names: [], error };
       if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, detail: 'folder', ...secret });
       this.log.add(node, path, zone);
       try {
-        return this.#listPage(walker, path, from, `${caller}\0${path}`);
+        return this.#listPage(walker, path, from, `${node}\0${path}`);
       } catch (thrown) {
         if (!pathErrors.has(getCode(thrown))) throw thrown;
         return { answer: 'list', names: [], error: getCode(thrown) };
@@ -69,8 +76,7 @@ export class Reader {
     });
   }
 
-  /** Returns the blocks, and the size of their content (bytes). */
-  read({ blocks }: Request<'read'>, node: string): { readonly reply: Reply<'read'>; readonly bytes: number } {
+  read({ blocks, mayCompress }: Request<'read'>, node: string): Reply<'read'> {
     let bytes = 0;
     const answers = withWalker((walker) =>
       blocks.map((block): Reply<'read'>['blocks'][number] => {
@@ -78,13 +84,13 @@ export class Reader {
           const content = this.#readBlock(walker, block, fileMessageBytes - bytes, node);
           if (typeof content === 'string') return { error: content };
           bytes += content.length;
-          return { content: content.toString('base64') };
+          return mayCompress === true ? compress(content) : { content };
         } catch (error) {
           return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, block.path) };
         }
       }),
     );
-    return { reply: { answer: 'read', blocks: answers }, bytes };
+    return { answer: 'read', blocks: answers };
   }
 
   #listPage(walker: Walker, path: string, from: number, key: string): Reply<'list'> {

@@ -16,7 +16,7 @@ afterEach(() => home.service.close());
 
 const toAttempt = (attempt: number) => ofItem(4, attempt).attempt;
 const save = (text: string, offset = 0, attempt = 1) =>
-  returns.save(toAttempt(attempt), { ask: 'save', offset, content: Buffer.from(text).toString('base64') });
+  returns.save(toAttempt(attempt), { ask: 'save', offset, content: Buffer.from(text) });
 const getId = (): string => toWorkspaceId(home.proof.key);
 
 /** Makes the decision of the file service, for a part whose replay ends at once. */
@@ -88,7 +88,7 @@ it('sends a record to a copy in pages, with its failure, and deletes it after th
   await record(1, 'a is half written');
   const recover = (offset: number, committed = [toAttempt(7)]) =>
     home.ask({ ask: 'recover', offset, committed }, ofItem(4, 2));
-  const last = { content: 'eQ==', resultBytes: fileMessageBytes + 1, failure: 'a is half written' };
+  const last = { content: Buffer.from('y'), resultBytes: fileMessageBytes + 1, failure: 'a is half written' };
   expect(await recover(fileMessageBytes)).toMatchObject(last);
   await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, ofItem(5));
   expect(readdirSync(`${home.proofs.getJournals(getId()).path}/returned`)).toEqual([]);

@@ -55,12 +55,12 @@ export class Returns {
     const returned = await this.takeOver(attempt);
     if (returned === undefined) return { answer: 'done' };
     const { results, failure } = returned;
-    const content = results.toString('base64', offset, offset + fileMessageBytes);
+    const content = results.subarray(offset, offset + fileMessageBytes);
     return { answer: 'recover', content, resultBytes: results.length, failure };
   }
 
-  async save(attempt: JobAttempt, { offset, content }: Request<'save'>): Promise<FileReply> {
-    const [record, bytes] = [this.records.get(attempt), Buffer.from(content, 'base64')];
+  async save(attempt: JobAttempt, { offset, content: bytes }: Request<'save'>): Promise<FileReply> {
+    const record = this.records.get(attempt);
     if ((await record.readDecision()) !== undefined) return { answer: 'fenced' };
     const saved = offset === 0 ? 0 : await record.countSavedBytes();
     if (offset > saved || offset + bytes.length > recordedBytesMax) return { answer: 'restart' };

@@ -64,7 +64,7 @@ export class StagedPart {
   }
 
   /** Adds the next piece to the content of a change. */
-  write(walker: Walker, index: number, offset: number, piece: Buffer): void {
+  write(walker: Walker, index: number, offset: number, piece: Uint8Array): void {
     this.#steps ??= this.check();
     const [change, file] = [this.#log[index], this.#files.get(index)];
     if (file === undefined || change === undefined || !('dataBytes' in change))

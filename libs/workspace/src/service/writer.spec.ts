@@ -40,21 +40,43 @@ const rewrite = (path: string, text = 'new'): Edit => file(path, text, { kind: '
 const toPiece = (change: number, text: string, offset = 0) => ({
   change,
   offset,
-  content: Buffer.from(text).toString('base64'),
+  content: Buffer.from(text),
 });
 const readText = (path: string): string => fs.readFileSync(home.at(path), 'utf8');
 const getOutcome = (reply: FileReply): string => (reply.answer === 'refused' ? reply.refusal.kind : reply.answer);
 
 async function stage(changes: Edit[], call: Call = {}, step = 0): Promise<string> {
   const pieces = changes.flatMap(({ text }, index) => (text ? toPiece(index, text) : []));
-  if (step === 0) await home.ask({ ask: 'save', offset: 0, content: 'eA==' }, call);
+  if (step === 0) await home.ask({ ask: 'save', offset: 0, content: Buffer.from('x') }, call);
   return getOutcome(await home.ask({ ask: 'stage', step, changes, pieces }, call));
 }
 const apply = async (call: Call = {}, steps = 1) =>
   getOutcome(await home.ask({ ask: 'apply', steps, resultBytes: 1 }, call));
 const send = async (changes: Edit[], call: Call = {}) => (await stage(changes, call), apply(call));
 
+describe('a node only claims its attempt, so', () => {
+  it('the attempt of another node can neither fence nor stage', async () => {
+    home.findNode = async () => 'lab-3';
+    const recover = await home.ask({ ask: 'recover', offset: 0, committed: [] });
+    expect([recover.answer, await stage([file('p/new', 'x')]), home.listAll()]).toEqual(['stale', 'stale', ['old']]);
+  });
+
+  it('an attempt that ends after its last step changes nothing', async () => {
+    expect(await stage([file('p/new', 'x')])).toBe('done');
+    home.findNode = async () => undefined;
+    expect([await apply(), fs.existsSync(home.at('p/new'))]).toEqual(['stale', false]);
+  });
+});
+
 describe('the changes of a part', () => {
+  it('are not staged again by a new service after their replay', async () => {
+    await send([file('p/new', 'x')]);
+    await home.service.close();
+    await home.open();
+    const steps = await home.ask({ ask: 'stage', step: 0, changes: [file('p/new', 'x')], pieces: [toPiece(0, 'x')] });
+    expect([steps.answer, home.listAll()]).toEqual(['fenced', ['new', 'old']]);
+  });
+
   it('appear together at apply, with their modes and times', async () => {
     home.write({ 'p/gone/a': '' });
     const tool = file('p/out/sub/tool', 'x', { set: { mode: 0o755, modifiedNs: '1500000000500000000' } });
@@ -120,6 +142,8 @@ describe('a hostile node', () => {
         '.ssh/a': '',
         'p/id': `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}`,
       });
+      await home.grants.remove();
+      await home.open();
       const before = home.listAll();
       expect(await send([file('p/fine'), file(path)])).toBe('write');
       expect(home.listAll()).toEqual(before);
@@ -233,6 +257,7 @@ describe('no staged file remains', () => {
     const read = (path: string, encoding: 'utf8') =>
       path === '/proc/self/stat' ? '1 (das) S' : readFileSync(path, encoding);
     jest.spyOn(fs, 'readFileSync').mockImplementation(read as typeof readFileSync);
+    await home.open();
     await stage([file('p/a')]);
     jest.restoreAllMocks();
     const { record } = PartRecord.prototype;
@@ -264,8 +289,8 @@ describe('no staged file remains', () => {
     const read = (path: string, encoding: 'utf8') =>
       path === '/proc/self/stat' ? '1 (das) S' : readFileSync(path, encoding);
     jest.spyOn(fs, 'readFileSync').mockImplementation(read as typeof readFileSync);
+    await home.open();
     const killed = home.service;
-    await home.stat('p');
     jest.restoreAllMocks();
     await home.open();
     const living = home.service;

@@ -108,10 +108,12 @@ export class Writer {
   async #stage(attempt: Attempt, { step, changes, pieces }: Stage): Promise<FileReply> {
     if (step > attempt.steps) return restart(attempt);
     if (step < attempt.steps) return { answer: 'done' };
+    // After a break, a new service gets the steps of an attempt that an earlier one has applied.
+    if (step === 0 && (await this.returns.records.get(attempt.ref).readDecision()) !== undefined)
+      return { answer: 'fenced' };
     for (const change of changes) attempt.staged.add(change);
     withWalker((walker) => {
-      for (const { change, offset, content } of pieces)
-        attempt.staged.write(walker, change, offset, Buffer.from(content, 'base64'));
+      for (const { change, offset, content } of pieces) attempt.staged.write(walker, change, offset, content);
     });
     attempt.steps += 1;
     return { answer: 'done' };

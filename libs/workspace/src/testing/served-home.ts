@@ -1,15 +1,23 @@
 import { mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type FileReply, type FileRequest, type PathFacts, fileReplySchema, partIdSchema } from '@das/contracts';
+import {
+  type FileReply,
+  type FileRequest,
+  type JobAttempt,
+  type PathFacts,
+  fileReplySchema,
+  partIdSchema,
+} from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
+import type { FindNode } from '../service/live-attempts.js';
 import { createProof } from './proofs.js';
 
 /** Returns an attempt of the part that has only this item. */
-export const ofItem = (item: number, attempt = 1): Pick<FileCall, 'attempt'> => ({
+export const ofItem = (item: number, attempt = 1): { readonly attempt: JobAttempt } => ({
   attempt: { generation: 1, part: partIdSchema.parse(`map:${item}-${item + 1}`), attempt },
 });
 
@@ -21,6 +29,9 @@ export class ServedHome {
   readonly events: FileServiceEvent[] = [];
   readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
   service!: FileService;
+  /** The node for which the cluster knows an attempt. By default, it is the one that has asked last. */
+  findNode: FindNode = async () => this.#asking;
+  #asking = '';
   #proofText: string | undefined;
   proof!: Proof;
 
@@ -57,12 +68,18 @@ export class ServedHome {
     this.#proofText = text;
     await proofs.create(proof).catch(() => proofs.replace(proof));
     this.proof = proof;
-    this.service = await FileService.open(proof, { proofs, clock, onEvent: (event) => this.events.push(event) });
+    this.service = await FileService.open(proof, {
+      proofs,
+      clock,
+      findNode: (attempt) => this.findNode(attempt),
+      onEvent: (event) => this.events.push(event),
+    });
   }
 
   /** Also checks that the reply fits its schema. */
   async ask(request: FileRequest, call: Partial<FileCall> = {}): Promise<FileReply> {
-    return fileReplySchema.parse(await this.service.answer({ node: 'lab-2', ...ofItem(0), request, ...call }));
+    this.#asking = call.node ?? 'lab-2';
+    return fileReplySchema.parse(await this.service.answer({ node: this.#asking, ...ofItem(0), request, ...call }));
   }
 
   async stat(path: string): Promise<PathFacts> {
@@ -81,6 +98,6 @@ export class ServedHome {
     const reply = await this.ask({ ask: 'read', blocks });
     if (reply.answer !== 'read') throw new Error(JSON.stringify(reply));
     const { content, error, refusal } = reply.blocks[0]!;
-    return refusal ? `refused: ${refusal.kind}` : (error ?? Buffer.from(content!, 'base64').toString());
+    return refusal ? `refused: ${refusal.kind}` : (error ?? Buffer.from(content!).toString());
   }
 }

@@ -144,6 +144,7 @@ export class ViewBench {
       accounts,
       variables: {},
       secrets: [],
+      profile: '',
     };
   }
 }

@@ -46,6 +46,7 @@ export interface ViewPlan {
   /** The kernel may keep the names of the work until the next part begins. */
   readonly keepsNames: boolean;
   readonly blockBytes: number;
+  readonly blockPrefixes?: readonly string[] | undefined;
   readonly reserveBytes: number;
   readonly sharedMemoryBytes: number;
   /** The node's limit for the processes of a worker. */

@@ -11,6 +11,8 @@ export type Block = { readonly file: string } | { readonly error: string };
  * gives EIO to the program, and the source has already ended the part.
  */
 export interface ViewSource {
+  /** A view first looks for a block in the file `PREFIX` + `VERSION-INDEX`, for each of these prefixes. */
+  readonly blockPrefixes?: readonly string[] | undefined;
   stat(path: string): Promise<PathFacts>;
   list(path: string): Promise<Listing>;
   readAttributes(path: string): Promise<readonly FileAttribute[]>;

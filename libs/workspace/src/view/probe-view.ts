@@ -22,6 +22,7 @@ const settings: CopySettings = {
   accounts: { passwd: '', group: '' },
   variables: {},
   secrets: [],
+  profile: '',
 };
 const bytes = 2 ** 20;
 const limits: NodeLimits = {

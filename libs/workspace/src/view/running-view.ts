@@ -57,7 +57,7 @@ export class RunningView implements LaunchedProcess, View {
     // Node.js discards the unread output of a process that has exited.
     const keepErrors = (): void => undefined;
     this.stderr.on('readable', keepErrors);
-    this.#daemon.send({ plan: this.plan, bytecode });
+    this.#daemon.send({ plan: { ...this.plan, blockPrefixes: this.source.blockPrefixes }, bytecode });
     await Promise.race([started, this.exited]);
     const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
     this.stderr.off('readable', keepErrors);

@@ -17,7 +17,7 @@ from .notes import show_notes
 from .workspace import Proof
 
 # Time before the first poll, and after a poll that no node has answered (s). A shorter job sends no poll.
-POLL_PAUSE = 1.0
+POLL_PAUSE = 0.5
 # Time for which `das` may finish the changes that it has begun (s).
 STOP_PATIENCE = 5.0
 # After these errors, no node needs the files of the job.
@@ -27,14 +27,11 @@ NO_COMMAND_NOTE = (
     'only nodes that share your files run items, because other machines get their files from the command `das`. '
     'To use them, put `das` on the PATH'
 )
-REFUSAL = {
-    'answer': 'refused',
-    'refusal': {'kind': 'unsupported', 'detail': 'needs your files, which only the command `das` can send'},
-}
+REFUSAL = {'kind': 'unsupported', 'detail': 'needs your files, which only the command `das` can send'}
 
 
 class FileService:
-    """Waits in a thread for the first request of a node. The relay gives that request to `das` again."""
+    """Waits in a thread for the first node that wants a stream. That node asks again, and then finds `das`."""
 
     def __init__(self, connection: Connection, job: str, proof: Proof) -> None:
         self._connection = connection
@@ -86,42 +83,37 @@ class FileService:
     def _watch(self) -> None:
         try:
             self._stopped.wait(POLL_PAUSE)
-            requests = self._wait_for_requests([])
+            is_wanted = self._wait_for_node({})
             with self._starting:
-                if not requests or self._stopped.is_set():
+                if not is_wanted or self._stopped.is_set():
                     return
                 self._process = self._start(subprocess.PIPE)
             if self._process is None:
-                self._refuse(requests)
+                # Without a refusal, each node would keep its items for a minute.
+                show_notes(self._connection, [NO_COMMAND_NOTE])
+                self._wait_for_node({'refusal': REFUSAL})
             else:
                 self._show_output(self._process)
         except (Refused, OSError) as error:
             if not (isinstance(error, Refused) and error.code in NEEDLESS_CODES):
                 self._report(str(error))
 
-    def _wait_for_requests(self, replies: list[dict[str, Any]]) -> list[dict[str, Any]]:
-        """Returns an empty list if the service is no longer wanted. Raises `Refused`."""
+    def _wait_for_node(self, body: dict[str, Any]) -> bool:
+        """Returns false if the service is no longer wanted. With a refusal, the relay answers the nodes itself.
+        Raises `Refused`."""
         connection, path = self._connection, f'/v1/jobs/{self._job}/workspace'
         headers = {**self._proof.headers, 'Content-Type': 'application/json'}
 
         def poll(url: str) -> bytes:
-            body = {'replies': replies, 'working': [], 'waits': True, 'isFirst': False}
             return connection.request_once(url, 'POST', path, [json.dumps(body).encode()], headers)
 
         while not self._stopped.is_set() and self._proof.path.exists():
             try:
-                if requests := json.loads(connection.repeat(poll, patience=0, may_start=False))['requests']:
-                    return list(requests)
-                replies = []
+                if json.loads(connection.repeat(poll, patience=0, may_start=False))['isWanted'] and not body:
+                    return True
             except NotReachable:
                 self._stopped.wait(POLL_PAUSE)
-        return []
-
-    def _refuse(self, requests: list[dict[str, Any]]) -> None:
-        """Without a reply, each node would keep its items for a minute."""
-        show_notes(self._connection, [NO_COMMAND_NOTE])
-        while requests:
-            requests = self._wait_for_requests([{'id': request['id'], 'reply': REFUSAL} for request in requests])
+        return False
 
     def _start(self, stderr: int) -> subprocess.Popen[str] | None:
         """Returns None if there is no `das`. The token is in a variable, because all users can read the arguments."""

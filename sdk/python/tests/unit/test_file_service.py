@@ -32,14 +32,14 @@ signal.pause()
 
 
 class Relay(Handler):
-    """Has one request for the first poll. Then the job ends."""
+    """Has a node that wants a stream at the first poll. Then the job ends."""
 
     def do_POST(self):
         self.test.polls.put(json.loads(self.rfile.read(int(self.headers['Content-Length']))))
         if self.test.asked.is_set():
             return self.reply(json.dumps({'code': 'JOB_ENDED', 'detail': 'ended'}), 409)
         self.test.asked.set()
-        return self.reply(json.dumps({'requests': [{'id': 'lab-2 1'}]}))
+        return self.reply(json.dumps({'isWanted': True, 'offers': []}))
 
 
 @unittest.skipUnless(sys.platform == 'linux', 'only Linux runs jobs in place')
@@ -84,8 +84,8 @@ class Start(ClientTest):
     def test_without_das_a_node_is_refused_at_once(self):
         self.start()
         self.assertEqual(self.notes.get(timeout=PATIENCE), file_service.NO_COMMAND_NOTE)
-        replies = [self.polls.get(timeout=PATIENCE)['replies'] for _ in range(2)]
-        self.assertEqual(replies, [[], [{'id': 'lab-2 1', 'reply': file_service.REFUSAL}]])
+        polls = [self.polls.get(timeout=PATIENCE) for _ in range(2)]
+        self.assertEqual(polls, [{}, {'refusal': file_service.REFUSAL}])
 
     def test_a_job_that_outlives_the_process_gets_das_before_any_request(self):
         self.install_command()

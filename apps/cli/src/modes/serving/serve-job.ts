@@ -1,9 +1,7 @@
-import { ProblemError } from '@das/client';
-import { type FilePoll, api, workspaceKeyHeader, filePollReplySchema } from '@das/contracts';
+import { api, filePollReplySchema, workspaceKeyHeader } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
-import { Answers } from './answers.js';
-import { PollLoop } from './poll-loop.js';
-import type { ServedJob } from './served-job.js';
+import { NodeStreams } from './node-streams.js';
+import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 import { takeServiceLock } from './service-lock.js';
 
 /** Interval at which a process tries to get the lock of another service (ms). */
@@ -12,31 +10,39 @@ const lockRetryMs = 250;
 const needlessCodes = ['JOB_ENDED', 'JOB_NOT_FOUND', 'SCOPE_MISSING'];
 
 /**
- * Answers the requests of the nodes that run a job on a copy (ADR 83), until the job ends or `signal` aborts. Outlasts every outage. Waits up
+ * Answers the requests of the nodes that run a job on a copy (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits up
  * to `lockWaitMs` while another process serves the job.
  * @throws ProblemError if the cluster refuses the service, for example because its token has expired; the error of the lock.
  */
 export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitMs = Infinity): Promise<void> {
-  const { client, job, proof } = served;
   const unlock = await waitForLock(served, signal, lockWaitMs);
   if (unlock === undefined) return;
-  const answers = new Answers(served);
-  const headers = { [workspaceKeyHeader]: proof.key };
-  const poll = async (upload: FilePoll, signal: AbortSignal) =>
-    filePollReplySchema.parse(await client.call(api.pollFileRequests, { job }, { upload, headers, signal })).requests;
+  const streams = new NodeStreams(served);
   try {
-    await new PollLoop({ clock: client.clock, poll, answer: (request) => answers.answer(request), isFinal }).run(
-      signal,
-    );
+    while (!signal.aborted) await poll(served, streams, signal);
   } catch (thrown) {
-    if (!(thrown instanceof ProblemError && needlessCodes.includes(thrown.problem.code))) throw thrown;
+    if (!(isFinalError(thrown) && needlessCodes.includes(thrown.problem.code))) throw thrown;
   } finally {
-    await answers.close().finally(unlock);
+    await streams.close().finally(unlock);
   }
 }
 
-const isFinal = (error: unknown): boolean =>
-  error instanceof ProblemError && error.status < 500 && error.problem.code !== 'BODY_TIMEOUT';
+/** Waits for nodes that want a stream, and opens it. @throws ProblemError if the cluster refuses the poll. */
+async function poll(
+  { client, job, proof, isTrusted }: ServedJob,
+  streams: NodeStreams,
+  signal: AbortSignal,
+): Promise<void> {
+  const body = isTrusted ? { publicKey: streams.publicKey } : ({ refusal: { kind: 'untrusted' } } as const);
+  const options = { headers: { [workspaceKeyHeader]: proof.key }, signal };
+  try {
+    const { offers } = filePollReplySchema.parse(await client.call(api.pollFileStreams, { job, ...body }, options));
+    if (isTrusted) for (const offer of offers) void streams.open(offer);
+  } catch (error) {
+    if (!signal.aborted && isFinalError(error)) throw error;
+    await sleep(client.clock, retryMs, signal);
+  }
+}
 
 async function waitForLock({ client: { clock }, proof }: ServedJob, signal: AbortSignal, waitMs: number) {
   const deadline = clock.monotonic() + waitMs;

@@ -14,21 +14,26 @@ async function submit(url?: string): Promise<boolean> {
   return !stub.uploads.at(-1)!.includes('"isUntrusted":true');
 }
 
-/** Plays a cluster that asks for a file, whatever the submission has said. Returns the reply. */
-async function askForFile() {
-  const attempt = { job: 'j-1', generation: 1, part: 'map:0-1', attempt: 1 };
-  const requests = [{ id: '1', node: 'lab-2', attempt, request: { ask: 'stat', paths: [stub.cwd] } }];
-  const replies: FilePoll['replies'] = [];
+/** Plays a cluster that offers a stream, whatever the submission has said. Returns the first poll, and whether the service has dialed. */
+async function offerStream() {
+  const target = `/v1/streams/node-1/${'0'.repeat(32)}`;
+  const polls: FilePoll[] = [];
+  let onDial!: () => void;
+  let hasDialed = false;
+  const dialed = new Promise<void>((resolve) => (onDial = resolve));
+  stub.routes[`GET ${target}`] = (_, response) => ((hasDialed = true), response.writeHead(404).end(onDial));
   stub.routes['POST /v1/jobs/j-1/workspace'] = (request, response) =>
-    void text(request).then((body) => {
-      const poll = JSON.parse(body) as FilePoll;
-      replies.push(...poll.replies);
-      const ended = { type: 't', title: 't', status: 409, detail: 'ended', code: 'JOB_ENDED' };
-      if (replies.length > 0) response.writeHead(409).end(JSON.stringify(ended));
-      else if (poll.isFirst) response.end(JSON.stringify({ requests }));
+    void text(request).then(async (body) => {
+      const offers = [{ node: 'lab-2', target, publicKey: 'AAAA' }];
+      if (polls.push(JSON.parse(body) as FilePoll) === 1)
+        return void response.end(JSON.stringify({ isWanted: true, offers }));
+      if (polls[0]!.publicKey !== undefined) await dialed;
+      response
+        .writeHead(409)
+        .end(JSON.stringify({ type: 't', title: 't', status: 409, detail: 'ended', code: 'JOB_ENDED' }));
     });
   await das(['serve-files', 'j-1', toWorkspaceId(key)]);
-  return replies[0]?.reply;
+  return { ...polls[0], hasDialed };
 }
 
 beforeEach(() => {
@@ -46,13 +51,13 @@ beforeEach(() => {
 describe('a cluster of DAS_URL', () => {
   it('gets no answer without trust, even if it asks', async () => {
     expect(await submit()).toBe(false);
-    expect(await askForFile()).toEqual({ answer: 'refused', refusal: { kind: 'untrusted' } });
+    expect(await offerStream()).toEqual({ refusal: { kind: 'untrusted' }, hasDialed: false });
   });
 
   it('is trusted from das login --trust until das logout', async () => {
     expect(await das(['login', '--trust'])).toMatchObject({ code: 0, err: expect.stringContaining('your variables') });
     expect(await submit()).toBe(true);
-    expect(await askForFile()).toMatchObject({ answer: 'stat' });
+    expect(await offerStream()).toEqual({ publicKey: expect.any(String), hasDialed: true });
     await das(['logout']);
     expect(await submit()).toBe(false);
   });

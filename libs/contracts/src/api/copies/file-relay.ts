@@ -1,64 +1,68 @@
 import { z } from 'zod';
-import { fileReplySchema, fileRequestSchema } from '../../access/file-requests.js';
+import { copyRefusalSchema } from '../../access/file-requests.js';
 import { aboutSender } from '../../access/senders.js';
 import { defineKeyedAnnouncement, defineNodeOperation } from '../../operation.js';
 import { attemptRefSchema } from '../../store/attempt.js';
 import { jobIdSchema, nodeIdSchema } from '../../values/ids.js';
 
-/* The relay is the API node at which the file service of a job polls. It passes requests and replies on, and stores nothing (ADR 83). */
+/*
+ * The relay is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
+ * one stream (ADR 108). It passes on their public keys, and cannot read the stream.
+ */
 
-/** The limits on which a node, the relay and the file service must agree. */
+/** The limits on which a node, the relay and the file service must agree (ms). */
 export const fileRelayLimits = {
-  /** A node repeats a request that has no reply after this time (ms). */
-  repeatMs: 10_000,
-  /** A poll waits for requests for at most this time (ms). */
-  pollMs: 2_000,
-  /** The relay holds at most this number of requests of one job. */
-  requestsPerJobMax: 1_024,
-  /** Maximum size of the body of a poll (bytes). */
-  pollBytesMax: 4 * 1024 * 1024,
+  /** A poll waits for a node for at most this time. */
+  pollMs: 5_000,
+  /** Both ends must dial within this time after the offer. */
+  dialMs: 10_000,
+  /** A stream ends at this time after its node has last proven that it runs a part of the job. */
+  leaseMs: 30_000,
 } as const;
 
-/** A request of a node, as the file service gets it. */
-export const relayedRequestSchema = z.object({
-  id: z.string().max(200).describe('stays the same when the node repeats the request'),
-  node: nodeIdSchema,
-  attempt: attemptRefSchema,
-  request: fileRequestSchema,
-});
-export type RelayedRequest = z.infer<typeof relayedRequestSchema>;
+/** The target of each upgrade to a stream begins with this text. */
+export const streamPath = '/v1/streams/';
 
-/** The body of a poll of the file service. */
+const publicKey = z.base64().max(100).describe('X25519, as SPKI');
+const streamOfferSchema = z.object({
+  target: z
+    .string()
+    .regex(/^\/v1\/streams\/[\w.%-]{1,200}\/[\da-f]{32}$/)
+    .describe('names the relay and a ticket; any API node accepts one HTTP upgrade of this target'),
+  publicKey,
+});
+/** The data with which one end dials. `publicKey` belongs to the other end. */
+export type StreamOffer = z.infer<typeof streamOfferSchema>;
+
+/** The body of a poll of the file service. With neither field, it only waits until a node wants a stream. */
 export const filePollSchema = z.strictObject({
-  replies: z
-    .array(z.object({ id: relayedRequestSchema.shape.id, reply: fileReplySchema }))
-    .max(fileRelayLimits.requestsPerJobMax),
-  working: z
-    .array(relayedRequestSchema.shape.id)
-    .max(fileRelayLimits.requestsPerJobMax)
-    .describe('the requests whose replies will follow'),
-  waits: z.boolean().describe('if no request is ready, the response waits up to 2 s for one'),
-  isFirst: z.boolean().describe('the service has just started, so the nodes repeat what an earlier one has received'),
+  publicKey: publicKey.optional(),
+  refusal: copyRefusalSchema.optional().describe('the answer to all nodes'),
 });
 export type FilePoll = z.infer<typeof filePollSchema>;
-export const filePollReplySchema = z.object({ requests: z.array(relayedRequestSchema) });
+export const filePollReplySchema = z.object({
+  isWanted: z.boolean().describe('a node has asked for a stream'),
+  offers: z.array(streamOfferSchema.extend({ node: nodeIdSchema })),
+});
+export type FilePollReply = z.infer<typeof filePollReplySchema>;
 
 /**
- * Passes a request to the file service of the job. `again`: no service has answered here, or too many requests wait. `staleAttempt`: the
- * attempt is not a live attempt of the sender.
+ * Asks for a stream to the file service of the job. Without `publicKey`, extends the lease of the open stream. `again`: no service polls
+ * here. `staleAttempt`: the attempt is not a live attempt of the sender.
  */
-export const relayFileRequest = defineNodeOperation(
+export const openFileStream = defineNodeOperation(
   'copies',
-  'ask',
-  relayedRequestSchema.extend({ id: z.string().max(64) }),
+  'open',
+  z.object({ node: nodeIdSchema, attempt: attemptRefSchema, publicKey: publicKey.optional() }),
   z.discriminatedUnion('outcome', [
-    z.object({ outcome: z.literal('answered'), reply: fileReplySchema }),
-    z.object({ outcome: z.enum(['again', 'staleAttempt']) }),
+    streamOfferSchema.extend({ outcome: z.literal('offered'), url: z.string().max(300).describe('of the relay') }),
+    z.object({ outcome: z.literal('refused'), refusal: copyRefusalSchema }),
+    z.object({ outcome: z.enum(['extended', 'again', 'staleAttempt']) }),
   ]),
   aboutSender,
 );
 
-/** The file service of a job polls at this node. The relay repeats the message about every 2 s. */
+/** The file service of a job polls at this node. The relay repeats the message with each poll. */
 export const filesServed = defineKeyedAnnouncement(
   'copies.served',
   z.object({ job: jobIdSchema, node: nodeIdSchema }),

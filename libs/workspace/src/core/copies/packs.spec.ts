@@ -1,5 +1,5 @@
 import { type FileEntry, fileBlockBytes } from '@das/contracts';
-import { type KnownFile, type WantedBlock, planPack } from './packs.js';
+import { type KnownFile, type WantedBlock, listNextBlocks, selectNeighbours } from './packs.js';
 
 const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): KnownFile => ({
   path,
@@ -18,33 +18,25 @@ const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): 
   },
 });
 const toName = ({ path, block }: WantedBlock): string => `${path}#${block}`;
-const plan = (file: KnownFile, block: number, neighbours: KnownFile[], cached: string[] = []): string[] =>
-  planPack({ ...file, block }, neighbours, (one) => cached.includes(toName(one))).map(toName);
+const select = (file: KnownFile, neighbours: KnownFile[]): string[] => selectNeighbours(file, neighbours).map(toName);
 
-it('adds the small files of the same type that are not cached', () => {
-  const files = ['a.py', 'b.py', 'c.py', 'd.so'].map((name) => toFile(name, 10));
-  const others = [toFile('large.py', 100_000), toFile('empty.py', 0), toFile('folder.py', 10, 'folder')];
-  expect(plan(files[0]!, 0, [...files, ...others], ['c.py#0'])).toEqual(['a.py#0', 'b.py#0']);
+it('adds the small files of the same type', () => {
+  const files = ['a.py', 'b.py', 'd.so'].map((name) => toFile(name, 10));
+  const others = [toFile('large.py', 200_000), toFile('folder.py', 10, 'folder')];
+  expect(select(toFile('c.py', 10), [...files, ...others])).toEqual(['a.py#0', 'b.py#0']);
 });
 
-it('adds nothing to a program without an extension', () => {
-  expect(plan(toFile('/bin/ls', 10), 0, [toFile('/bin/cp', 10)])).toEqual(['/bin/ls#0']);
-});
-
-it.each(['.so', '.so.0'])('adds nothing to a library that ends with %s', (end) => {
-  expect(plan(toFile(`a${end}`, 10), 0, [toFile(`b${end}`, 10)])).toEqual([`a${end}#0`]);
-});
-
-it('reads ahead only in a file that is read in sequence', () => {
-  const video = toFile('a.mp4', 3.5 * fileBlockBytes);
-  expect(plan(video, 1, [])).toEqual(['a.mp4#1']);
-  expect(plan(video, 1, [], ['a.mp4#0'])).toEqual(['a.mp4#1', 'a.mp4#2', 'a.mp4#3']);
+it.each(['', '.so', '.so.0'])('adds nothing to a program or a library that ends with "%s"', (end) => {
+  expect(select(toFile(`/bin/a${end}`, 10), [toFile(`/bin/b${end}`, 10)])).toEqual([]);
 });
 
 it.each([
-  [10, 256],
-  [65_536, 16],
-])('fits files of %d bytes into one message', (bytes, count) => {
-  const files = Array.from({ length: 1_000 }, (_, at) => toFile(`${at}.h`, bytes));
-  expect(plan(files[0]!, 0, files)).toHaveLength(count);
+  [0, false, false, 3],
+  [4, false, true, 32],
+  [50, false, true, 50],
+  [4, true, true, 3],
+  [4, true, false, 0],
+])('reads ahead of block %d (software: %s, in sequence: %s) %d blocks', (block, isSoftware, isInSequence, count) => {
+  const wanted = { ...toFile('a', 100.5 * fileBlockBytes), block };
+  expect(listNextBlocks(wanted, isSoftware, isInSequence)).toHaveLength(count);
 });

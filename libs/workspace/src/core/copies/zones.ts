@@ -74,6 +74,9 @@ export const findSystemFolder = (path: string): string | undefined =>
 /** Returns whether a path lies in a folder into which no option lets a job write (ADR 28). */
 export const isNeverWritable = (path: string): boolean => /\/\.(git|das)(\/|$)/i.test(path);
 
+/** Returns whether the name of a missing path in a folder of software can give it another zone than its neighbours have. */
+export const hasOwnZone = (path: string): boolean => /\/(\.[^/]*|__pycache__|\.cache\/dconf)$/.test(path);
+
 /** Returns what a node may do with a path. The first rule that fits decides. */
 export function decideAccess(rules: PathRules, path: string, traits: PathTraits): Access {
   const ancestors = listAncestors(path);

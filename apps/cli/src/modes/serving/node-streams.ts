@@ -1,0 +1,89 @@
+import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
+import { dialUpgrade, sleep } from '@das/platform/basics';
+import { FileService, StreamKey, StreamServer, toRefusedReply } from '@das/workspace';
+import { formatCopyNote } from './copy-notes.js';
+import { type ServedJob, isFinalError, retryMs } from './served-job.js';
+
+type Offer = FilePollReply['offers'][number];
+
+/** The streams of one file service, one for each node. The service opens for the first of them, which most jobs never get. */
+export class NodeStreams {
+  readonly #key = new StreamKey();
+  readonly #streams = new Map<string, StreamServer>();
+  readonly #dialing = new Map<string, AbortController>();
+  readonly #stopped = new AbortController();
+  readonly #noted = new Set<string>();
+  #service: Promise<FileService> | undefined;
+
+  constructor(private readonly served: ServedJob) {}
+
+  get publicKey(): string {
+    return this.#key.publicKey;
+  }
+
+  /** Dials the relay, and replaces the stream of the node. Never rejects: after a failure, the node asks again. */
+  async open({ node, target, publicKey }: Offer): Promise<void> {
+    const { client } = this.served;
+    const dialing = new AbortController();
+    this.#dialing.get(node)?.abort();
+    this.#dialing.set(node, dialing);
+    const opening = this.#openService();
+    const socket = await dialUpgrade(`${client.current}${target}`, dialing.signal).catch(() => undefined);
+    dialing.signal.addEventListener('abort', () => socket?.destroy());
+    const secured = socket && (await this.#key.secure(socket, publicKey, 'service').catch(() => undefined));
+    const answer = await opening;
+    if (secured === undefined || dialing.signal.aborted) return void secured?.destroy();
+    const stream = new StreamServer(secured, client.clock, (call) => answer({ ...call, node }));
+    this.#streams.set(node, stream);
+    const violation = await stream.closed;
+    if (violation !== undefined) this.#noteViolation(node, violation);
+  }
+
+  /** Closes the streams first, because guesses would keep the process alive. Deletes the changes that no node has applied. @throws file system errors. */
+  async close(): Promise<void> {
+    for (const stream of this.#streams.values()) stream.close();
+    for (const one of [this.#stopped, ...this.#dialing.values()]) one.abort();
+    await (await this.#service?.catch(() => undefined))?.close();
+  }
+
+  /** After a failure, such as a full disk, the stream refuses all requests, and the next one tries again. */
+  async #openService(): Promise<FileService['answer']> {
+    const { proof, proofs, client, note } = this.served;
+    const onEvent = (event: Parameters<typeof formatCopyNote>[0]): void => note(formatCopyNote(event, proofs.home));
+    const findNode = (attempt: JobAttempt): Promise<string | undefined> => this.#findNode(attempt);
+    try {
+      const service = await (this.#service ??= FileService.open(proof, {
+        proofs,
+        clock: client.clock,
+        onEvent,
+        findNode,
+      }));
+      return (call) => service.answer(call);
+    } catch (error) {
+      this.#service = undefined;
+      return () => toRefusedReply(error);
+    }
+  }
+
+  /** Outlasts an outage, because the node would otherwise lose the work of its part. */
+  async #findNode(attempt: JobAttempt): Promise<string | undefined> {
+    const [{ client, job }, { signal }] = [this.served, this.#stopped];
+    while (!signal.aborted) {
+      try {
+        return (await client.call(api.findAttemptNode, { job, ...attempt }, { signal })).node;
+      } catch (error) {
+        if (isFinalError(error)) break;
+        await sleep(client.clock, retryMs, signal);
+      }
+    }
+    return undefined;
+  }
+
+  #noteViolation(node: string, violation: string): void {
+    if (!this.#noted.has(node))
+      this.served.note(
+        `the stream to ${node} was closed, because ${violation}. Install one version of das on both machines`,
+      );
+    this.#noted.add(node);
+  }
+}

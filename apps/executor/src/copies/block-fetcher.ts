@@ -1,0 +1,159 @@
+import { brotliDecompressSync } from 'node:zlib';
+import { type CopyRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import { createId } from '@das/platform/basics';
+import { type Block, type WantedBlock, measureBlock } from '@das/workspace';
+import { type BlockCache, toOwnerPrefix, toScopePrefix } from './block-cache.js';
+import { type FileLink, createInvalidError } from './file-link.js';
+
+type Answer = Extract<FileReply, { readonly answer: 'read' }>['blocks'][number];
+/** Has neither field if the block is in the cache. */
+type Outcome = { readonly error?: string | undefined; readonly refusal?: CopyRefusal | undefined };
+
+interface Wish extends WantedBlock {
+  readonly key: string;
+  readonly isSoftware: boolean;
+  readonly isWanted?: (() => boolean) | undefined;
+}
+
+/** How guessed blocks travel. */
+export interface Guess {
+  readonly isSoftware: boolean;
+  /** A program is about to read them, so they pass the other guesses. */
+  readonly isUrgent?: boolean;
+  /** When it returns false, the blocks that still wait are dropped. */
+  readonly isWanted?: () => boolean;
+}
+
+/** Further guesses are dropped. */
+const queuedMax = 16_384;
+
+/** Fetches the blocks of one job into the cache. Guesses wait in a queue, so a block that a program needs is behind one window at most. */
+export class BlockFetcher {
+  /** The start of the file name of each block. Only software stays in the cache after the job. */
+  readonly prefixes: readonly [software: string, others: string];
+  #fetchedBytes = 0;
+  readonly #pending = new Map<string, Promise<unknown>>();
+  readonly #queues = [new Map<string, Wish>(), new Map<string, Wish>()] as const;
+  #flyingBytes = 0;
+  #isClosed = false;
+
+  constructor(
+    private readonly link: Pick<FileLink, 'ask' | 'meter'>,
+    private readonly cache: BlockCache,
+    owner: string,
+  ) {
+    this.prefixes = [toOwnerPrefix(owner), toScopePrefix(createId())];
+  }
+
+  /** Returns the bytes that have arrived since the last call. */
+  takeFetchedBytes(): number {
+    const bytes = this.#fetchedBytes;
+    this.#fetchedBytes = 0;
+    return bytes;
+  }
+
+  /** Returns whether a block is in the cache, or on its way. */
+  has(block: WantedBlock, isSoftware: boolean): boolean {
+    return !this.#lacks(this.#toWish(block, isSoftware));
+  }
+
+  /** Sends the request before it returns. @throws the errors of the link. */
+  async fetch(block: WantedBlock, isSoftware: boolean): Promise<Block | { readonly refusal: CopyRefusal }> {
+    const wish = this.#toWish(block, isSoftware);
+    // A guess can have failed for a reason of its own, and the cache can have lost the file.
+    if (!this.#lacks(wish)) await this.#pending.get(wish.key);
+    const known = this.cache.has(wish.key) ? await this.cache.find(wish.key) : undefined;
+    if (known !== undefined) return { file: known };
+    const { error, refusal } = (await this.#request([wish]))[0]!;
+    if (refusal !== undefined) return { refusal };
+    return error === undefined ? { file: this.cache.locate(wish.key) } : { error };
+  }
+
+  /** A guess that fails has no effect. */
+  prefetch(blocks: readonly WantedBlock[], { isSoftware, isUrgent = false, isWanted }: Guess): void {
+    const queue = this.#queues[isUrgent ? 0 : 1];
+    for (const wish of blocks.map((block) => this.#toWish(block, isSoftware, isWanted)))
+      if (queue.size < queuedMax && measureBlock(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
+    this.#sendGuesses();
+  }
+
+  /** Deletes the blocks that are no software. The next start of the node deletes those that remain after an error. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#pending.values());
+    await this.cache.removeScope(this.prefixes[1]).catch(() => undefined);
+  }
+
+  #toWish({ path, entry, block }: WantedBlock, isSoftware: boolean, isWanted?: () => boolean): Wish {
+    return {
+      path,
+      entry,
+      block,
+      isSoftware,
+      isWanted,
+      key: `${this.prefixes[isSoftware ? 0 : 1]}${entry.version}-${block}`,
+    };
+  }
+
+  #lacks({ key }: Wish): boolean {
+    return !this.#pending.has(key) && !this.cache.has(key);
+  }
+
+  #sendGuesses(): void {
+    const { windowBytes } = this.link.meter;
+    for (const queue of this.#queues)
+      while (queue.size > 0 && this.#flyingBytes < windowBytes && !this.#isClosed) {
+        const pack = this.#takePack(queue, Math.min(fileMessageBytes, windowBytes / 2));
+        if (pack.length > 0) this.#request(pack).catch(() => this.#queues.forEach((one) => one.clear()));
+      }
+  }
+
+  #takePack(queue: Map<string, Wish>, bytesMax: number): Wish[] {
+    const pack: Wish[] = [];
+    let bytes = 0;
+    for (const wish of queue.values()) {
+      if (pack.length === fileMessagePaths || (pack.length > 0 && bytes + measureBlock(wish) > bytesMax)) break;
+      queue.delete(wish.key);
+      if (!this.#lacks(wish) || wish.isWanted?.() === false) continue;
+      bytes += measureBlock(pack[pack.push(wish) - 1]!);
+    }
+    return pack;
+  }
+
+  #request(pack: readonly Wish[]): Promise<Outcome[]> {
+    const bytes = pack.reduce((sum, wish) => sum + measureBlock(wish), 0);
+    this.#flyingBytes += bytes;
+    const reading = this.#read(pack).finally(() => {
+      for (const { key } of pack) if (this.#pending.get(key) === settled) this.#pending.delete(key);
+      this.#flyingBytes -= bytes;
+      this.#sendGuesses();
+    });
+    const settled = reading.catch(() => undefined);
+    for (const { key } of pack) this.#pending.set(key, settled);
+    return reading;
+  }
+
+  async #read(pack: readonly Wish[]): Promise<Outcome[]> {
+    const blocks = pack.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
+    const mayCompress = this.link.meter.isSlow && pack.every(({ isSoftware }) => isSoftware);
+    const reply = await this.link.ask({ ask: 'read', blocks, mayCompress });
+    if (reply.answer === 'refused') return pack.map(() => reply);
+    if (reply.answer !== 'read' || reply.blocks.length !== pack.length) throw createInvalidError();
+    return Promise.all(pack.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
+  }
+
+  async #store(wish: Wish, { content, isCompressed, ...outcome }: Answer): Promise<Outcome> {
+    if (outcome.error !== undefined || outcome.refusal !== undefined) return outcome;
+    const bytes =
+      content && isCompressed
+        ? tryOr(() => brotliDecompressSync(content, { maxOutputLength: measureBlock(wish) }), undefined)
+        : content;
+    if (bytes?.length !== measureBlock(wish)) throw createInvalidError();
+    this.#fetchedBytes += bytes.length;
+    return this.cache.store(wish.key, bytes).then(
+      () => ({}),
+      ({ code }: NodeJS.ErrnoException) => ({ refusal: { kind: 'nodeDisk', detail: code } }),
+    );
+  }
+}

@@ -1,0 +1,95 @@
+import type { Duplex } from 'node:stream';
+import { type AttemptRef, type JobSpec, type ReplyOf, filesServed, openFileStream } from '@das/contracts';
+import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
+import { type ServiceBus, listen } from '@das/messaging';
+import { dialUpgrade } from '@das/platform/basics';
+import { StreamKey } from '@das/workspace';
+
+/** A relay that has lost its power never replies, but another one takes over (ms). */
+const replyMs = 4_000;
+
+type Outcome = ReplyOf<typeof openFileStream>;
+/** `problem` completes "the machine of the submitter has not answered, and …". */
+export type Dialing =
+  | Exclude<Outcome, { readonly outcome: 'offered' }>
+  | { readonly outcome: 'opened'; readonly socket: Duplex }
+  | { readonly outcome: 'failed'; readonly problem: string };
+
+/** The ways of this node to the API. Each failure selects the next one. */
+export class ApiRoutes {
+  #failures = 0;
+
+  /** `joinedUrls` lead to any API node, which passes the connection on. With `isTunneled`, no other address is reachable. */
+  constructor(
+    private readonly joinedUrls: readonly string[],
+    private readonly isTunneled: boolean,
+  ) {}
+
+  /** Returns the address to try for a relay. */
+  choose(relayUrl: string): string {
+    const urls =
+      this.isTunneled && this.joinedUrls.length > 0 ? this.joinedUrls : [...new Set([relayUrl, ...this.joinedUrls])];
+    return urls[this.#failures % urls.length]!;
+  }
+
+  reportFailure(): void {
+    this.#failures += 1;
+  }
+}
+
+/** Opens streams to the file service of one job, through the API node at which that service polls. Never throws. */
+export class RelayDialer {
+  /** Whether the service has ever been there. */
+  hasHeardService = false;
+  readonly close: Cancel;
+  /** A client usually stays with the node that has received its submission. */
+  #relay: NodeId;
+  /** The relay of the latest stream. */
+  #opened: NodeId | undefined;
+
+  constructor(
+    private readonly bus: Pick<ServiceBus, 'node' | 'connected' | 'request' | 'subscribe'>,
+    private readonly routes: ApiRoutes,
+    { job, contact }: Pick<JobSpec, 'job' | 'contact'>,
+  ) {
+    this.#relay = contact;
+    this.close = listen(bus, filesServed, ({ node }) => void ([this.#relay, this.hasHeardService] = [node, true]), {
+      key: job,
+    });
+  }
+
+  /** A node that is cut off knows nothing about the service. */
+  get isCutOff(): boolean {
+    return !this.bus.connected;
+  }
+
+  /** `attempt` proves that this node runs the job. */
+  async dial(attempt: AttemptRef): Promise<Dialing> {
+    const [key, relay] = [new StreamKey(), this.#relay];
+    const offer = await this.#ask(relay, attempt, key.publicKey);
+    if (offer.outcome !== 'offered') return offer;
+    const url = this.routes.choose(offer.url);
+    const socket = await dialUpgrade(`${url}${offer.target}`).catch(getErrorMessage);
+    if (typeof socket === 'string') {
+      this.routes.reportFailure();
+      return { outcome: 'failed', problem: `${this.bus.node} cannot reach ${url} (${socket})` };
+    }
+    const secured = await key.secure(socket, offer.publicKey, 'node').catch(getErrorMessage);
+    if (typeof secured === 'string') return { outcome: 'failed', problem: `it did not dial ${relay} (${secured})` };
+    [this.hasHeardService, this.#opened] = [true, relay];
+    return { outcome: 'opened', socket: secured };
+  }
+
+  /** Extends the lease of the open stream. */
+  extend(attempt: AttemptRef): Promise<Outcome> {
+    return this.#ask(this.#opened ?? this.#relay, attempt);
+  }
+
+  async #ask(node: NodeId, attempt: AttemptRef, publicKey?: string): Promise<Outcome> {
+    const options = { node, timeoutMs: replyMs, tryMs: replyMs, once: true };
+    const reply = await this.bus
+      .request(openFileStream, { node: this.bus.node, attempt, publicKey }, options)
+      .catch(() => undefined);
+    return reply?.body ?? { outcome: 'again' };
+  }
+}

@@ -1,0 +1,43 @@
+const mebibyte = 1024 * 1024;
+/** Smaller frames arrive in one burst, so they say nothing about the link. */
+const sampleBytesMin = 192 * 1024;
+const samplesMax = 7;
+/** A needed block waits behind guesses for about this time (ms). */
+const queueMs = 40;
+const windowBytes = { least: mebibyte / 2, first: 2 * mebibyte, most: 8 * mebibyte };
+/** Below this rate (bytes per ms; 250 Mbit/s), compression saves more time than it costs the submitter. */
+const slowRate = 31_250;
+/** Above this round trip (ms), a guess that saves one is worth a few that are wasted. */
+const farMs = 3;
+
+/** Estimates the link to the submitter from the replies that arrive. Its values only steer guesses. */
+export class LinkMeter {
+  #roundTripMs = Infinity;
+  readonly #rates: number[] = [];
+
+  /** `waitedMs`: since the request. `receivedMs`: between the first and the last byte, which does not include the work of the submitter. */
+  addReply(bytes: number, waitedMs: number, receivedMs: number): void {
+    this.#roundTripMs = Math.min(this.#roundTripMs, waitedMs);
+    if (bytes >= sampleBytesMin && this.#rates.push(bytes / Math.max(receivedMs, 0.1)) > samplesMax)
+      this.#rates.shift();
+  }
+
+  /** The amount of guesses that may be on their way (bytes). */
+  get windowBytes(): number {
+    if (this.#rate === undefined) return windowBytes.first;
+    return Math.min(windowBytes.most, Math.max(windowBytes.least, this.#rate * (this.#roundTripMs + queueMs)));
+  }
+
+  get isSlow(): boolean {
+    return this.#rates.length > 2 && this.#rate! < slowRate;
+  }
+
+  get isFar(): boolean {
+    return Number.isFinite(this.#roundTripMs) && this.#roundTripMs > farMs;
+  }
+
+  /** The median (bytes per ms). */
+  get #rate(): number | undefined {
+    return this.#rates.toSorted((one, other) => one - other)[this.#rates.length >> 1];
+  }
+}

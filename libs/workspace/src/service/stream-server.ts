@@ -1,0 +1,69 @@
+import type { Duplex } from 'node:stream';
+import { type FileReply, fileRequestSchema, jobAttemptSchema } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { z } from 'zod';
+import { FrameSocket, beatMs } from '../stream/frame-socket.js';
+import { type Frame, FrameError } from '../stream/frames.js';
+import type { FileCall } from './file-service.js';
+
+/** Beyond one of these limits, the service reads no further request of the node. */
+const openMax = { requests: 64, bytes: 16 * 1024 * 1024, unsentBytes: 1024 * 1024 };
+
+const envelopeSchema = z.object({ id: z.int().min(0), attempt: jobAttemptSchema.optional() });
+
+/** Answers the requests of one node. They overlap, and each reply has the ID of its request. */
+export class StreamServer {
+  /** Resolves when the stream has ended, with the reason if a frame was refused. */
+  readonly closed: Promise<string | undefined>;
+  readonly #socket: FrameSocket;
+  readonly #open = { requests: 0, bytes: 0 };
+
+  /** `answer` never rejects. It should not return a promise for a read, because a promise hides the size of its reply. */
+  constructor(
+    socket: Duplex,
+    clock: Clock,
+    private readonly answer: (call: Omit<FileCall, 'node'>) => FileReply | Promise<FileReply>,
+  ) {
+    let onClose!: (violation: string | undefined) => void;
+    const cancelBeats = clock.callEvery(beatMs, () => this.#socket.sendBeat());
+    this.closed = new Promise<string | undefined>((resolve) => (onClose = resolve)).finally(cancelBeats);
+    const canRead = (): boolean => this.#hasRoom();
+    this.#socket = new FrameSocket(socket, clock, { onClose, canRead, onFrame: (frame) => this.#take(frame) });
+  }
+
+  close(): void {
+    this.#socket.close();
+  }
+
+  #hasRoom(): boolean {
+    const { requests, bytes } = this.#open;
+    return requests < openMax.requests && bytes < openMax.bytes && this.#socket.unsentBytes < openMax.unsentBytes;
+  }
+
+  #take({ message, bytes }: Frame): void {
+    const [envelope, request] = [envelopeSchema.safeParse(message).data, fileRequestSchema.safeParse(message).data];
+    if (envelope === undefined || request === undefined) throw new FrameError('a request does not fit its schema');
+    const reply = this.answer({ attempt: envelope.attempt, request });
+    if (!('then' in reply)) return this.#send(envelope.id, reply);
+    this.#count(1, bytes);
+    void reply.then((later) => {
+      this.#count(-1, -bytes);
+      this.#send(envelope.id, later);
+      this.#socket.read();
+    });
+  }
+
+  #count(requests: number, bytes: number): void {
+    this.#open.requests += requests;
+    this.#open.bytes += bytes;
+  }
+
+  #send(id: number, reply: FileReply): void {
+    try {
+      this.#socket.send({ ...reply, id });
+    } catch {
+      const refusal = { kind: 'unsupported', detail: 'needs an answer that is too large' } as const;
+      this.#socket.send({ answer: 'refused', refusal, id });
+    }
+  }
+}

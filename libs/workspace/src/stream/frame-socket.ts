@@ -1,0 +1,106 @@
+import type { Duplex } from 'node:stream';
+import type { Clock } from '@das/kernel';
+import { type Frame, FrameError, FrameReader, beat, encodeFrame } from './frames.js';
+
+/** The file service sends a beat at this interval (ms), so that a node can distinguish a slow answer from a broken link. */
+export const beatMs = 2_000;
+/** Time for which the last frame may take to leave (ms). */
+const lingerMs = 1_000;
+
+export interface FrameListener {
+  /** `receivedMs` is the time between the first and the last byte. @throws FrameError, which closes the stream. */
+  onFrame(frame: Frame, receivedMs: number): void;
+  /** Is called once. `violation` is set if one of the ends has refused a frame. */
+  onClose(violation: string | undefined): void;
+  /** While it returns false, nothing is read. Call {@link FrameSocket.read} when that changes. */
+  canRead?(): boolean;
+}
+
+/** One end of a stream. */
+export class FrameSocket {
+  /** The monotonic time at which the last byte arrived (ms). */
+  heardAt: number;
+  readonly #reader = new FrameReader();
+  #begunAt = 0;
+  #isClosed = false;
+  #isReading = false;
+
+  constructor(
+    private readonly socket: Duplex,
+    private readonly clock: Clock,
+    private readonly listener: FrameListener,
+  ) {
+    this.heardAt = clock.monotonic();
+    socket.on('error', () => this.close()).on('close', () => this.close());
+    socket.on('drain', () => this.read()).on('data', (chunk: Buffer) => this.#receive(chunk));
+    // The listener may not be ready yet.
+    if (socket.destroyed) queueMicrotask(() => this.close());
+  }
+
+  /** The bytes that the kernel has not accepted yet. */
+  get unsentBytes(): number {
+    return this.socket.writableLength;
+  }
+
+  /** The contents must not change afterwards. @throws RangeError if the message is too large; nothing is sent then. */
+  send(message: object): void {
+    const pieces = encodeFrame(message);
+    if (this.#isClosed) return;
+    this.socket.cork();
+    for (const piece of pieces) this.socket.write(piece);
+    this.socket.uncork();
+  }
+
+  sendBeat(): void {
+    if (!this.#isClosed && this.unsentBytes === 0) this.socket.write(beat);
+  }
+
+  /** Passes on the frames that have arrived. */
+  read(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    try {
+      while (!this.#isClosed && this.listener.canRead?.() !== false && this.#readFrame());
+    } catch (error) {
+      this.#refuse(error instanceof FrameError ? error.message : 'a frame could not be handled');
+    }
+    this.#isReading = false;
+    if (this.#isClosed) return;
+    if (this.listener.canRead?.() === false) this.socket.pause();
+    else this.socket.resume();
+  }
+
+  close(violation?: string): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.socket.destroy();
+    this.listener.onClose(violation);
+  }
+
+  #receive(chunk: Buffer): void {
+    if (this.#isClosed) return;
+    this.heardAt = this.clock.monotonic();
+    if (!this.#reader.isInFrame) this.#begunAt = this.heardAt;
+    this.#reader.push(chunk);
+    this.read();
+  }
+
+  #readFrame(): boolean {
+    const frame = this.#reader.read();
+    if (frame === undefined) return false;
+    const { violation } = frame.message;
+    if (typeof violation === 'string') this.close(violation.slice(0, 200).replace(/[^ -~]/g, '?'));
+    else this.listener.onFrame(frame, this.heardAt - this.#begunAt);
+    this.#begunAt = this.heardAt;
+    return true;
+  }
+
+  /** Sends the reason to the other end, which would otherwise reconnect and repeat the frame. */
+  #refuse(violation: string): void {
+    this.send({ violation });
+    this.#isClosed = true;
+    const cancel = this.clock.callAfter(lingerMs, () => this.socket.destroy());
+    this.socket.once('close', cancel).end().resume();
+    this.listener.onClose(violation);
+  }
+}

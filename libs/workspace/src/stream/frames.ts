@@ -1,0 +1,111 @@
+/*
+ * A frame has two lengths (32 bits, little endian), a head of JSON, and a body of raw bytes. In the head, each `content` of a message is
+ * replaced by its length. A frame without a head is a beat.
+ */
+import { fileMessageBytes } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+
+const prefixBytes = 8;
+/** It suffices for the facts of one request, also if all are long links. */
+export const headBytesMax = 8 * 1024 * 1024;
+/** The fields of a message whose elements can have a `content`. */
+const listFields = ['blocks', 'pieces'] as const;
+
+/** The other end has sent something that the protocol does not permit. The message never quotes it. */
+export class FrameError extends Error {}
+
+/** The frame of a beat. */
+export const beat: Uint8Array = new Uint8Array(prefixBytes);
+
+type Fields = Record<string, unknown>;
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+
+function mapContents(message: Fields, map: (content: unknown) => unknown): Fields {
+  const mapOne = (one: unknown): unknown =>
+    isObject(one) && one['content'] !== undefined ? { ...one, content: map(one['content']) } : one;
+  const mapped = { ...(mapOne(message) as Fields) };
+  for (const field of listFields) if (Array.isArray(mapped[field])) mapped[field] = mapped[field].map(mapOne);
+  return mapped;
+}
+
+/** Returns the pieces of a frame, without a copy of the contents. @throws RangeError if the message is too large. */
+export function encodeFrame(message: object): Uint8Array[] {
+  const contents: Uint8Array[] = [];
+  const head = mapContents(
+    message as Fields,
+    (content) => (contents.push(content as Uint8Array), contents.at(-1)!.length),
+  );
+  const start = Buffer.from(' '.repeat(prefixBytes) + JSON.stringify(head));
+  const [headBytes, bodyBytes] = [start.length - prefixBytes, contents.reduce((sum, { length }) => sum + length, 0)];
+  if (headBytes > headBytesMax || bodyBytes > fileMessageBytes) throw new RangeError('the message is too large');
+  start.writeUInt32LE(headBytes, 0);
+  start.writeUInt32LE(bodyBytes, 4);
+  return [start, ...contents];
+}
+
+/** A received message, whose fields are not validated yet. */
+export interface Frame {
+  readonly message: Fields;
+  readonly bytes: number;
+}
+
+/** Collects received bytes into frames. It allocates memory only for bytes that have arrived. */
+export class FrameReader {
+  #chunks: Buffer[] = [];
+  #bytes = 0;
+  #lengths: { readonly head: number; readonly body: number } | undefined;
+
+  /** Whether a frame has begun, and is not complete. */
+  get isInFrame(): boolean {
+    return this.#bytes > 0 || this.#lengths !== undefined;
+  }
+
+  push(chunk: Buffer): void {
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
+    // Each chunk is an object, so a peer that sends single bytes would multiply the memory.
+    if (this.#chunks.length > 1_024 && this.#chunks.length > this.#bytes / 1_024)
+      this.#chunks = [Buffer.concat(this.#chunks)];
+  }
+
+  /** Returns the next complete frame. Skips beats. @throws FrameError. */
+  read(): Frame | undefined {
+    while (this.#lengths === undefined) {
+      if (this.#bytes < prefixBytes) return undefined;
+      this.#lengths = readLengths(this.#take(prefixBytes));
+    }
+    const { head, body } = this.#lengths;
+    if (this.#bytes < head + body) return undefined;
+    this.#lengths = undefined;
+    const frame = this.#take(head + body);
+    return { message: decodeMessage(frame.subarray(0, head), frame.subarray(head)), bytes: frame.length };
+  }
+
+  #take(bytes: number): Buffer {
+    let [count, available] = [0, 0];
+    while (available < bytes) available += this.#chunks[count++]!.length;
+    const taken = this.#chunks.splice(0, count);
+    if (available > bytes) this.#chunks.unshift(taken.at(-1)!.subarray(bytes - available));
+    this.#bytes -= bytes;
+    return count === 1 ? taken[0]!.subarray(0, bytes) : Buffer.concat(taken, bytes);
+  }
+}
+
+function readLengths(prefix: Buffer): { readonly head: number; readonly body: number } | undefined {
+  const [head, body] = [prefix.readUInt32LE(0), prefix.readUInt32LE(4)];
+  if (head > headBytesMax || body > fileMessageBytes) throw new FrameError('a frame is too large');
+  return head + body === 0 ? undefined : { head, body };
+}
+
+function decodeMessage(head: Buffer, body: Buffer): Fields {
+  const parsed = tryOr((): unknown => JSON.parse(head.toString()), undefined);
+  if (!isObject(parsed)) throw new FrameError('the head of a frame is no JSON object');
+  let at = 0;
+  const message = mapContents(parsed, (length) => {
+    if (typeof length !== 'number' || !Number.isInteger(length) || length < 0)
+      throw new FrameError('a content of a frame has no length');
+    return body.subarray(at, (at += length));
+  });
+  if (at !== body.length) throw new FrameError('the body of a frame does not fit its head');
+  return message;
+}
