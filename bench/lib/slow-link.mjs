@@ -15,21 +15,43 @@ export async function findFreePort() {
   return port;
 }
 
+/** The bytes that a link holds before it pauses the sender, in addition to those on their way. */
+const bufferBytes = 128 * 1024;
+
+/** Returns a function that copies one direction of a connection. All connections share its rate (bytes per ms). */
+function createDirection(delayMs, rate) {
+  let freeAt = 0;
+  return (from, to) => {
+    const queue = [];
+    const send = () => {
+      while (queue[0]?.dueAt <= performance.now()) to.write(queue.shift().chunk);
+      if (queue.length > 0) setTimeout(send, queue[0].dueAt - performance.now());
+      else if (from.destroyed) to.end();
+    };
+    from.on('close', () => queue.length === 0 && to.end());
+    from.on('data', (chunk) => {
+      const now = performance.now();
+      freeAt = Math.max(freeAt, now) + chunk.length / rate;
+      if (queue.push({ chunk, dueAt: freeAt + delayMs }) === 1) send();
+      const fullMs = freeAt - now - bufferBytes / rate;
+      if (fullMs > 0) setTimeout(() => from.resume(), fullMs, from.pause());
+    });
+  };
+}
+
 /**
- * Forwards connections to a port of loopback, and makes each round trip `latencyMs` longer. Timers have a resolution of 1 ms, so one
- * direction has the whole delay. `readBytes` returns what the clients have received.
+ * Forwards connections to a port of loopback, makes each round trip `latencyMs` longer, and limits each direction to `megabits` per second.
+ * Timers have a resolution of 1 ms, so one direction has the whole delay. `readBytes` returns what the clients have received.
  */
-export async function openSlowLink(target, latencyMs) {
+export async function openSlowLink(target, latencyMs, megabits = Infinity) {
   let bytes = 0;
+  const [copyUp, copyDown] = [0, latencyMs].map((delayMs) => createDirection(delayMs, 125 * megabits));
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ port: target, host: '127.0.0.1', noDelay: true });
     for (const socket of [near, far]) socket.on('error', () => socket.destroy());
-    near.on('close', () => far.destroy()).pipe(far);
-    far.on('close', () => setTimeout(() => near.end(), latencyMs));
-    far.on('data', (chunk) => {
-      bytes += chunk.length;
-      setTimeout(() => near.write(chunk), latencyMs);
-    });
+    far.on('data', (chunk) => (bytes += chunk.length));
+    copyUp(near, far);
+    copyDown(far, near);
   });
   return { port: await listen(server), readBytes: () => bytes, close: () => void server.close() };
 }
