@@ -1,18 +1,19 @@
-// Measures the time from `das run` to the first result on a machine with the package and no cluster: `node bench/first-result.mjs [--runs 5]`.
-// Each run uses a new home, and then the same home again after `das down`. Exit code 1 if the median of new homes exceeds the goal.
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+// Measures `das run echo ::: a` with the package: `node bench/first-result.mjs [--runs 5] [--das PATH]`. `--das` uses an installed one.
+// Each run uses a new home, then the same home after `das down`, and then its running cluster in turn with GNU parallel.
+// Exit code 1 if a goal is missed.
+import { execFile, execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { median } from './lib/cluster.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 
-const { runs } = readOptions({ runs: 5 });
-const goalSeconds = 5;
+const { runs, das: given } = readOptions({ runs: 5, das: '' });
+const goals = { newHomeSeconds: 5, warmRatio: 1.5 };
+const warmRounds = 5;
 const folder = mkdtempSync(join(tmpdir(), 'das-first-result-'));
-const das = join(folder, 'bin/das');
+const das = given || join(folder, 'bin/das');
 
 function installPackage() {
   const pack = [join(import.meta.dirname, '../tools/package/pack.mjs'), folder];
@@ -20,27 +21,30 @@ function installPackage() {
   execFileSync('npm', ['install', '--global', '--offline', '--prefix', folder, tarball]);
 }
 
-/** Runs a job, stops the cluster that it started, and returns the time until its first result (s). */
-async function measure(home) {
-  const options = {
-    cwd: folder,
-    env: {
-      PATH: process.env.PATH,
-      DAS_PG_BIN: process.env.DAS_PG_BIN,
-      HOME: folder,
-      DAS_HOME: home,
-      DAS_INITIAL_CONFIG: 'sandbox=on',
-    },
-  };
+/** Returns the time until the program has run `echo ::: a` and has ended (s). */
+async function measure([program, ...words], options) {
   const began = performance.now();
-  const child = spawn(das, ['run', 'square.py', '--range', '0:5'], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  const { stdout } = await promisify(execFile)(program, [...words, 'echo', ':::', 'a'], options);
+  if (String(stdout) !== 'a\n') throw new Error(`${program} printed: ${stdout}`);
+  return Math.round(performance.now() - began) / 1000;
+}
+
+async function measureHome(home) {
+  const { PATH, DAS_PG_BIN } = process.env;
+  const options = { cwd: folder, env: { PATH, DAS_PG_BIN, HOME: folder, DAS_HOME: home } };
+  const stop = () => execFileSync(das, ['down'], options);
   try {
-    const printed = once(child.stdout, 'readable').then(() => performance.now());
-    const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
-    if (stdout !== '0\n1\n4\n9\n16\n') throw new Error(`das run printed:\n${stdout}${stderr}`);
-    return Math.round((await printed) - began) / 1000;
+    const newHome = await measure([das, 'run'], options);
+    stop();
+    const usedHome = await measure([das, 'run'], options);
+    const [warm, parallel] = [[], []];
+    for (let round = 0; round < warmRounds; round += 1) {
+      warm.push(await measure([das, 'run'], options));
+      parallel.push(await measure(['parallel', '--will-cite'], options));
+    }
+    return { newHome, usedHome, warm: median(warm), parallel: median(parallel) };
   } finally {
-    execFileSync(das, ['down'], options);
+    stop();
   }
 }
 
@@ -49,20 +53,15 @@ process.on('SIGINT', () => undefined);
 try {
   // If root starts the cluster, Postgres runs as another user.
   chmodSync(folder, 0o755);
-  installPackage();
-  writeFileSync(join(folder, 'square.py'), 'def map(n):\n    return n * n\n');
+  if (given === '') installPackage();
   const samples = [];
-  for (let run = 0; run < runs; run += 1) {
-    const home = join(folder, `home-${run}`);
-    samples.push({ newHome: await measure(home), usedHome: await measure(home) });
-  }
-  const medians = {
-    newHome: median(samples.map(({ newHome }) => newHome)),
-    usedHome: median(samples.map(({ usedHome }) => usedHome)),
-  };
+  for (let run = 0; run < runs; run += 1) samples.push(await measureHome(join(folder, `home-${run}`)));
+  const medians = Object.fromEntries(
+    Object.keys(samples[0]).map((name) => [name, median(samples.map((sample) => sample[name]))]),
+  );
   console.table({ ...samples, median: medians });
-  await writeReport(getResultPath('first-result.json'), { goalSeconds, medians, samples });
-  if (medians.newHome > goalSeconds) process.exitCode = 1;
+  await writeReport(getResultPath('first-result.json'), { goals, medians, samples });
+  if (medians.newHome > goals.newHomeSeconds || medians.warm > goals.warmRatio * medians.parallel) process.exitCode = 1;
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
