@@ -11,6 +11,8 @@ const failoverMs = 30_000;
 /** The same time if a node has replied with 503 (ms). It is long enough for a standby of the database to replace a lost primary. */
 const unavailableMs = 60_000;
 const roundPauseMs = 500;
+/** A node counts as live for this time after a response (ms). */
+const liveMs = 1_000;
 /** Maximum number of nodes that a client remembers. */
 const urlsMax = 64;
 
@@ -68,6 +70,7 @@ export class ClusterClient extends Client<Reply> {
         const isLastHope = allTried && (limitMs === failoverMs || this.#urls.length === 1);
         const response = await this.#sendOnce(joinUrl(url, target), init, isLastHope ? undefined : url);
         this.#reportNode(first);
+        this.#succeededAt = this.clock.monotonic();
         return response;
       } catch (thrown) {
         init.signal?.throwIfAborted();
@@ -145,6 +148,12 @@ export class ClusterClient extends Client<Reply> {
       if (!this.#urls.includes(url) && this.#urls.length < urlsMax) this.#urls.push(url);
   }
 
+  /** Whether the only node has just responded, so that a check could neither select another one nor learn anything. */
+  get isOnlyNodeLive(): boolean {
+    return this.#urls.length === 1 && this.clock.monotonic() - this.#succeededAt < liveMs;
+  }
+
+  #succeededAt = -Infinity;
   #hasResponded = false;
   #searching = false;
 

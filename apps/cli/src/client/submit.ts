@@ -79,7 +79,7 @@ class Sender {
   async send(): Promise<JobView> {
     const { client, submission } = this;
     // This request selects a node that responds. The submission then goes to that node.
-    await client.open(api.isLive, {}, { signal: submission.signal });
+    if (this.#node !== '' || !client.isOnlyNodeLive) await client.open(api.isLive, {}, { signal: submission.signal });
     this.#node = client.current;
     const late = new AbortController();
     const signal = AbortSignal.any([submission.signal, late.signal]);

@@ -31,6 +31,8 @@ interface Wait {
   readonly interrupted?: AbortSignal;
   /** Returns whether the user has just read this reason in another note. */
   readonly isKnown?: (reason: string) => boolean;
+  /** Returns whether items have finished since the last call. The job then runs, and no request is necessary. */
+  readonly hasAdvanced?: () => boolean;
   /** @default the function of the client */
   readonly note?: (message: string) => void;
 }
@@ -78,6 +80,7 @@ class WaitNotes {
   }
 
   async #findReason(): Promise<Reason | undefined> {
+    if (this.wait.hasAdvanced?.() === true) return undefined;
     const [outage] = ((await this.#ask(toHttpRequest(api.isReady.http, {}))) as { reasons: string[] }).reasons;
     if (outage === undefined) return this.#explainJob();
     const [code = ''] = outage.split(':');

@@ -1,5 +1,7 @@
 import { type ClusterClient, followJob } from '@das/client';
 import { type JobEvent, type JobView, api } from '@das/contracts';
+import { sleep } from '@das/platform/basics';
+import { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
@@ -23,6 +25,15 @@ interface Watch {
   readonly opening?: Opening;
   /** The caller prints the output of a command meanwhile. */
   readonly results?: Pick<CommandResults, 'printsErrors'> | undefined;
+}
+
+/** Time after which a client of a home asks for the nodes of other machines (ms). */
+const learnAfterMs = 250;
+
+/** A home names its own nodes. So a short job there ends without this request. */
+async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<void> {
+  if (!(client instanceof CliClient) || client.endpoint.home === undefined) return client.learn(signal);
+  void sleep(client.clock, learnAfterMs, signal).then(() => (signal.aborted ? undefined : client.learn(signal)));
 }
 
 /**
@@ -58,15 +69,20 @@ export async function watchJob(
     } else if (event.event !== 'progress' || showsProgress) show(event);
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
+  const over = new AbortController();
   const follow = async (): Promise<JobView> => {
-    await client.learn(signal);
+    await learnNodes(client, AbortSignal.any([signal, over.signal]));
     return followJob(client, job.id, onEvent, signal, {
       stderrUntil: options.quiet === true ? undefined : stderr.full,
     });
   };
   try {
-    return await withWaitNotes({ client, job, note, isKnown, ...wait }, follow());
+    return await withWaitNotes(
+      { client, job, note, isKnown, hasAdvanced: () => stalls.takeAdvance(), ...wait },
+      follow(),
+    );
   } finally {
+    over.abort();
     opening?.close();
     stderr.flush();
     stalls.close();

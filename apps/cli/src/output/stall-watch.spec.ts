@@ -27,6 +27,13 @@ describe('StallWatch', () => {
     expect(lines).toEqual([`note: ${text}`]);
   });
 
+  it('reports each advance once', () => {
+    const { watch } = startWatch();
+    const before = watch.takeAdvance();
+    watch.handleEvent(progress as JobEvent);
+    expect([before, watch.takeAdvance(), watch.takeAdvance()]).toEqual([false, true, false]);
+  });
+
   it('gives the item as data with --json', async () => {
     const { clock, lines } = startWatch({ json: true });
     await clock.advanceAsync(60_000);

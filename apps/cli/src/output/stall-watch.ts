@@ -17,6 +17,7 @@ export const describeRunningItem = (running: RunningItem): string =>
 /** Names the oldest running item while a job makes no progress. Items have no timeout by default, so one that hangs is otherwise invisible. */
 export class StallWatch {
   #finished = 0;
+  #taken = 0;
   #cancel: Cancel = () => undefined;
 
   constructor(
@@ -31,6 +32,13 @@ export class StallWatch {
     if (event.event !== 'progress' || event.committed + event.failed === this.#finished) return;
     this.#finished = event.committed + event.failed;
     this.#wait(firstMs);
+  }
+
+  /** Returns whether items have finished since the last call. */
+  takeAdvance(): boolean {
+    const before = this.#taken;
+    this.#taken = this.#finished;
+    return before !== this.#taken;
   }
 
   close(): void {
