@@ -5,6 +5,7 @@ import { posix, resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { defineConfig, normalizePath } from 'vite';
 import { programs } from './libs/kernel/dist/installation.js';
+import { deferValues } from './tools/package/defer-values.mjs';
 import { readCommit } from './tools/prepare.mjs';
 
 const root = normalizePath(import.meta.dirname);
@@ -55,6 +56,13 @@ const copyProtoFiles = {
   },
 };
 
+const computeLate = {
+  name: 'compute-late',
+  renderChunk(code) {
+    return deferValues(code, (text) => this.parse(text));
+  },
+};
+
 /** Zod compiles a parser for each schema that it uses. A command uses most schemas only once, and needs 5 % less CPU time without this. */
 const skipParserCompilation = 'globalThis.__zod_globalConfig = { jitless: true };\n';
 
@@ -78,7 +86,7 @@ const addStartFiles = {
 };
 
 export default defineConfig({
-  plugins: [provideRoutes, copyProtoFiles, addStartFiles],
+  plugins: [provideRoutes, copyProtoFiles, computeLate, addStartFiles],
   define: { DAS_IS_BUNDLE: 'true' },
   ssr: { noExternal: true },
   build: {
@@ -101,6 +109,12 @@ export default defineConfig({
         intro: libraryFolder,
         entryFileNames: '[name].[hash].js',
         chunkFileNames: '[name]-[hash].js',
+        // The loader reads and decodes each byte of a chunk.
+        comments: { jsdoc: false, annotation: false },
+        // In chunks of their own, these libraries load only if a command uses them.
+        codeSplitting: {
+          groups: [{ debugName: 'libraries', name: (id) => /node_modules\/(csv-parse|tinyglobby)\//.exec(id)?.[1] }],
+        },
         // Nest and TypeORM use the names of classes.
         keepNames: true,
       },

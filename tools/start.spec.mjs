@@ -5,6 +5,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { it } from 'node:test';
+import { parseAst } from 'vite';
+import { deferValues } from './package/defer-values.mjs';
 
 const read = (path) => fs.readFileSync(new URL(path, import.meta.url));
 
@@ -67,6 +69,37 @@ it('the loader avoids a folder that others can write to, and works without any',
   fs.rmSync(second, { recursive: true });
   fs.writeFileSync(second, '');
   assert.equal(start(), 'one\n');
+});
+
+/** Installs the chunk `one.js`, which has `code` in a module of the contracts, and which imports `two.js`. */
+function installDeferred(test, code) {
+  const bundle = installBundle(test);
+  const chunk = `const require_two = require("./two.js");\n// libs/contracts/dist/a.js\n${code}`;
+  bundle.write('dist/one.js', deferValues(chunk, parseAst));
+  bundle.write('dist/two.js', "console.log('loaded'); exports.make = (name) => (console.log(name), { name });");
+  return bundle;
+}
+
+it('a chunk computes an import and a schema once, at the first use', (test) => {
+  const code = `var a = require_two.make('a');
+var b = require_two.make('b');
+exports.b = b;
+console.log('first');
+console.log({ a }.a === a, { b: 1 }.b, exports.b.name);`;
+  assert.equal(installDeferred(test, code).start(), 'first\nloaded\na\nb\ntrue 1 b\n');
+});
+
+it('a chunk keeps a variable that is assigned or hidden', (test) => {
+  const code = `var a = Number(1);
+var b = Number(2);
+var c = Number(3);
+a += 1;
+console.log(a, ((b) => b)(5), b, (() => { const { c } = { c: 6 }; return c; })(), c);`;
+  assert.equal(installDeferred(test, code).start(), '2 5 2 6 3\n');
+});
+
+it('a long command loads its unused imports, so that an upgrade cannot delete them first', (test) => {
+  assert.equal(installDeferred(test, 'setTimeout(() => console.log("end"), 1100);').start(), 'loaded\nend\n');
 });
 
 it('the launcher prepares a clone only if a source has changed or an output is missing', (test) => {

@@ -8,6 +8,8 @@ const { crc32 } = require('zlib');
 
 /** A program that runs for longer writes its caches after this time (ms), and not at its exit. */
 const saveAfterMs = 10000;
+/** A command that runs for longer loads the imports that it has not used yet (ms). */
+const loadAfterMs = 1000;
 /** Caches of other versions of Node.js and of other installations are deleted at this age (ms). */
 const cacheAgeMsMax = 30 * 24 * 3600 * 1000;
 const checksumBytes = 4;
@@ -78,10 +80,12 @@ function writeCache({ file, sourceSum, script }) {
 /** The code caches of one program. Their names are `cache.OWNER.BUILD.CHUNK`. */
 class CodeCache {
   constructor(program, build) {
-    const { version, arch, execArgv, env } = process;
+    const { version, arch, execArgv, env, argv } = process;
+    // Another command would replace the caches of `das run` with caches that lack its functions.
+    const isRun = argv.includes('run');
     this.folder = findCacheFolder();
     // V8 rejects a cache of another version, or with other flags.
-    this.owner = `cache.${crc32([__dirname, program, version, arch, execArgv, env.NODE_OPTIONS].join())}.`;
+    this.owner = `cache.${crc32([__dirname, program, isRun, version, arch, execArgv, env.NODE_OPTIONS].join())}.`;
     this.prefix = `${this.owner}${crc32(build)}.`;
     this.chunks = [];
     this.timer = undefined;
@@ -117,6 +121,19 @@ class CodeCache {
   }
 }
 
+/** Returns a function that loads a module after a while, unless the program has ended. An upgrade could otherwise delete it first. */
+function loadLater(load) {
+  const ids = new Set();
+  const loadAll = () => {
+    for (const id of ids) attempt(() => load(id));
+    ids.clear();
+  };
+  return (id) => {
+    if (ids.size === 0) setTimeout(loadAll, loadAfterMs).unref();
+    ids.add(id);
+  };
+}
+
 /** Runs the chunk `entry` of a program, and returns its exports. The name of the chunk contains a hash of the whole program. */
 module.exports = function loadBundle(program, entry) {
   checkNode();
@@ -138,5 +155,6 @@ module.exports = function loadBundle(program, entry) {
     }
     return chunk.exports;
   };
+  load.ahead = program === 'node' ? load : loadLater(load);
   return Object.assign(load, require)(`./${entry}`);
 };

@@ -12,7 +12,7 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
   let ownFields: readonly FieldFlag[] = [];
   let own = args;
   try {
-    const program = buildProgram(io, softwareVersion);
+    const program = buildProgram(io, softwareVersion, args[0]);
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
     // Only `das run` and `das retry` need this module, which would delay every other command.
     if (args.includes('run') || args.includes('retry'))

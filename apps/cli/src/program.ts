@@ -27,8 +27,11 @@ const groups = {
   Other: [addConfigCommands, addMaintenanceCommands, addCompletionCommand],
 };
 
-/** Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. */
-export function buildProgram(io: ProcessIo, version: string): Command {
+/**
+ * Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. If `firstWord` is `run`,
+ * the other groups are omitted, because their options would delay each job.
+ */
+export function buildProgram(io: ProcessIo, version: string, firstWord?: string): Command {
   const program = new Command('das')
     .description('Run a script on all your machines.')
     .version(version)
@@ -52,7 +55,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
       const given = createContext(io, this.optsWithGlobals<Options>());
       await runWithCluster(given, getPath(this), (context) => action(context, this.args[0] ?? '', this.args));
     };
-  for (const [heading, definitions] of Object.entries(groups))
+  for (const [heading, definitions] of Object.entries(firstWord === 'run' ? { Run: groups.Run } : groups))
     for (const define of definitions) define(program.commandsGroup(`${heading}:`), bindAction);
   for (const command of listBelow(program)) command.showHelpAfterError(formatHelpHint(`das ${getPath(command)}`));
   return program.helpCommand(true).on('command:*', ([word = '']: string[]) => {

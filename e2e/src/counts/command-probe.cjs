@@ -8,7 +8,11 @@ const counts = { chunks: 0, bytes: 0, requests: 0, fileCalls: 0 };
 const { readFileSync, writeFileSync } = fs;
 
 const startTimer = setTimeout;
-globalThis.setTimeout = (fire, ms, ...rest) => startTimer(fire, ms >= longMs ? 2 ** 30 : ms, ...rest);
+// Only the short timers move the clock.
+let now = 0;
+performance.now = () => now;
+globalThis.setTimeout = (fire, ms = 0, ...rest) =>
+  startTimer(() => ((now += ms), fire(...rest)), ms >= longMs ? 2 ** 30 : ms);
 AbortSignal.timeout = () => new AbortController().signal;
 
 subscribe('http.client.request.start', () => (counts.requests += 1));
