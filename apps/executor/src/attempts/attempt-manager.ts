@@ -287,11 +287,16 @@ export class ExecutorShell {
 
   /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
   async #runAttempt({ slot }: Attempt, run: AttemptRun): Promise<void> {
-    try {
-      const ran = await run.run(slot, this.#onDivided);
+    const free = (): void => {
       const key = toAttemptKey(run.assignment);
+      if (this.#state.attempts.get(key)?.state === 'running') this.#handle({ kind: 'finished', key });
+    };
+    // Without this limit, the outputs of a slow link would pile up.
+    const mayFree = (): boolean => countInState(this.#state, 'committing') < this.#state.slots;
+    try {
+      const ran = await run.run(slot, this.#onDivided, { mayFree, free });
       // The worker has finished, so another attempt can use the slot while the commit is in progress.
-      this.#handle({ kind: 'finished', key });
+      free();
       await this.outbox.add(await run.finish(ran));
       await run.close(false);
     } catch (error) {

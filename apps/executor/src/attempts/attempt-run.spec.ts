@@ -4,8 +4,9 @@ import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { parseJobId } from '@das/kernel';
 import { type EventLog } from '@das/messaging';
 import { MemoryEventLog } from '@das/messaging/testing';
-import { FakeClock, flushPromises } from '@das/testing';
+import { FakeClock, flushPromises, until } from '@das/testing';
 import type { Commit } from '@das/execution';
+import { drainEventLoop } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { ExecutorShell } from './attempt-manager.js';
@@ -440,4 +441,36 @@ describe('a take-back', () => {
     expect(discard).not.toHaveBeenCalled();
     expect(shell.listAttempts()).toMatchObject([{ phase: 'running', onCopy: { mustStay: true } }]);
   });
+});
+
+it('lets a copy fetch the inputs of a queued part, and start it while one part returns its files', async () => {
+  const foresee = jest.fn();
+  const complete = async (_commit: Commit, _worker: PooledWorker, _rows: unknown, onDetached?: () => void) => {
+    await flushPromises();
+    onDetached?.();
+    await new Promise(quiet);
+  };
+  const copy = { foresee, complete, begin: quiet, watchItems: (pages: unknown) => pages };
+  const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy }) };
+  const worker = printing();
+  worker.runtime.run = async (_work, sink) => (
+    await sink.addResults(1, Buffer.from('1\n')),
+    { kind: 'ended', items: 1 }
+  );
+  const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
+  const context = { node, log: quietLog, bus: { publish: quiet, subscribe: async () => quiet } };
+  const shell = new ExecutorShell(
+    context as never,
+    tools,
+    { read: () => 1 } as never,
+    { start: quiet } as never,
+    1,
+    [],
+  );
+  const assignments = [1, 2, 3].map((attempt) => ({ ...toAssignment('map'), attempt, copy: 'trial', lines: '"a"\n' }));
+  shell.assign({ leaderRef: { term: 1 }, spec: { ...createSpec(), input: { kind: 'blocks' } }, assignments } as never);
+  const listPhases = (): string[] => shell.listAttempts().map(({ phase }) => phase);
+  await until(() => listPhases()[1] === 'running');
+  for (let turn = 0; turn < 20; turn += 1) await drainEventLoop();
+  expect([listPhases(), foresee.mock.calls.length]).toEqual([['committing', 'running', 'queued'], 3]);
 });

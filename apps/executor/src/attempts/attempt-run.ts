@@ -16,7 +16,7 @@ import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
-import { CopyAttempt } from './copy-attempt.js';
+import { CopyAttempt, type Slot } from './copy-attempt.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
@@ -75,8 +75,9 @@ export class AttemptRun {
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
-    const hasEffects = (): boolean => this.#attempt.locks.isUsed || this.#outputs?.hasLiveOutput === true;
-    this.copy = new CopyAttempt(context.clock, spec, assignment.copy, hasEffects);
+    const hasOtherEffects = (): boolean => this.#attempt.locks.isUsed || this.#outputs?.hasLiveOutput === true;
+    const open = (): Promise<JobEnvironment> => context.environments.open(spec, assignment, this.#stop.signal);
+    this.copy = new CopyAttempt({ clock: context.clock, open, hasOtherEffects }, spec, assignment.copy);
     this.#early = new EarlyFinish(context.clock);
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     const items = (this.#items = new PartInput(context, spec.input, assignment, this.#input.signal));
@@ -121,6 +122,7 @@ export class AttemptRun {
     this.journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
     this.#items.prepare();
+    this.copy.prepare(this.#items.pages?.first);
   }
 
   get isStopped(): boolean {
@@ -181,7 +183,7 @@ export class AttemptRun {
    * @throws StoppedError; RefusedError; Fault if the job has ended; NodeIncompatibleError if this node cannot run the job; NotStartedError
    * or WorkerExitedError if this machine cannot start workers.
    */
-  async run(slot = 0, onDivided = this.#onDivided): Promise<Commit> {
+  async run(slot = 0, onDivided = this.#onDivided, held?: Slot): Promise<Commit> {
     this.#attempt.slot = slot;
     this.#onDivided = (...division) => {
       this.#progress.restart(this.#attempt.beganMs);
@@ -189,7 +191,7 @@ export class AttemptRun {
     };
     this.#attempt.enter('fetch');
     try {
-      const commit = await this.#attempt.locks.guard(this.#runAll()).finally(() => this.copy.end());
+      const commit = await this.#attempt.locks.guard(this.#runAll(held)).finally(() => this.copy.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
@@ -221,11 +223,9 @@ export class AttemptRun {
     return new Fault('WORKSPACE_UNAVAILABLE', failure.message, { hint: failure.hint });
   }
 
-  async #runAll(): Promise<Commit> {
+  async #runAll(slot: Slot | undefined): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
-    this.#environment = await this.copy.start(
-      this.context.environments.open(this.spec, this.assignment, this.#stop.signal),
-    );
+    this.#environment = await this.copy.start(slot);
     if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
@@ -236,7 +236,8 @@ export class AttemptRun {
       ]),
     );
     this.#check();
-    return recovered === undefined ? this.#runInWorker() : this.#attempt.part.toRecoveredCommit(recovered);
+    if (recovered !== undefined) return this.#attempt.part.toRecoveredCommit(recovered);
+    return this.#runInWorker().then((commit) => this.copy.awaitReturn().then(() => commit));
   }
 
   async #runInWorker(): Promise<Commit> {

@@ -1,37 +1,66 @@
 import type { Assignment, CopyProgress, JobSpec } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { Clock } from '@das/kernel';
-import type { PooledWorker } from '@das/workers';
+import type { Page, PooledWorker } from '@das/workers';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { CopyPart } from '../copies/copy-part.js';
 import { WaitMeter } from '../copies/wait-meter.js';
 
-/** Measures an attempt that may run on a copy, and decides whether it can be taken back (ADR 110). Any other attempt must stay. */
+/** The slot of a running attempt. */
+export interface Slot {
+  /** Returns whether the node has room for one more attempt whose files are on their way. */
+  mayFree(): boolean;
+  free(): void;
+}
+
+interface CopyAttemptContext {
+  readonly clock: Clock;
+  readonly open: () => Promise<JobEnvironment>;
+  /** Returns whether the attempt has used a lock, or has sent live output. */
+  readonly hasOtherEffects: () => boolean;
+}
+
+/**
+ * The steps of an attempt that concern its speed on a copy: it transfers files outside of its slot, measures its waits, and decides whether
+ * it can be taken back (ADR 110). Any other attempt must stay.
+ */
 export class CopyAttempt {
   #meter: WaitMeter | undefined;
   #part: CopyPart | undefined;
+  #opening: Promise<JobEnvironment> | undefined;
+  #slot: Slot | undefined;
+  /** Set if the files return without the worker. */
+  #returning: Promise<void> | undefined;
   #hasWorked = false;
   #isFinal: boolean;
 
-  /** `hasOtherEffects` returns whether the attempt has used a lock, or has sent live output. */
   constructor(
-    private readonly clock: Clock,
+    private readonly context: CopyAttemptContext,
     { options, command }: JobSpec,
     private readonly use: Assignment['copy'],
-    private readonly hasOtherEffects: () => boolean,
   ) {
     this.#isFinal = use !== 'trial' || command?.once === true || (options.write?.length ?? 0) > 0;
   }
 
   /** Whether a second run could repeat an effect of this one. */
   get #mustStay(): boolean {
-    return this.#isFinal || this.hasOtherEffects() || this.#part?.mustStay === true;
+    return this.#isFinal || this.context.hasOtherEffects() || this.#part?.mustStay === true;
+  }
+
+  /** Begins to fetch the inputs that the first items name. An error counts only when the attempt starts. */
+  prepare(firstPage: Promise<Page | undefined> | undefined): void {
+    if (this.use !== 'trial') return;
+    Promise.all([(this.#opening ??= this.context.open()), firstPage])
+      .then(([{ copy }, page]) => page && copy?.foresee(page.raw))
+      .catch(() => undefined);
   }
 
   /** Must be called when the attempt gets its slot. Returns the environment when it is open. */
-  async start(opening: Promise<JobEnvironment>): Promise<JobEnvironment> {
-    if (this.use !== undefined) this.#meter = new WaitMeter(this.clock);
-    const environment = await this.measure(opening);
+  async start(slot: Slot | undefined): Promise<JobEnvironment> {
+    if (this.use !== undefined) this.#meter = new WaitMeter(this.context.clock);
+    // Without a node in place, a part that misses the changes of the part before it could not go home.
+    if (this.use === 'trial') this.#slot = slot;
+    const environment = await this.measure((this.#opening ??= this.context.open()));
     this.#part = environment.copy;
     // A node with a new mount runs the assignment in place.
     if (this.#part === undefined) this.#isFinal = true;
@@ -51,10 +80,23 @@ export class CopyAttempt {
     return { onCopy: { ...this.#meter.read(), bytes, requests, ...(this.#mustStay && { mustStay: true }) } };
   }
 
-  /** See {@link CopyPart.complete}. */
-  async complete(commit: Commit, worker: PooledWorker, readRows: Parameters<CopyPart['complete']>[2]): Promise<void> {
+  /** Like {@link CopyPart.complete}, but can resolve as soon as the worker is free. {@link awaitReturn} must follow. */
+  complete(commit: Commit, worker: PooledWorker, readRows: Parameters<CopyPart['complete']>[2]): Promise<void> {
     this.#hasWorked = true;
-    await this.#part?.complete(commit, worker, readRows);
+    return new Promise((resolve, reject) => {
+      const detach = (): void => {
+        this.#returning = completing;
+        resolve();
+      };
+      const completing = this.#part?.complete(commit, worker, readRows, this.#slot?.mayFree() ? detach : undefined);
+      Promise.resolve(completing).then(resolve, reject);
+    });
+  }
+
+  /** Frees the slot, and waits for files that still return. Must be called after the release of the worker. */
+  async awaitReturn(): Promise<void> {
+    if (this.#returning !== undefined) this.#slot?.free();
+    await this.#returning;
   }
 
   /** Must be called when the attempt has its commit or has failed. */

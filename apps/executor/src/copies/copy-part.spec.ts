@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Assignment, type FileRequest, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/execution';
@@ -123,7 +123,8 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
     read,
     write,
     locked,
-    complete: (commit = succeeded) => part.complete(commit, worker, async () => []),
+    complete: (commit = succeeded, onDetached?: () => void) =>
+      part.complete(commit, worker, async () => [], onDetached),
   };
 }
 
@@ -141,10 +142,28 @@ it.each([
 ])('can be taken back only before it requests the replay: at %s', async (ask, isApplied) => {
   const machines = await createMachines();
   const { part, write, complete } = await startPart(machines);
-  await write('out', Buffer.from('x'));
+  await write('out', randomBytes(100_000));
   machines.before = async (request) => void (request.ask === ask && !part.mustStay && part.discard(true));
   await complete().catch(() => undefined);
   expect([readdirSync(machines.folder).includes('out'), machines.notes.length]).toEqual([isApplied, isApplied ? 0 : 1]);
+});
+
+it('returns its files although the next part of its worker has deleted them', async () => {
+  const machines = await createMachines();
+  const { write, complete } = await startPart(machines);
+  await write('out', Buffer.from('text'));
+  const beginNext = jest.fn(() => rmSync(join(machines.node, 'out')));
+  await complete(succeeded, beginNext);
+  expect([beginNext.mock.calls.length, readFileSync(join(machines.folder, 'out'), 'utf8')]).toEqual([1, 'text']);
+});
+
+it('does not kill the worker of the next part if its own files are refused', async () => {
+  const machines = await createMachines();
+  const { write, complete, signal } = await startPart(machines);
+  mkdirSync(join(machines.node, 'missing'));
+  await write('missing/out', Buffer.from('x'));
+  await expect(complete(succeeded, () => undefined)).rejects.toMatchObject({ failure: 'COPY_REFUSED' });
+  expect(signal).not.toHaveBeenCalled();
 });
 
 it('does not ask for a library that a listing of software lacks', async () => {

@@ -15,9 +15,10 @@ import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@
 import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type View, type ViewSource, listStateFolders, noWrites } from '@das/workspace';
+import { type View, type ViewChange, type ViewSource, listStateFolders, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
 import type { CopyJob } from './copy-job.js';
+import { holdChanges } from './held-changes.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
 import { encodeResults, recoverResults } from './recorded-results.js';
@@ -60,6 +61,7 @@ export class CopyPart {
   #worker: WorkerSource | undefined;
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
+  #hasForeseen = false;
   #hasReturned = false;
   #view: View | undefined;
   /** Set when the part has ended. */
@@ -149,12 +151,19 @@ export class CopyPart {
     if (worker.loaded) await view.beginPart();
   }
 
+  /** Begins to fetch the files that the first page of items names. Further calls do nothing. */
+  foresee(page: Uint8Array): void {
+    if (!this.#hasForeseen) this.source.foresee(this.#listPaths(page));
+    this.#hasForeseen = true;
+  }
+
   /** Learns which files the items name. */
   watchItems(pages: Pages): Pages {
     return async () => {
       const page = await pages();
       if (page === undefined || (this.#itemBytes += page.raw.length) > itemBytesMax) return page;
-      if (this.#items.push(page.raw) === 1) this.source.foresee(this.#listPaths(page.raw));
+      this.#items.push(page.raw);
+      this.foresee(page.raw);
       return page;
     };
   }
@@ -185,12 +194,14 @@ export class CopyPart {
 
   /**
    * Returns the files of the part to the submitter. `readRows` returns all its output, or undefined if that was too much to keep.
+   * `onDetached` is called if the worker may begin another part while the files travel.
    * @throws if the commit must not be sent.
    */
   async complete(
     commit: Commit,
     worker: PooledWorker,
     readRows: () => Promise<readonly FilledRow[] | undefined>,
+    onDetached?: () => void,
   ): Promise<void> {
     this.#line.check();
     this.#checkTrial(commit);
@@ -203,16 +214,24 @@ export class CopyPart {
     source.connect();
     this.#line.check();
     this.#checkLocks(locked);
-    if (changes.length > 0) {
-      const returning = returnChanges(this.#line, changes, this.#encode(commit, await readRows()));
-      await (this.meter?.measure(returning) ?? returning);
-    }
+    if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
     this.context.job.shareProfile();
     await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;
+  }
+
+  async #return(changes: readonly ViewChange[], results: Buffer, onDetached: (() => void) | undefined): Promise<void> {
+    const held = onDetached && (await holdChanges(changes));
+    // A worker that a failure has killed must not get another part.
+    if (held !== undefined && this.failure === undefined) {
+      this.#process = undefined;
+      onDetached?.();
+    }
+    const returning = returnChanges(this.#line, held?.changes ?? changes, results).finally(held?.close);
+    await (this.meter?.measure(returning) ?? returning);
   }
 
   #encode(commit: Commit, rows: readonly FilledRow[] | undefined): Buffer {

@@ -12,6 +12,8 @@ type Load = Pick<Stage, 'changes' | 'pieces'> & { readonly bytes: number };
 const restartsMax = 5;
 /** The number of requests that can be on their way. */
 const windowRequests = 6;
+/** Larger content arrives before `apply` is sent (bytes). So its part can be taken back while a slow link carries it (ADR 110). */
+const smallBytesMax = 32 * 1024;
 
 /**
  * Sends the changes and the results of a part to the submitter. They are durable there when this function returns.
@@ -26,7 +28,10 @@ export async function returnChanges(line: ServiceLine, changes: readonly ViewCha
 /** The service answers the requests of an attempt in order, and `apply` fails if a step is missing. So a small part needs one round trip. */
 async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], results: Buffer): Promise<boolean> {
   const sent: Promise<Extract<FileReply, { answer: 'done' | 'restart' }>>[] = [];
+  const ranges = changes.flatMap(({ content }) => content?.ranges ?? []);
+  const isSmall = ranges.reduce((sum, [start, end]) => sum + end - start, results.length) <= smallBytesMax;
   for await (const request of listRequests(changes, results)) {
+    if (request.ask === 'apply' && !isSmall) await sent.at(-1);
     if (sent.length === windowRequests && (await sent.shift()!).answer === 'restart') return false;
     sent.push(line.ask(request, 'done', 'restart'));
     // The line keeps the first failure, and each later request reports it.

@@ -12,6 +12,7 @@ import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
+import { planNextParts } from './copies/next-parts.js';
 import { planTakeBacks } from './copies/take-backs.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
@@ -39,6 +40,7 @@ import {
   updateReady,
 } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
+import { countFree } from './queues/tracked-node.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
@@ -106,7 +108,7 @@ export function plan(state: AssignerState, now: number): Plan {
   resend(state, planned);
   const copied = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
-  assignParts(state, planned, nodes, now);
+  assignParts(state, planned, nodes, copied, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   for (const job of copied) planTakeBacks(state, job, now);
   planned.drops.push(...takeDrops(state));
@@ -154,7 +156,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
  * Assigns parts to free slots. Each slot goes to the job that has used the least slot time in relation to its priority. If the next part of
  * this job fits nowhere, one node is reserved for it, and other work uses the other nodes.
  */
-function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, now: number): void {
+function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, copied: TrackedJob[], now: number): void {
   const cutJobs = new Set<TrackedJob>();
   const passed = new Map<TrackedPart, TrackedJob>();
   const assignNext = (job: TrackedJob, node: TrackedNode, isLoan = false): void => {
@@ -163,6 +165,7 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, no
     const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
     const live = startAttempt(state, job, part, node, now);
     if (isLoan) resizeAttempt(state, live, 0);
+    else live.isQueued = live.copy !== undefined && countFree(node) < 0;
     addToPlan(state, planned, job, part, live, now);
   };
   planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, true));
@@ -186,6 +189,11 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, no
     updateReady(state, job, now);
   }
   state.ready.endSkips(now);
+  for (const job of copied)
+    planNextParts(state, job, now, {
+      countItems: (node) => countNextItems(state, job, node),
+      queue: (node) => isFull(state, planned) || assignNext(job, node),
+    });
   for (const { record } of cutJobs)
     planned.cuts.push({ job: record.spec.job, generation: record.generation, cut: record.cut });
 }

@@ -1,6 +1,7 @@
 import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
+import { countQueued } from './copies/next-parts.js';
 import { countLostSlots, listNodesInPlace } from './copies/outlook.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
@@ -30,7 +31,9 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     job.progressed = false;
     context ??= createWaitingContext(state, now, at);
     job.etaMs = estimateLeftMs(job, countEffectiveSlots(state, job));
-    events.push(toProgressEvent(job, at, explainWaiting(state, job, context)));
+    events.push(
+      toProgressEvent(job, at, job.liveAttempts - countQueued(state, job), explainWaiting(state, job, context)),
+    );
   }
   return events;
 }
@@ -53,7 +56,7 @@ function estimateLeftMs(job: TrackedJob, slots: number): number | undefined {
   return slowest !== undefined && disprovesEstimate(slowest, etaMs) ? undefined : etaMs;
 }
 
-function toProgressEvent(job: TrackedJob, at: EpochMs, waiting?: Waiting): ProgressEvent {
+function toProgressEvent(job: TrackedJob, at: EpochMs, running: number, waiting?: Waiting): ProgressEvent {
   const { record, counts, etaMs } = job;
   return {
     event: 'progress',
@@ -63,7 +66,7 @@ function toProgressEvent(job: TrackedJob, at: EpochMs, waiting?: Waiting): Progr
     failed: countFailedItems(job),
     items: record.items,
     sealed: record.sealed,
-    running: job.liveAttempts,
+    running,
     waiting,
     ...(etaMs === undefined ? {} : { etaMs }),
   };

@@ -173,7 +173,11 @@ export class AttemptRun {
   /** Handles the result of the worker. A copy first returns its files. */
   handleResult(worked: Worked): void {
     if (this.#copy === undefined) this.#store(worked);
-    else this.#copy.complete(worked, () => this.#store(worked));
+    else {
+      // A trial frees its slot before its files return.
+      if (this.assignment.copy === 'trial') this.#reportFinished();
+      this.#copy.complete(worked, () => this.#store(worked));
+    }
   }
 
   /** Commits the output. If `staged` is set in the plan of the job, first stages the output. */

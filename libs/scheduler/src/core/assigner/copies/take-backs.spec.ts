@@ -145,6 +145,30 @@ describe('a cold node in a job of 20 s', () => {
   });
 });
 
+describe('a warm copy', () => {
+  function warmUp(items: number, more?: Partial<JobSpec['options']>): Plan {
+    start(items, 1_000, ['lab'], { itemsPerPart: 1, ...more });
+    finish('lab');
+    return finish('lab', { onCopy: toProgress(1_000, 100) });
+  }
+
+  it('gets one part in advance, which does not count as running', () => {
+    expect(listSent(warmUp(20))).toEqual(['lab map:4-5', 'lab map:5-6']);
+    expect([listSent(report('lab')), readProgress()?.running]).toEqual([[], 2]);
+    expect(listSent(finish('lab'))).toEqual(['lab map:6-7']);
+  });
+
+  it.each([
+    ['near the end', 8, {}],
+    ['if the job limits its workers', 20, { concurrency: 3 }],
+  ])('gets none %s', (_, items, options) => expect(listSent(warmUp(items, options))).toEqual(['lab map:4-5']));
+
+  it('loses that part to an idle slot in place', () => {
+    warmUp(20);
+    expect(listAsked(finishInPlace())).toEqual(['map:5-6']);
+  });
+});
+
 describe('a copy on a slow link', () => {
   it('does not change the time per item, and leaves the last items in place', () => {
     start(12);
