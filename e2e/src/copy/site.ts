@@ -4,6 +4,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { PartView } from '@das/contracts';
 import { getJoinHome, readState } from '@das/supervisor';
+import { type Mosquitto, startMosquitto } from '@das/testing';
 import { explainFailures, needs } from '@das/testing/run';
 import type { Ended } from '../command-line.js';
 import { User, firstWord } from '../faults/network/programs.js';
@@ -22,6 +23,10 @@ interface SiteOptions extends Pick<LabOptions, 'detectors'> {
   readonly slots?: number;
 }
 
+/** The port of the submitter's machine for `das join --via`. */
+export const relayPort = 7_000;
+const mqttPort = 1_883;
+
 /** The constructor adds the hooks that start the cluster before the tests of a file, and stop it after them. */
 export class CopySite {
   readonly machines = new TwoMachines();
@@ -32,18 +37,22 @@ export class CopySite {
   rest!: Rest;
   readonly #labs: Lab[] = [];
   #user: User | undefined;
+  #broker: Mosquitto | undefined;
 
   constructor(labSlots = 1, { nodes = 1, slots = 1, detectors }: SiteOptions = {}) {
     needs('mount', 'iproute', 'fuse');
+    if (process.env['DAS_TEST_BUS'] === 'mqtt') needs('mosquitto');
     const { machines } = this;
-    beforeAll(() => machines.make());
+    beforeAll(() => this.#createMachines());
     afterAll(() => Promise.all([this.#user?.close(), ...this.#labs.map((lab) => lab.shell('das down'))]));
     // A home in /tmp would fall under the rules for temporary files.
     const options = { network: machines.first, home: '/home/ada', detectors };
     const open = machineForTests(
-      `DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --detach`,
+      () =>
+        `${this.#brokerSettings} DAS_SLOTS=${slots} das up --nodes ${nodes} --bind ${machines.firstAddress} --relay-port ${relayPort} --detach`,
       options,
     );
+    afterAll(() => this.#broker?.stop());
     afterAll(() => machines.remove());
     beforeAll(async () => {
       this.terminal = open();
@@ -75,12 +84,16 @@ export class CopySite {
   };
 
   /** Joins a further machine with the line that `das node invite` prints. It shares the network of `lab-2`. */
-  async addLab(name: string, options: Omit<LabOptions, 'network'> = {}): Promise<{ lab: Lab; joined: Ended }> {
+  async addLab(
+    name: string,
+    options: Omit<LabOptions, 'network'> = {},
+    flags = '',
+  ): Promise<{ lab: Lab; joined: Ended }> {
     const lab = new Lab(name, { ...options, network: this.machines.second });
     this.#labs.push(lab);
     explainByLog(getJoinHome(join(lab.home, 'das')), name);
     const [line] = /echo \S+ \| das join \S+ -/.exec(await this.run('das node invite'))!;
-    const joined = await lab.shell(`${line} --name ${name} --detach`);
+    const joined = await lab.shell(`${line} --name ${name} --detach ${flags}`);
     expect(joined).toMatchObject({ code: 0 });
     await until(`${name} has a sandbox`, async () =>
       (await this.rest.nodes()).some((node) => node.name === name && node.sandbox),
@@ -104,6 +117,18 @@ export class CopySite {
 
   async waitUntilUnmounted(): Promise<void> {
     await until('no view and no process of a copy is left', async () => !this.hasView());
+  }
+
+  async #createMachines(): Promise<void> {
+    const { first, firstAddress } = this.machines;
+    await this.machines.make();
+    if (process.env['DAS_TEST_BUS'] === 'mqtt')
+      this.#broker = await startMosquitto([`listener ${mqttPort} ${firstAddress}`], (words) => first.enter(words));
+  }
+
+  get #brokerSettings(): string {
+    const url = `mqtt://${this.machines.firstAddress}:${mqttPort}`;
+    return this.#broker === undefined ? '' : `DAS_MQTT_URL=${url} DAS_MQTT_PASSWORD=${this.#broker.token}`;
   }
 
   async #connect(): Promise<void> {

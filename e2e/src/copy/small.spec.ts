@@ -1,5 +1,6 @@
 // @tier always
 import { needs } from '@das/testing/run';
+import { atMost, exactly, expectCounts } from '../counts/gate.js';
 import { compareWithShell } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
 import { CopySite } from './site.js';
@@ -13,6 +14,23 @@ it('the second machine has neither the account, the files nor the programs of th
   const found = `ls -d /home/ada ${site.home} /usr/lib/locale/*; sort --version; tar --version`;
   const { stdout } = await site.lab.shell(`id -u; test -w /dev/fuse && echo fuse; ${found}`);
   expect([await site.run('id -u'), stdout]).toEqual(['65534', '1\nfuse\n']);
+});
+
+it('a first and a second job on a copy cost the recorded requests and bytes', async () => {
+  const parts = 10;
+  await site.run(`mkdir -p ~/counts/out; cd ~/counts; for i in $(seq ${parts}); do seq 1000 > $i.txt; done`);
+  for (const scenario of ['a first job on a copy', 'a second job on a copy']) {
+    const probe = 'NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
+    await site.run(
+      `cd ~/counts; rm -f out/*; ${probe} das run --node lab-2 --set items-per-part=1 'tac {} > out/{}' ::: *.txt`,
+    );
+    const { work, software } = JSON.parse(await site.run('cat ~/counts.json')) as Record<'work' | 'software', object>;
+    const toCounts = (counts: object, convert: typeof exactly) =>
+      Object.fromEntries(Object.entries(counts).map(([name, value]) => [name, convert(value as number)]));
+    // In the first job, a part can begin before its predecessor has shown the habits.
+    const ofWork = scenario.includes('first') ? atMost : exactly;
+    expectCounts(`${scenario}, in ${parts} parts`, { ...toCounts(work, ofWork), ...toCounts(software, atMost) });
+  }
 });
 
 it.each(['node-1', 'lab-2'])('--timeout applies to each item on %s', async (node) => {

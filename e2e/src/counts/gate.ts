@@ -19,6 +19,9 @@ export const exactly = (value: number): Count => ({ value, min: value, max: valu
 /** A size that most commits change a little. It may grow by a twentieth, and shrink by a tenth, before the file must follow. */
 export const roughly = (value: number): Count => ({ value: Math.round(value), min: value / 1.05, max: value / 0.9 });
 
+/** A count that depends on the programs of the machine, or on time. The file has its limit. */
+export const atMost = (value: number): Count => ({ value, min: value, max: Infinity });
+
 /** Fails unless the counts agree with the row `scenario` of the file. A name that is missing on one side has the value 0. */
 export function expectCounts(scenario: string, counts: Readonly<Record<string, Count>>): void {
   const table = JSON.parse(readFileSync(file, 'utf8')) as Table;

@@ -67,7 +67,10 @@ function openTerminal(root: string, name: string, options: MachineOptions): Term
 }
 
 /** Starts the machine before the tests of a `describe`, and stops it after them. Returns a function that opens a new terminal. */
-export function machineForTests(firstLine = 'das up --nodes 2 --detach', options: MachineOptions = {}): () => Terminal {
+export function machineForTests(
+  firstLine: string | (() => string) = 'das up --nodes 2 --detach',
+  options: MachineOptions = {},
+): () => Terminal {
   needsCluster();
   const root = createTestFolder();
   let count = 0;
@@ -77,7 +80,8 @@ export function machineForTests(firstLine = 'das up --nodes 2 --detach', options
     await writeFiles(root, { 'bin/das': `#!/bin/bash\nexec node -- '${program}' "$@"\n` });
     for (const path of [root, join(root, 'bin/das')]) chmodSync(path, 0o755);
     for (const name of ['clone', 'home']) createUserFolder(join(root, name));
-    expect(await open().shell(`test $UID != 0 && ${firstLine}`)).toMatchObject({ code: 0 });
+    const line = typeof firstLine === 'string' ? firstLine : firstLine();
+    expect(await open().shell(`test $UID != 0 && ${line}`)).toMatchObject({ code: 0 });
   });
   afterAll(() => open().shell('das down'));
   return open;

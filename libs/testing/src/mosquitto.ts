@@ -19,10 +19,13 @@ export interface Mosquitto extends Server {
 
 /**
  * Starts mosquitto on a free port, with the settings that docs/guides/cluster/mqtt.md recommends. `settings` are further lines of its configuration. The
- * broker also stops if this process is killed.
+ * broker also stops if this process is killed. `enter` can put its command into a network namespace.
  * @throws Error if mosquitto is missing or exits.
  */
-export async function startMosquitto(settings: readonly string[] = []): Promise<Mosquitto> {
+export async function startMosquitto(
+  settings: readonly string[] = [],
+  enter = (words: string[]): string[] => words,
+): Promise<Mosquitto> {
   if (program === undefined) throw new Error('mosquitto is not installed; run `sudo apt-get install mosquitto`');
   const dir = await mkdtemp(join(tmpdir(), 'das-mosquitto-'));
   const [port, token] = [await findStablePort(), `token-of-${basename(dir)}`];
@@ -38,7 +41,8 @@ export async function startMosquitto(settings: readonly string[] = []): Promise<
     kill: async () => void (child?.kill('SIGKILL') && (await once(child, 'exit'))),
     restart: async () => {
       await broker.kill();
-      child = spawn(program, ['-c', config], { stdio: ['ignore', 'ignore', 'pipe'] });
+      const [file = '', ...words] = enter([program, '-c', config]);
+      child = spawn(file, words, { stdio: ['ignore', 'ignore', 'pipe'] });
       await waitUntilRunning(child);
     },
     stop: async () => {

@@ -1,4 +1,5 @@
-import type { CopySettings, JobAttempt } from '@das/contracts';
+import process from 'node:process';
+import type { CopySettings, FileReply, JobAttempt } from '@das/contracts';
 import type { BlockCache } from './block-cache.js';
 import { BlockFetcher } from './block-fetcher.js';
 import { FactBatcher } from './fact-batcher.js';
@@ -36,9 +37,10 @@ export class CopyJob {
   /** The workers of an earlier edition have outdated answers, so they get no further part. */
   edition = 0;
   profile = new Profile();
+  hasBegun = false;
   #settings: CopySettings | undefined;
+  #describing: Promise<FileReply> | undefined;
   #software: Software | undefined;
-  #hasBegun = false;
   #hasShared = false;
 
   constructor(private readonly context: CopyJobContext) {
@@ -57,6 +59,12 @@ export class CopyJob {
     return (this.#software = { index, guesses: new SoftwareGuesses(this.link, index, this.blocks, this.profile) });
   }
 
+  /** Asks for the settings. The parts that start together share the request. */
+  describe(): Promise<FileReply> {
+    const ask = (): Promise<FileReply> => this.link.ask({ ask: 'describe', arch: process.arch });
+    return (this.#describing ??= ask().finally(() => (this.#describing = undefined)));
+  }
+
   /** Keeps the first settings, and returns them. */
   adoptSettings(settings: CopySettings): CopySettings {
     if (this.#settings === undefined) this.profile = this.context.profiles.open(this.context.owner, settings.profile);
@@ -67,8 +75,8 @@ export class CopyJob {
   adoptEdition(edition: number): void {
     if (edition > this.edition) this.forgetSoftware();
     this.edition = Math.max(edition, this.edition);
-    if (!this.#hasBegun) this.#recall().catch(() => undefined);
-    this.#hasBegun = true;
+    if (!this.hasBegun) this.#recall().catch(() => undefined);
+    this.hasBegun = true;
   }
 
   /** Running parts keep their answers. */

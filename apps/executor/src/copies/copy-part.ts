@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import process from 'node:process';
 import {
   type Assignment,
   type CopySettings,
@@ -114,8 +113,7 @@ export class CopyPart {
   async readSettings(): Promise<CopySettings> {
     const { job } = this.context;
     return (
-      job.settings ??
-      job.adoptSettings((await this.#line.ask({ ask: 'describe', arch: process.arch }, 'describe')).settings)
+      job.settings ?? job.adoptSettings(this.#line.expect(await this.#line.guard(job.describe()), 'describe').settings)
     );
   }
 

@@ -1,32 +1,14 @@
 import { join } from 'node:path';
-import {
-  type CopyRefusal,
-  type FileAttribute,
-  type FileEntry,
-  type PathFacts,
-  fileMessageBytes,
-  fileBlockBytes,
-  fileMessagePaths,
-} from '@das/contracts';
-import {
-  type Block,
-  type KnownFile,
-  type Listing,
-  type ViewSource,
-  type WantedBlock,
-  listAncestors,
-  listBlocks,
-  listNextBlocks,
-} from '@das/workspace';
+import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, fileMessagePaths } from '@das/contracts';
+import { type Block, type Listing, type ViewSource, type WantedBlock, listNextBlocks } from '@das/workspace';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
+import { PartGuesses } from './part-guesses.js';
 import type { ServiceLine } from './service-line.js';
 import { holdsForJob } from './software-index.js';
 
 /** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
 const listingBytesMax = 128 * 1024 * 1024;
-/** So much of the inputs of a part travels before an item reads it. */
-const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
 
 /**
  * The files of the submitter, as one part sees them. Asks the file service for all that the job and the cache of the node lack. With a
@@ -34,16 +16,19 @@ const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
  */
 export class PartSource implements ViewSource {
   readonly #own = new KnownPaths();
-  readonly #foreseen = new Map<string, Promise<unknown>>();
+  readonly #guesses: PartGuesses;
   #chosen: Software | undefined;
-  #items: ReadonlySet<string> = new Set();
-  #learnHabit: ((path: string) => void) | undefined;
-  #hasInputs = false;
 
   constructor(
     private readonly job: CopyJob,
     private readonly line: ServiceLine,
-  ) {}
+  ) {
+    this.#guesses = new PartGuesses(job, {
+      find: (path) => this.#find(path),
+      ask: (path) => this.#askFacts(path),
+      isOpen: () => line.isOpen,
+    });
+  }
 
   get blockPrefixes(): readonly string[] {
     return this.job.blockPrefixes;
@@ -51,29 +36,22 @@ export class PartSource implements ViewSource {
 
   /** Returns the edition for the worker of this part. Must precede all questions. */
   async renew(): Promise<number> {
+    const isFirst = !this.job.hasBegun;
     const edition = await this.#askEdition();
     this.#chosen = this.job.software;
+    if (isFirst) this.#guesses.foreseeStart();
     return edition;
   }
 
-  /** Asks in one round trip for the paths that the items name, and for the paths that earlier items have derived from their names. */
+  /** Asks ahead for the work of the items that name these paths. */
   foresee(items: readonly string[]): void {
-    const { habits } = this.job.profile;
-    [this.#items, this.#learnHabit] = [new Set(items), habits.watch(items)];
-    const paths = new Set([...listAncestors(this.job.settings?.folder ?? '/'), ...habits.foresee(items)]);
-    for (const path of paths)
-      if (this.#find(path) === undefined)
-        this.#foreseen.set(
-          path,
-          this.#askFacts(path).catch(() => undefined),
-        );
-    if (habits.readsItems) void this.#prefetchInputs();
+    this.#guesses.foreseeItems(items);
   }
 
   async stat(path: string): Promise<PathFacts> {
     const facts = this.#find(path) ?? (await this.line.guard(this.#learn(path)));
     if (this.#software.index.isSoftware(path)) this.job.profile.add(path);
-    else if (!holdsForJob(facts.zone) && facts.zone !== 'hidden') this.#learnHabit?.(path);
+    else if (!holdsForJob(facts.zone) && facts.zone !== 'hidden') this.#guesses.notePath(path);
     return facts;
   }
 
@@ -92,6 +70,8 @@ export class PartSource implements ViewSource {
   }
 
   async readAttributes(path: string): Promise<readonly FileAttribute[]> {
+    const guessed = await this.line.guard(this.#guesses.findAttributes(path));
+    if (guessed?.answer === 'attributes') return guessed.attributes;
     return (await this.line.ask({ ask: 'attributes', path }, 'attributes')).attributes;
   }
 
@@ -144,7 +124,7 @@ export class PartSource implements ViewSource {
   }
 
   async #learn(path: string): Promise<PathFacts> {
-    await (this.#foreseen.get(path) ?? this.#software.index.search(path));
+    await (this.#guesses.waitForFacts(path) ?? this.#software.index.search(path));
     return this.#find(path) ?? this.#askFacts(path);
   }
 
@@ -168,7 +148,7 @@ export class PartSource implements ViewSource {
 
   /** The needed block goes first. */
   #fetchWithGuesses(wanted: WantedBlock): ReturnType<CopyJob['blocks']['fetch']> {
-    const [{ blocks, profile }, { index, guesses }, { path, entry, block }] = [this.job, this.#software, wanted];
+    const [{ blocks }, { index, guesses }, { path, block }] = [this.job, this.#software, wanted];
     const isSoftware = index.isSoftware(path);
     const isInSequence = block > 0 && blocks.has({ ...wanted, block: block - 1 }, isSoftware);
     const ahead = listNextBlocks(wanted, isSoftware, isInSequence);
@@ -176,26 +156,7 @@ export class PartSource implements ViewSource {
     const fetching = blocks.fetch(wanted, isSoftware);
     if (isSoftware) guesses.follow(wanted, ahead);
     else blocks.prefetch(ahead, { isSoftware, isUrgent: true, isWanted: () => this.line.isOpen });
-    // A program that reads only the head of a large file must not cause all of it to travel.
-    if (this.#items.has(path) && (entry.bytes <= fileMessageBytes || (isInSequence && block >= 3))) {
-      profile.habits.readsItems = true;
-      void this.#prefetchInputs();
-    }
+    this.#guesses.noteBlock(wanted, isInSequence);
     return fetching;
-  }
-
-  async #prefetchInputs(): Promise<void> {
-    if (this.#hasInputs) return;
-    this.#hasInputs = true;
-    await Promise.all(this.#foreseen.values());
-    const inputs: WantedBlock[] = [];
-    for (const file of [...this.#items].flatMap((path) => this.#findInput(path) ?? []))
-      inputs.push(...listBlocks(file, 0, inputBlocksMax - inputs.length));
-    this.job.blocks.prefetch(inputs, { isSoftware: false, isWanted: () => this.line.isOpen });
-  }
-
-  #findInput(path: string): KnownFile | undefined {
-    const { zone, entry } = this.#find(path) ?? {};
-    return (zone === 'work' || zone === 'readable') && entry?.kind === 'file' ? { path, entry } : undefined;
   }
 }

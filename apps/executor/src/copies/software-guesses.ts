@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import type { UsedPaths } from '@das/contracts';
 import { type KnownFile, type WantedBlock, listBlocks, selectNeighbours } from '@das/workspace';
 import type { BlockFetcher } from './block-fetcher.js';
@@ -8,6 +8,8 @@ import type { SoftwareIndex } from './software-index.js';
 
 /** So much of a Python package travels ahead. Larger files wait for their first read. */
 const packageLimits = { folders: 256, bytes: 48 * 1024 * 1024, fileBytes: 1024 * 1024 };
+/** After this number of sibling folders, a program probably reads the same file in all of them. */
+const scanFolders = { least: 3, most: 1_024 };
 /** No import needs these folders of a package. */
 const unusedFolder = /^(tests?|testing|examples?|docs?|include|locale|__pycache__)$/;
 
@@ -15,6 +17,8 @@ const unusedFolder = /^(tests?|testing|examples?|docs?|include|locale|__pycache_
 export class SoftwareGuesses {
   /** The programs, libraries and packages that have had their guess. */
   readonly #guessed = new Set<string>();
+  /** The number of sibling folders in which a program has read the same name. */
+  readonly #scans = new Map<string, number>();
 
   constructor(
     private readonly link: Pick<FileLink, 'ask' | 'meter'>,
@@ -49,6 +53,7 @@ export class SoftwareGuesses {
     const neighbours = selectNeighbours(wanted, this.index.known.listFiles(dirname(path)));
     this.profile.add(path, block);
     this.#prefetch([...ahead, ...neighbours.filter((one) => this.index.isSoftware(one.path))], true);
+    if (block === 0) void this.#followScan(path);
     const root = this.link.meter.isFar && /\.pyc?$/.test(path) ? this.#findPackage(path) : undefined;
     if (root !== undefined && this.#isFirst(root)) void this.#fetchPackage(root, { ...packageLimits });
   }
@@ -79,6 +84,22 @@ export class SoftwareGuesses {
     // A view reads cached blocks without a question, so this is the only place that sees them.
     for (const { path, block } of blocks) this.profile.add(path, block);
     this.blocks.prefetch(blocks, { isSoftware: true, isUrgent });
+  }
+
+  /** Python reads a file in each of its hundreds of `.dist-info` folders, one after the other. */
+  async #followScan(path: string): Promise<void> {
+    const [name, type, parent] = [basename(path), extname(dirname(path)), dirname(dirname(path))];
+    const key = join(parent, type, name);
+    if (type === '' || this.#scans.set(key, (this.#scans.get(key) ?? 0) + 1).get(key) !== scanFolders.least) return;
+    const siblings = [...(this.index.findNames(parent) ?? [])]
+      .filter((one) => one.endsWith(type))
+      .slice(0, scanFolders.most);
+    const open = async (folder: string): Promise<WantedBlock[]> => {
+      await this.index.guess(folder);
+      await this.index.open(folder, false);
+      return this.#listKnown(join(folder, name), [0]);
+    };
+    this.#prefetch((await Promise.all(siblings.map((one) => open(join(parent, one))))).flat(), true);
   }
 
   /** Returns the outermost package that contains a module. */

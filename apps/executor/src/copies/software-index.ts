@@ -63,6 +63,7 @@ export class SoftwareIndex {
 
   /** Asks for a path that is probably software. Never rejects. */
   guess(path: string): Promise<unknown> {
+    if (path.length > filePathCharsMax) return Promise.resolve();
     return this.#once(
       `stat ${path}`,
       async () => this.known.findFacts(path) ?? this.learn(path, await this.batcher.ask(path)),

@@ -115,7 +115,7 @@ export class FileService {
       case 'names':
         return readFolderNames(this.#inspector, this.rules.places, request);
       case 'hints':
-        return { answer: 'hints', paths: this.#hints.list(request.path) };
+        return { answer: 'hints', paths: this.#hints.list(request.path, node) };
       case 'attributes':
         return this.#attributes.read(request);
       case 'read':

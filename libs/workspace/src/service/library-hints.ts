@@ -10,12 +10,13 @@ import { type Walker, withWalker } from './walker.js';
 type Hint = Extract<FileReply, { answer: 'hints' }>['paths'][number];
 
 /** A program up to this size travels as a whole (bytes), because it will probably run much of its code. */
-const wholeBytesMax = 32 * 1024 * 1024;
+const wholeBytesMax = 40 * 1024 * 1024;
 const limits = { libraries: 1_024, links: 16, pathChars: 1_024, paths: profileLimits.paths / 2 };
 
 /** Guesses the libraries of a program, as outrun does. It reads only software, and each path passes the inspector. */
 export class LibraryHints {
   readonly #needs = new LRUCache<string, Partial<ElfNeeds>>({ max: limits.libraries });
+  readonly #sentNames = new Map<string, Set<string>>();
   #installed: ReadonlyMap<string, string> | undefined;
 
   /** `searchPath` is LD_LIBRARY_PATH. */
@@ -24,11 +25,11 @@ export class LibraryHints {
     private readonly searchPath = '',
   ) {}
 
-  /** Returns the software on the way to the libraries, in the order of the loader. @throws file system errors. */
-  list(program: string): Hint[] {
+  /** Returns the software on the way to the libraries, in the order of the loader. A node gets each library once. @throws file system errors. */
+  list(program: string, node: string): Hint[] {
     return withWalker((walker) => {
       const search = new Search((path) => this.inspector.describe(walker, path));
-      const [files, names] = [new Set([program]), new Set<string>()];
+      const [files, names] = [new Set([program]), this.#listSentNames(node)];
       for (const path of files) {
         const needs = this.#readNeeds(walker, path, search.find(path), path === program);
         for (const name of (needs.libraries ?? []).filter((one) => !names.has(one))) {
@@ -39,6 +40,13 @@ export class LibraryHints {
       }
       return [...search.hints.values()].filter(({ facts }) => facts.zone === 'software');
     });
+  }
+
+  #listSentNames(node: string): Set<string> {
+    const known = this.#sentNames.get(node);
+    const names = known === undefined || known.size > limits.paths ? new Set<string>() : known;
+    this.#sentNames.set(node, names);
+    return names;
   }
 
   /** Also sets the blocks of the hint. */

@@ -5,6 +5,7 @@ import { getName } from '../path-names.js';
 const stemMark = '\0';
 const habitsMax = 32;
 const guessesMax = 4_096;
+const outputFoldersMax = 2;
 const fewItems = 16;
 /** A stem begins and ends at one of these characters, or at an end of a name. */
 const boundary = /[._-]/g;
@@ -17,6 +18,8 @@ const getStem = (path: string): string => getName(path).replace(/(?<=.)\.[^.]*$/
 export class Habits {
   /** Whether items have read the files that they name. */
   readsItems = false;
+  /** The latest folders whose access control list an item has needed, which it does to create a file. */
+  outputFolders: readonly string[] = [];
   /** Items can be any texts, and asking for thousands of them would cost the submitter more than it saves. */
   #namesFiles = false;
   readonly #patterns = new Set<string>();
@@ -31,6 +34,10 @@ export class Habits {
       // Temporary files have new names each time, and must not keep the others out.
       if (this.#patterns.add(pattern).size > habitsMax) this.#patterns.delete(this.#patterns.values().next().value!);
     };
+  }
+
+  addOutputFolder(path: string): void {
+    this.outputFolders = [...new Set([path, ...this.outputFolders])].slice(0, outputFoldersMax);
   }
 
   /** Returns the paths that a part with these items will probably use, in the order of its items. */

@@ -1,0 +1,103 @@
+import { resolve } from 'node:path';
+import {
+  type FileReply,
+  type PathFacts,
+  fileBlockBytes,
+  fileMessageBytes,
+  fileMessagePaths,
+  filePathCharsMax,
+} from '@das/contracts';
+import { type KnownFile, type WantedBlock, listAncestors, listBlocks } from '@das/workspace';
+import type { CopyJob } from './copy-job.js';
+
+/** So much of the inputs of a part travels before an item reads it. */
+const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
+
+/** The answers of one part. */
+export interface PartFacts {
+  find(path: string): PathFacts | undefined;
+  /** Keeps the answer for `find`. */
+  ask(path: string): Promise<PathFacts>;
+  /** Returns whether the part still runs. */
+  isOpen(): boolean;
+}
+
+/** Asks ahead for the work of one part. A guess that fails has no effect: the part then asks itself. */
+export class PartGuesses {
+  readonly #facts = new Map<string, Promise<unknown>>();
+  readonly #attributes = new Map<string, Promise<FileReply | undefined>>();
+  #items: ReadonlySet<string> = new Set();
+  #learnHabit: ((path: string) => void) | undefined;
+  #hasInputs = false;
+
+  constructor(
+    private readonly job: CopyJob,
+    private readonly part: PartFacts,
+  ) {}
+
+  /** Asks for the folders that the start of a worker resolves name by name. */
+  foreseeStart(): void {
+    const { folder = '/', variables = {} } = this.job.settings ?? {};
+    const folders = [folder, ...(variables['PATH'] ?? '').split(':', fileMessagePaths)].map((one) =>
+      resolve(folder, one),
+    );
+    this.#foreseeFacts(folders.filter((one) => one.length <= filePathCharsMax).flatMap(listAncestors));
+  }
+
+  /** Asks in one round trip for the paths that the items name, and for the paths that earlier items have derived from their names. */
+  foreseeItems(items: readonly string[]): void {
+    const { habits } = this.job.profile;
+    [this.#items, this.#learnHabit] = [new Set(items), habits.watch(items)];
+    this.#foreseeFacts([...listAncestors(this.job.settings?.folder ?? '/'), ...habits.foresee(items)]);
+    for (const path of habits.outputFolders)
+      this.#attributes.set(
+        path,
+        this.job.link.ask({ ask: 'attributes', path }).catch(() => undefined),
+      );
+    if (habits.readsItems) void this.#prefetchInputs();
+  }
+
+  /** Returns undefined unless a guess has asked for the facts of the path. */
+  waitForFacts(path: string): Promise<unknown> | undefined {
+    return this.#facts.get(path);
+  }
+
+  /** Returns the reply to a guess. Later parts will ask ahead for a folder. */
+  async findAttributes(path: string): Promise<FileReply | undefined> {
+    if (this.part.find(path)?.entry?.kind === 'folder') this.job.profile.habits.addOutputFolder(path);
+    return this.#attributes.get(path);
+  }
+
+  /** Call it for each path of the work that an item uses. */
+  notePath(path: string): void {
+    this.#learnHabit?.(path);
+  }
+
+  /** Call it for each block that an item needs. A program that reads only the head of a large file must not cause all of it to travel. */
+  noteBlock({ path, entry, block }: WantedBlock, isInSequence: boolean): void {
+    if (!this.#items.has(path) || (entry.bytes > fileMessageBytes && !(isInSequence && block >= 3))) return;
+    this.job.profile.habits.readsItems = true;
+    void this.#prefetchInputs();
+  }
+
+  #foreseeFacts(paths: readonly string[]): void {
+    const ask = (path: string): Promise<unknown> => this.part.ask(path).catch(() => undefined);
+    for (const path of paths)
+      if (this.part.find(path) === undefined && !this.#facts.has(path)) this.#facts.set(path, ask(path));
+  }
+
+  async #prefetchInputs(): Promise<void> {
+    if (this.#hasInputs) return;
+    this.#hasInputs = true;
+    await Promise.all(this.#facts.values());
+    const inputs: WantedBlock[] = [];
+    for (const file of [...this.#items].flatMap((path) => this.#findInput(path) ?? []))
+      inputs.push(...listBlocks(file, 0, inputBlocksMax - inputs.length));
+    this.job.blocks.prefetch(inputs, { isSoftware: false, isWanted: () => this.part.isOpen() });
+  }
+
+  #findInput(path: string): KnownFile | undefined {
+    const { zone, entry } = this.part.find(path) ?? {};
+    return (zone === 'work' || zone === 'readable') && entry?.kind === 'file' ? { path, entry } : undefined;
+  }
+}
