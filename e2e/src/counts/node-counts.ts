@@ -16,6 +16,8 @@ interface Calls {
 const callsPerJobMax = 30;
 /** The most calls of one name that timers cause in a second. */
 const callsPerSecondMax = 6;
+/** The most calls of one kind that come from timers with long periods, if these all fire during a measurement. */
+const slowCallsMax = 10;
 
 async function readCalls({ cluster, home }: TestCluster): Promise<Calls> {
   const file = join(home, 'counts.json');
@@ -50,8 +52,8 @@ export function divideByParts({ seconds, counts }: Calls, parts: number): Record
 export function divideBySeconds({ seconds, counts }: Calls): Record<string, Count> {
   const divide = (kind: string): Count => {
     const count = Object.entries(counts).reduce((sum, [name, one]) => sum + (name.startsWith(kind) ? one : 0), 0);
-    // Each timer can fire at both ends of the time, and the slow ones can all fall into it.
-    return { value: Math.ceil(count / seconds), min: count / (seconds + 2), max: Infinity };
+    // Each timer can fire at both ends of the time.
+    return { value: Math.ceil(count / seconds), min: (count - slowCallsMax) / (seconds + 2), max: Infinity };
   };
   return Object.fromEntries(['announcement', 'request', 'statement', 'timer call'].map((kind) => [kind, divide(kind)]));
 }
