@@ -220,7 +220,7 @@ export const folders = {
   },
   'libs/workspace': {
     core: [],
-    view: [],
+    view: ['core'],
     stream: [],
     service: ['core', 'machine', 'proofs', 'stream'],
     machine: ['core'],

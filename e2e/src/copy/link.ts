@@ -47,6 +47,16 @@ export function servesView(pid: number): boolean {
 const listFuseDevices = (pid: number): string[] =>
   readLines(`/proc/${pid}/mountinfo`).flatMap((line) => (/ - fuse[. ]/.test(line) ? (line.split(' ')[2] ?? []) : []));
 
+/** Returns the init and the daemon of each view of software on the second machine. These views outlive their jobs. */
+export function listSoftwareProcesses({ second }: TwoMachines): number[] {
+  return listProcesses(second).flatMap((pid) => {
+    const [status, mounts] = ['status', 'mountinfo'].map((name) => readLines(`/proc/${pid}/${name}`).join('\n'));
+    const isInit =
+      /^NSpid:.*\s1$/m.test(status!) && mounts!.includes('-software/root ') && !mounts!.includes('-view/root');
+    return isInit ? [pid, Number(/^PPid:\s+(\d+)/m.exec(status!)![1])] : [];
+  });
+}
+
 /** Returns the processes of the second machine that serve a view or have one mounted. A mount cannot outlive the last of them. */
 export function listViewProcesses({ second }: TwoMachines): number[] {
   const foreign = new Set(listFuseDevices(process.pid));

@@ -14,7 +14,7 @@ import { readLines } from '../processes.js';
 import type { Rest } from '../rest.js';
 import { TwoMachines } from '../two-machines.js';
 import { Lab, type LabOptions } from './lab.js';
-import { listViewProcesses } from './link.js';
+import { listSoftwareProcesses, listViewProcesses } from './link.js';
 
 interface SiteOptions extends Pick<LabOptions, 'detectors'> {
   /** Number of nodes on the submitter's machine. @default 1 */
@@ -111,8 +111,11 @@ export class CopySite {
   readonly hasCommitted = async (node = 'lab-2'): Promise<boolean> =>
     (await this.listAttempts(node)).some(({ state }) => state === 'committed');
 
+  /** Returns whether a worker has a view. */
   hasView(): boolean {
-    return listViewProcesses(this.machines).length > 0;
+    const all = listViewProcesses(this.machines);
+    const kept = listSoftwareProcesses(this.machines);
+    return all.some((pid) => !kept.includes(pid));
   }
 
   async waitUntilUnmounted(): Promise<void> {

@@ -3,6 +3,7 @@ import { needs } from '@das/testing/run';
 import { atMost, exactly, expectCounts } from '../counts/gate.js';
 import { compareWithShell } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
+import { listSoftwareProcesses } from './link.js';
 import { CopySite } from './site.js';
 import { onCopy } from './places.js';
 
@@ -38,6 +39,22 @@ it.each(['node-1', 'lab-2'])('--timeout applies to each item on %s', async (node
   const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
   await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
   expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 16 /);
+});
+
+it('a node keeps its view of the software for the next job, until the software changes', async () => {
+  const runJob = async () => {
+    const before = listSoftwareProcesses(site.machines);
+    const output = await site.run('cd ~/kept; PATH=~/bin:$PATH das run --node lab-2 greet ::: a');
+    await site.waitUntilUnmounted();
+    return [output.trim(), listSoftwareProcesses(site.machines).some((pid) => !before.includes(pid))];
+  };
+  await site.run('mkdir -p ~/bin ~/kept; echo echo old > ~/bin/greet; chmod +x ~/bin/greet');
+  expect([await runJob(), await runJob()]).toEqual([
+    ['old', true],
+    ['old', false],
+  ]);
+  await site.run('echo echo new > ~/bin/greet');
+  expect(await runJob()).toEqual(['new', true]);
 });
 
 it('a copy waits for the processes that an item leaves running', async () => {

@@ -4,6 +4,7 @@
 - The init (`init.py`) is the first process of the new namespaces. It mounts, and waits for the worker.
 - The worker runs the command, with the view as its root folder.
 
+A view of software (`software.py`) has only the first two.
 Each of them ends when another one or the executor has ended. The mounts end with the namespaces.
 Argument: the folder of `das_sandbox`. The descriptors 1 to 3 belong to the worker. The descriptors 4 and 5 connect the
 daemon and the init to the executor. `src/view/messages.ts` declares their messages."""

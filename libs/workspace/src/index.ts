@@ -29,7 +29,15 @@ export {
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
-export { type Block, type Listing, type View, type ViewChange, type ViewSource, noWrites } from './view/ports.js';
+export {
+  type Block,
+  type Listing,
+  type SoftwareUser,
+  type View,
+  type ViewChange,
+  type ViewSource,
+  noWrites,
+} from './view/ports.js';
 export { JournalFolder } from './proofs/journal-folder.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';

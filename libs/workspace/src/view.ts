@@ -3,3 +3,4 @@ export { hidesSockets, probeView } from './view/probe-view.js';
 export { ViewEndedError } from './view/errors.js';
 export { addViewVariables } from './view/view-plan.js';
 export { ViewLauncher } from './view/view-launcher.js';
+export { SoftwareViews } from './view/software-views.js';

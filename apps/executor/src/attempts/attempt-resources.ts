@@ -189,8 +189,8 @@ export class AttemptResources {
   async close(): Promise<void> {
     this.#stopped.abort();
     this.#cancelTimer();
-    this.#context?.copies.close();
+    const closing = this.#context?.copies.close();
     await this.logs.flush();
-    await this.#workers?.close();
+    await Promise.all([this.#workers?.close(), closing]);
   }
 }

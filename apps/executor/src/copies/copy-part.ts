@@ -14,7 +14,7 @@ import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@
 import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type View, type ViewChange, type ViewSource, listStateFolders, noWrites } from '@das/workspace';
+import { type SoftwareUser, type View, type ViewChange, listStateFolders, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
 import type { CopyJob } from './copy-job.js';
 import { holdChanges } from './held-changes.js';
@@ -39,7 +39,7 @@ export interface CopyPartContext {
 
 /** Starts a process whose root folder shows `source`. */
 export type LaunchInView = (
-  source: ViewSource,
+  source: SoftwareUser,
   ...start: Parameters<Launcher['launch']>
 ) => Promise<LaunchedProcess & { readonly view: View }>;
 

@@ -1,9 +1,9 @@
 import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
-import type { Block, Listing, ViewSource } from '@das/workspace';
+import type { Block, Listing, SoftwareUser, ViewSource } from '@das/workspace';
 import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
-export class WorkerSource implements ViewSource {
+export class WorkerSource implements SoftwareUser {
   #part: ViewSource | undefined;
   /** The first refusal stops the worker. */
   #isRefused = false;
@@ -18,6 +18,16 @@ export class WorkerSource implements ViewSource {
   /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
   get isWaiting(): boolean {
     return this.#open > 0;
+  }
+
+  get part(): ViewSource | undefined {
+    return this.#part;
+  }
+
+  waitFor(answer: Promise<unknown>): void {
+    this.#open += 1;
+    const end = (): number => (this.#open -= 1);
+    void (this.#meter?.measure(answer) ?? answer).then(end, end);
   }
 
   /** Without `part`, the worker is idle. */

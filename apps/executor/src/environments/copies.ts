@@ -2,10 +2,10 @@ import { type Assignment, type JobSpec, type CopySettings, hasBegunItems } from 
 import type { Clock, JobId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal, lowerProcessLimit } from '@das/workspace';
-import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
+import { SoftwareViews, ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
-import { CopyPart } from '../copies/copy-part.js';
+import { CopyPart, type LaunchInView } from '../copies/copy-part.js';
 import type { FileLink } from '../copies/file-link.js';
 import { Profiles } from '../copies/profiles.js';
 import type { FolderAccess } from '../folders/folder-access.js';
@@ -31,13 +31,16 @@ const probeAgainMs = 10_000;
 export class Copies implements Environments {
   readonly #jobs = new Map<JobId, CopyJob>();
   readonly #profiles = new Profiles();
+  readonly #software: SoftwareViews;
   #cache: Promise<BlockCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
   constructor(
     private readonly inPlace: Environments,
     private readonly context: CopiesContext,
-  ) {}
+  ) {
+    this.#software = new SoftwareViews(context.python, context.clock);
+  }
 
   async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
     try {
@@ -68,11 +71,13 @@ export class Copies implements Environments {
   forget(job: JobId): void {
     void this.#jobs.get(job)?.close();
     this.#jobs.delete(job);
+    this.#software.release(job);
   }
 
-  /** Closes all streams. */
-  close(): void {
+  /** Closes all streams at once. Resolves when the views of software are gone too. */
+  close(): Promise<void> {
     for (const job of this.#jobs.keys()) this.forget(job);
+    return this.#software.close();
   }
 
   async #findObstacle(): Promise<string | undefined> {
@@ -83,7 +88,7 @@ export class Copies implements Environments {
   }
 
   async #openCopy(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
-    const { python, folders } = this.context;
+    const { folders } = this.context;
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
     const edition = await copy.renew();
@@ -92,14 +97,11 @@ export class Copies implements Environments {
     const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
     const own = await createOwnEnvironment(this.context, spec, { ...settings, limits });
     const { read, write, gpus = 0 } = spec.options;
-    // The threads of a function can outlive its part, but a command waits for all its processes.
-    const keepsNames = spec.language === 'command';
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
-      edition,
-      launcher: copy.createLauncher((source, ...start) =>
-        new ViewLauncher({ python, settings, source, keepsNames }).launch(...start),
-      ),
+      // When the job stops sharing, its workers so far must get no further part.
+      edition: this.#software.beginPart(spec.job, edition) ? 0 : edition + 1,
+      launcher: copy.createLauncher(this.#createLaunch(spec, settings)),
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
@@ -110,6 +112,18 @@ export class Copies implements Environments {
       copy,
       recover: () => copy.recover(),
     };
+  }
+
+  #createLaunch({ job, owner = '', language }: JobSpec, settings: CopySettings): LaunchInView {
+    return (source, ...start) =>
+      new ViewLauncher({
+        python: this.context.python,
+        settings,
+        source,
+        // The threads of a function can outlive its part, but a command waits for all its processes.
+        keepsNames: language === 'command',
+        joinSoftware: (plan) => this.#software.join({ job, owner, settings }, source, plan),
+      }).launch(...start);
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {

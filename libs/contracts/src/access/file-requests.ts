@@ -212,6 +212,9 @@ export type FileRequest = z.infer<typeof fileRequestSchema>;
 /** A folder with more names has no reply to `names`. */
 export const folderNamesMax = 16_384;
 
+/** Each folder of software that workers share costs a mount in each of them. */
+export const sharedFoldersMax = 32;
+
 const limit = z.number().min(0).nullable();
 
 /** All that a worker on a copy needs besides the files. */
@@ -225,6 +228,8 @@ export const copySettingsSchema = z.object({
   gid: z.int().min(0),
   umask: mode,
   limits: z.record(z.string().max(16), z.tuple([limit, limit])),
+  /** The folders of software that the workers of a node may share (ADR 109). Some can be missing. */
+  sharedFolders: z.array(path).max(sharedFoldersMax),
   /** The texts that replace /etc/passwd and /etc/group. */
   accounts: z.object({ passwd: z.string().max(8_192), group: z.string().max(8_192) }),
   variables: z.record(z.string(), z.string()),

@@ -19,14 +19,15 @@ if TYPE_CHECKING:
     from .node import Node
 
 
-def list_writes(log: Log) -> JsonObject:
-    """Returns the `PartWrites`. Raises Refusal if the log cannot express the changes."""
+def list_writes(log: Log, software: JsonObject) -> JsonObject:
+    """Returns the `PartWrites`. Raises Refusal if the log cannot express the changes. `software`: the `SoftwareUse`
+    of the shared view, or empty."""
     names = {os.path.join(folder.path, name): folder.children.get(name) for folder, name in log.names if folder.names}
     new = {path: node for path, node in sorted(names.items()) if node and not log.is_real(node)}
     changed = [node for node in log.changed if node.zone == 'work' and node.names > 0]
     for node in (*new.values(), *changed):
         check_node(node)
-    check_new(log, new)
+    check_new(log, new, software)
     old = [node for node in changed if node.entry and node.changes]
     for node in log.read:
         if node in log.mergeable or (node.entry and node.zone == 'work' and node.changes):
@@ -42,7 +43,7 @@ def list_writes(log: Log) -> JsonObject:
     # A folder gets its mode and its time after its content.
     folders = [node for node in changed if node.is_folder and node.changes]
     changes += [describe_old(log, node) for node in sorted(folders, key=lambda one: one.path, reverse=True)]
-    return {'changes': changes, 'locked': [node.origin for node in log.locked], **describe_losses(log, old)}
+    return {'changes': changes, 'locked': [node.origin for node in log.locked], **describe_losses(log, old, software)}
 
 
 def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:

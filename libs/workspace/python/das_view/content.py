@@ -33,6 +33,8 @@ class Disk:
         self._reserve_bytes = reserve_bytes
         self._numbers = itertools.count()
         self._unmeasured_bytes = 0
+        # The last written file stays open, because a program usually continues with it.
+        self._open_path, self._handle = '', -1
 
     def create_file(self) -> str:
         path = os.path.join(self.folder, str(next(self._numbers)))
@@ -44,10 +46,23 @@ class Disk:
         if self._unmeasured_bytes >= MEASURE_EVERY_BYTES:
             self._check_reserve()
             self._unmeasured_bytes = 0
-        with open(path, 'r+b', buffering=0) as file:
-            while data:
-                written = os.pwrite(file.fileno(), data, offset)
-                data, offset = data[written:], offset + written
+        if path != self._open_path:
+            self._close()
+            self._handle, self._open_path = os.open(path, os.O_WRONLY), path
+        while data:
+            written = os.pwrite(self._handle, data, offset)
+            data, offset = data[written:], offset + written
+
+    def remove(self, path: str) -> None:
+        if path == self._open_path:
+            self._close()
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(path)
+
+    def _close(self) -> None:
+        if self._open_path:
+            self._open_path = ''
+            os.close(self._handle)
 
     def _check_reserve(self) -> None:
         disk = os.statvfs(self.folder)
@@ -106,8 +121,7 @@ class Content:
 
     def discard(self) -> None:
         if self.file is not None:
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(self.file)
+            self._disk.remove(self.file)
         self.file, self.size, self.kept, self._bounds = None, 0, 0, []
 
     def _provide_file(self) -> str:

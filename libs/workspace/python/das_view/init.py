@@ -37,6 +37,9 @@ class Init:
     def run(self) -> NoReturn:
         try:
             self._mount()
+            if self._plan.get('isSoftware'):
+                self._keep_namespaces()
+            self._add_folders()
             self._step = 'connections'
             watch = ConnectionWatch(self._mounts.root, self._refuse, self._announce_network)
             self._serve(self._start_worker(), watch)
@@ -66,10 +69,19 @@ class Init:
         # If the daemon dies, its descriptor must be the last one. Otherwise the requests would wait forever.
         for handle in handles:
             os.close(handle)
+
+    def _keep_namespaces(self) -> NoReturn:
+        """Raises EOFError at the end. No item can see this process, so it stays dumpable, which `setns` requires."""
+        self._executor.send({'started': int(os.readlink('/proc/self'))})
+        while True:
+            self._executor.receive()
+
+    def _add_folders(self) -> None:
+        plan, mounts = self._plan, self._mounts
         self._step = 'proc'
         mounts.mount_processes()
         self._step = 'folders'
-        mounts.add_node_folders(plan['mounts'], shared_memory)
+        mounts.add_node_folders(plan['mounts'], os.path.join(plan['store'], 'shm'))
 
     def _start_worker(self) -> int:
         """Returns when the worker runs its program."""

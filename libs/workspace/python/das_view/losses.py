@@ -16,15 +16,17 @@ if TYPE_CHECKING:
     from .node import Node
 
 
-def check_new(log: Log, new: dict[str, Node]) -> None:
+def check_new(log: Log, new: dict[str, Node], software: JsonObject) -> None:
     """Raises Refusal if a new entry would differ on the machine of the submitter."""
     # A program can copy a mode, but the view shows only the rights of the submitter for the file of another user.
     masked = [node for node in log.foreign if not node.mode & stat.S_IWUSR]
-    sizes, has_data = {node.content.size for node in masked}, any(node.zone != 'software' for node in masked)
+    sizes = {*(node.content.size for node in masked), *software.get('maskedSizes', ())}
+    has_data = software.get('hasMaskedData') or any(node.zone != 'software' for node in masked)
     for path, node in new.items():
         if not node.mode & stat.S_IWUSR and (has_data or node.content.size in sizes):
             raise Refusal('unsupported', path, 'copies the mode of a file of another user')
-        if node.target and is_only_here(log, os.path.normpath(os.path.join(os.path.dirname(path), node.target))):
+        target = node.target and os.path.normpath(os.path.join(os.path.dirname(path), node.target))
+        if target and (is_only_here(log, target) or target in software.get('cached', ())):
             raise Refusal('unsupported', path, 'creates a link to a file that does not return')
     # `sed -i` and `gzip` pass on the group of the file that they remove, but the view shows only one group.
     groups = {node.heritage[1] for node in new.values() if stat.S_ISREG(node.mode)}
@@ -38,18 +40,24 @@ def is_only_here(log: Log, path: str) -> bool:
     return path.startswith('/.das/') or (node is not None and node.is_new and is_discarded_zone(node.zone))
 
 
-def describe_losses(log: Log, old: list[Node]) -> JsonObject:
-    """Returns the changed paths of state, and an old file of the work whose content is gone."""
-    lost = log.removed + [node for node in old if 'rewrite' in node.changes]
+def list_left(log: Log) -> list[Node]:
+    """Returns the changed nodes of state and caches."""
     left = [node for node in log.changed if node.zone != 'work' and node.names > 0 and node.changes]
     for (folder, name), before in log.discarded_names.items():
         node = folder.children.get(name)
         if node is not before:
             left += filter(None, (node, before))
-    cached = [node for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode) and node.content.size > 0]
+    return left
+
+
+def describe_losses(log: Log, old: list[Node], software: JsonObject) -> JsonObject:
+    """Returns the changed paths of state, and an old file of the work whose content is gone."""
+    lost, left = log.removed + [node for node in old if 'rewrite' in node.changes], list_left(log)
+    own = [(node.path, node.content.size) for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode)]
+    cached = [(path, size) for path, size in (*own, *software.get('cached', {}).items()) if size > 0]
     # A copy in a cache and a removal are a move. An archive has another size, so a name that is gone suffices.
-    sizes = {node.content.size for node in cached}
-    may_be_archived = any('/__pycache__/' not in node.path and '/hsperfdata_' not in node.path for node in cached)
+    sizes = {size for _, size in cached}
+    may_be_archived = any('/__pycache__/' not in path and '/hsperfdata_' not in path for path, _ in cached)
     for node in lost:
         is_archived = may_be_archived and log.tree.resolve(node.path) is None
         if node in log.read and (is_archived or node.entry['bytes'] in sizes):

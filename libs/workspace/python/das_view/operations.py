@@ -10,6 +10,7 @@ import stat
 
 from . import protocol as fuse
 from .attributes import Attributes
+from .changes import list_writes
 from .locks import Lock, Locks, list_kernel_locks
 from .outcomes import Failure, Refusal
 from .tree import NAME_BYTES_MAX
@@ -17,6 +18,8 @@ from .tree import NAME_BYTES_MAX
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from das_sandbox.json_types import JsonObject
 
     from .kept_names import KeptNames
     from .node import Node
@@ -26,6 +29,8 @@ if TYPE_CHECKING:
 class Operations:
     """`owner`: the user and the group of all files. `notify` sends a notice to the kernel. Each handler takes a node
     and a request, and returns the reply."""
+
+    features = fuse.FEATURES
 
     def __init__(
         self, overlay: Overlay, owner: tuple[int, int], names: KeptNames, notify: Callable[[bytes], None]
@@ -82,9 +87,13 @@ class Operations:
             raise Failure(errno.ENOSYS)
         return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
 
+    def end_part(self, request: JsonObject) -> JsonObject:
+        """Returns the `PartWrites`."""
+        return list_writes(self._overlay.log, request.get('software', {}))
+
     def _init(self, _: Node, body: bytes) -> bytes:
         self._names.accept_kernel(body)
-        return fuse.pack_init(body)
+        return fuse.pack_init(body, self.features)
 
     def _pack_entry(self, folder: Node, name: str, node: Node) -> bytes:
         # The kernel does not notice that the removal of a twin changes the count of links.
@@ -213,6 +222,7 @@ class Operations:
     def _readdir(self, folder: Node, body: bytes) -> bytes:
         handle, offset, size, _ = fuse.TRANSFER_IN.unpack_from(body)
         self._unlisted.pop(handle, None)
+        handle = self._identify_listing(folder, handle)
         # A program can remove names while it lists them, so the offsets refer to the first state.
         if offset == 0 or handle not in self._listings:
             self._listings[handle] = self._pack_names(folder)
@@ -221,6 +231,9 @@ class Operations:
             reply += names[offset]
             offset += 1
         return bytes(reply)
+
+    def _identify_listing(self, _: Node, handle: int) -> int:
+        return handle
 
     def _pack_names(self, folder: Node) -> list[bytes]:
         types = {'.': stat.S_IFDIR, '..': stat.S_IFDIR, **self._tree.list(folder)}

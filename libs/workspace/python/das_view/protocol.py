@@ -14,6 +14,7 @@ VERSION = (7, 31)
 # ASYNC_READ, POSIX_LOCKS, ATOMIC_O_TRUNC, BIG_WRITES, DONT_MASK, FLOCK_LOCKS, PARALLEL_DIROPS, POSIX_ACL, MAX_PAGES,
 # CACHE_SYMLINKS and HANDLE_KILLPRIV_V2. Without the last one, the kernel asks for an attribute before each write.
 FEATURES = sum(1 << bit for bit in (0, 1, 3, 5, 6, 10, 18, 20, 22, 23, 28))
+ATOMIC_O_TRUNC = 1 << 3
 WRITE_BYTES_MAX = 1024 * 1024
 REQUEST_BYTES_MAX = WRITE_BYTES_MAX + 4096
 BACKGROUND_REQUESTS_MAX = 256
@@ -26,7 +27,9 @@ NS_PER_S = 10**9
 WITHOUT_REPLY = (2, 42)
 # SETATTR, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, CREATE and RENAME2.
 CHANGING = (4, 6, 9, 10, 11, 12, 13, 16, 35, 45)
-GETXATTR, INTERRUPT = 22, 36
+# OPEN, FLUSH and OPENDIR. After the reply ENOSYS, the kernel omits them, and also the release of a handle.
+FOR_HANDLES = (14, 25, 27)
+WRITE, GETXATTR, INTERRUPT = 16, 22, 36
 NOTIFY_INVAL_INODE, NOTIFY_INVAL_ENTRY, EXPIRE_ONLY = 2, 3, 1
 # The second flag is in `flags2`, which only a request with the first one has.
 INIT_EXT, HAS_EXPIRE_ONLY = 1 << 30, 1 << 3
@@ -88,11 +91,11 @@ def can_expire_names(init: bytes) -> bool:
     return bool(INIT_IN.unpack_from(init)[1] & INIT_EXT and INIT_EXT_IN.unpack_from(init)[0] & HAS_EXPIRE_ONLY)
 
 
-def pack_init(body: bytes) -> bytes:
+def pack_init(body: bytes, features: int) -> bytes:
     readahead, offered = INIT_IN.unpack_from(body)
     pages = WRITE_BYTES_MAX // os.sysconf('SC_PAGESIZE')
     queue = (BACKGROUND_REQUESTS_MAX, BACKGROUND_REQUESTS_MAX)
-    return INIT_OUT.pack(*VERSION, readahead, offered & FEATURES, *queue, WRITE_BYTES_MAX, 1, pages)
+    return INIT_OUT.pack(*VERSION, readahead, offered & features, *queue, WRITE_BYTES_MAX, 1, pages)
 
 
 def pack_attributes(node: Node, owner: tuple[int, int]) -> bytes:

@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
 import os
 import select
 from functools import partial
 
 from . import protocol as fuse
-from .changes import list_writes
 from .kept_names import KeptNames
 from .operations import Operations
 from .outcomes import Blocked, Failure, Pending, Refusal
+from .software import SoftwareOperations
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import Any
 
     from das_sandbox.json_types import JsonObject
 
@@ -37,7 +37,8 @@ class Server:
         self._executor, self._overlay, self._source = executor, overlay, overlay.tree.source
         self._device, self._shared_memory = device, shared_memory
         self._names = KeptNames(device, plan.get('keepsNames', False))
-        self._operations = Operations(overlay, (plan['uid'], plan['gid']), self._names, self._tell_kernel)
+        kind = SoftwareOperations if plan.get('isSoftware') else Operations
+        self._operations = kind(overlay, (plan['uid'], plan['gid']), self._names, self._tell_kernel)
         # The ID of the request that waits for the expiry of the names.
         self._beginning = 0
         self._buffer = memoryview(bytearray(fuse.REQUEST_BYTES_MAX))
@@ -90,48 +91,60 @@ class Server:
                 raise EOFError from fault
             raise
         opcode, unique, number, user = fuse.IN_HEADER.unpack_from(self._buffer)
-        body = bytes(self._buffer[fuse.IN_HEADER.size : size])
+        piece = self._buffer[fuse.IN_HEADER.size : size]
+        # The bytes of a write go to the disk without a copy.
+        body: Any = piece if opcode == fuse.WRITE else bytes(piece)
         if opcode == fuse.INTERRUPT:
             # Other requests continue, because programs do not expect EINTR from a file.
             blocked = self._blocked.pop(fuse.NUMBER_IN.unpack_from(body)[0], None)
             if blocked:
                 blocked[1](errno.EINTR)
         elif opcode not in fuse.WITHOUT_REPLY:
-            self._answer(unique, partial(self._operations.handle, opcode, number, user, body))
+            self._answer(unique, opcode, number, user, body)
         while self._operations.locks.take_release():
             for step, fail in [self._blocked.pop(one) for one in list(self._blocked)]:
                 self._run(step, fail)
         return True
 
-    def _answer(self, unique: int, handle: Callable[[], bytes]) -> None:
-        def fail(code: int) -> None:
-            self._tell_kernel(fuse.pack_reply(unique, code))
-
-        def step() -> None:
-            try:
-                self._tell_kernel(fuse.pack_reply(unique, 0, handle()))
-            except Blocked:
+    def _answer(self, unique: int, opcode: int, number: int, user: int, body: bytes) -> None:
+        """Most requests succeed or fail at once, so only the others pay for a step that can run again."""
+        try:
+            reply = self._operations.handle(opcode, number, user, body)
+        except Failure as failure:
+            return self._reply(unique, failure.code)
+        except (Blocked, Pending, Refusal, OSError) as outcome:
+            step, fail = partial(self._answer, unique, opcode, number, user, bytes(body)), partial(self._reply, unique)
+            if isinstance(outcome, Blocked):
                 self._blocked[unique] = (step, fail)
+            else:
+                self._settle(outcome, step, fail)
+        else:
+            self._reply(unique, 0, reply)
 
-        self._run(step, fail)
+    def _reply(self, unique: int, code: int, body: bytes = b'') -> None:
+        self._tell_kernel(fuse.OUT_HEADER.pack(fuse.OUT_HEADER.size + len(body), -code, unique), body)
 
-    def _tell_kernel(self, message: bytes) -> None:
-        # The kernel no longer knows the request or the node.
-        with contextlib.suppress(FileNotFoundError):
-            os.write(self._device, message)
+    def _tell_kernel(self, *pieces: bytes) -> None:
+        try:
+            os.writev(self._device, pieces)
+        except FileNotFoundError:
+            # The kernel no longer knows the request or the node.
+            pass
 
     def _take_message(self, message: JsonObject) -> None:
         if 'reply' in message:
             self._source.accept(message, self._resume)
+        elif message['ask'] == 'ping':
+            self._executor.send({'reply': message['id'], 'value': {}})
         elif message['ask'] == 'beginPart':
             for folder in self._overlay.begin_part():
                 self._tell_kernel(fuse.pack_expiry(folder))
             self._beginning = message['id']
             self._names.begin_expiry()
         else:
-            self._end_part(message['id'])
+            self._end_part(message)
 
-    def _end_part(self, request: int) -> None:
+    def _end_part(self, request: JsonObject) -> None:
         # `close` returns before the daemon has read its request.
         for _ in range(QUEUED_MAX):
             if not self._take_request():
@@ -140,12 +153,12 @@ class Server:
 
         def fail(_: int) -> None:
             # Each failure here is a refusal, which the executor already knows.
-            self._executor.send({'reply': request, 'value': {}})
+            self._executor.send({'reply': request['id'], 'value': {}})
 
         def reply() -> None:
             for name in os.listdir(self._shared_memory):
                 raise Refusal('leftover', '/dev/shm/' + name)
-            self._executor.send({'reply': request, 'value': list_writes(self._overlay.log)})
+            self._executor.send({'reply': request['id'], 'value': self._operations.end_part(request)})
 
         self._run(reply, fail)
 
@@ -153,14 +166,18 @@ class Server:
         """Runs a step that sends its own reply, or calls `fail` with an error number."""
         try:
             step()
-        except Pending as pending:
-            self._waiting.setdefault(pending.key, []).append((step, fail))
         except Failure as failure:
             fail(failure.code)
-        except Refusal as refusal:
-            self._run(partial(self._refuse, refusal, errno.EACCES, fail), fail)
-        except OSError as fault:
-            code = fault.errno or errno.EIO
+        except (Pending, Refusal, OSError) as outcome:
+            self._settle(outcome, step, fail)
+
+    def _settle(self, outcome: Pending | Refusal | OSError, step: Step, fail: Fail) -> None:
+        if isinstance(outcome, Pending):
+            self._waiting.setdefault(outcome.key, []).append((step, fail))
+        elif isinstance(outcome, Refusal):
+            self._run(partial(self._refuse, outcome, errno.EACCES, fail), fail)
+        else:
+            code = outcome.errno or errno.EIO
             self._run(partial(self._refuse, Refusal('nodeDisk', detail=errno.errorcode[code]), code, fail), fail)
 
     def _refuse(self, refusal: Refusal, code: int, fail: Fail) -> None:

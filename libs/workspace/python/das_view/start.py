@@ -17,6 +17,7 @@ from .init import WORKER_STREAMS, Init
 from .mounts import list_mount_points
 from .overlay import Overlay
 from .server import Server
+from .software import SoftwareOverlay, enter_software
 from .source import Source
 from .tree import Tree
 
@@ -43,6 +44,8 @@ def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
             cleanup.callback(remove_folder, plan['store'])
             create_store(plan)
             step = 'namespaces'
+            if 'software' in plan:
+                plan['mounts'][:0] = enter_software(plan['software'])
             init = start_init(plan, executor, cleanup)
         except OSError as fault:
             return executor.send_failure(step, fault)
@@ -75,7 +78,8 @@ def create_store(plan: JsonObject) -> None:
 def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
     source = Source(executor.send, plan['blockBytes'], plan.get('blockPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
-    return Overlay(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))
+    kind = SoftwareOverlay if plan.get('isSoftware') else Overlay
+    return kind(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))
 
 
 def start_init(plan: JsonObject, executor: Channel, cleanup: contextlib.ExitStack) -> socket.socket:

@@ -1,16 +1,18 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { CopySettings } from '@das/contracts';
+import { type CopySettings, sharedFoldersMax } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
 import { selectAccounts } from '../core/copies/accounts.js';
+import { listSharedFolders } from '../core/copies/shared-folders.js';
+import type { PathRules } from '../core/copies/zones.js';
 import type { Proof } from '../core/proof.js';
 import { selectCopyVariables } from '../core/variables.js';
 import { tryRead } from '../machine/read-stamps.js';
 import { readUser } from '../machine/read-user.js';
 
 /** Describes a job for the nodes that run it on a copy. @throws file system errors. */
-export function describeJob(proof: Proof, salt: string): CopySettings {
+export function describeJob(proof: Proof, salt: string, rules: PathRules): CopySettings {
   const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = proof;
   const user = readUser();
   const readAccounts = (name: string): string => tryRead(() => readFileSync(`/etc/${name}`, 'utf8')) ?? '';
@@ -24,6 +26,7 @@ export function describeJob(proof: Proof, salt: string): CopySettings {
     gid: user.gid,
     umask,
     limits: Object.fromEntries(Object.entries(limits).map(([name, [soft, hard]]) => [name, [soft, hard]])),
+    sharedFolders: listSharedFolders(rules).slice(0, sharedFoldersMax),
     accounts: selectAccounts({ passwd: readAccounts('passwd'), group: readAccounts('group') }, user),
     variables: selectCopyVariables(proof.variables, grants.variables),
     secrets: [...grants.variables],

@@ -64,7 +64,7 @@ export class FileService {
   ) {
     const { proofs, findNode, clock = new SystemClock() } = options;
     const salt = readSalt(proofs);
-    this.#settings = describeJob(proof, salt);
+    this.#settings = describeJob(proof, salt, rules.places);
     this.#inspector = new Inspector(rules, salt);
     this.#reader = new Reader(this.#inspector, new ReadLog(rules.grants));
     this.#attributes = new AttributeReader(this.#inspector);

@@ -141,6 +141,7 @@ export class ViewBench {
       gid: 567,
       umask: 0o022,
       limits: {},
+      sharedFolders: [],
       accounts,
       variables: {},
       secrets: [],

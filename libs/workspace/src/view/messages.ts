@@ -30,7 +30,11 @@ export interface ViewPlan {
   /** A folder that the daemon creates for the written files. The worker does not see it. */
   readonly store: string;
   readonly argv: readonly string[];
-  readonly preload: Command['preload'];
+  readonly preload?: Command['preload'];
+  /** The view has no worker, and serves software to other views. */
+  readonly isSoftware?: true;
+  /** The view of software whose folders the worker sees. `pid` identifies its init. */
+  readonly software?: { readonly pid: number; readonly store: string; readonly folders: readonly string[] } | undefined;
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly umask: number;
@@ -53,9 +57,20 @@ export interface ViewPlan {
   readonly processes: number;
 }
 
-/** The daemon answers the first two, and the init the others. */
+/** All that the workers have done in a view of software. The checks at the end of a part must assume that this part has done it. */
+export interface SoftwareUse {
+  /** The sizes of the read files whose modes show only the rights of the submitter, and whether one of them is no software. */
+  readonly maskedSizes: readonly number[];
+  readonly hasMaskedData: boolean;
+  /** The changed paths of caches, with their sizes. */
+  readonly cached: Readonly<Record<string, number>>;
+  readonly hasChanges: boolean;
+}
+
+/** The init answers the last two, and the daemon the others. */
 export type Request =
-  | { readonly ask: 'beginPart' | 'endPart' }
+  | { readonly ask: 'ping' | 'beginPart' }
+  | { readonly ask: 'endPart'; readonly software?: SoftwareUse | undefined }
   | { readonly ask: 'show'; readonly mount: ViewMount }
   | { readonly ask: 'resize'; readonly bytes: number };
 

@@ -22,6 +22,14 @@ export interface ViewSource {
   refuse(refusal: CopyRefusal): void;
 }
 
+/** The source of a worker that shares a view of software. */
+export interface SoftwareUser extends ViewSource {
+  /** The source of the part that the worker runs. Undefined between two parts. */
+  readonly part: ViewSource | undefined;
+  /** Announces a question of the shared view. The worker counts as waiting until it has settled. */
+  waitFor(answer: Promise<unknown>): void;
+}
+
 /** A change of a part. */
 export interface ViewChange {
   readonly change: FileChange;

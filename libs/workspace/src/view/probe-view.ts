@@ -19,6 +19,7 @@ const settings: CopySettings = {
   gid: 1_000,
   umask: 0o022,
   limits: {},
+  sharedFolders: [],
   accounts: { passwd: '', group: '' },
   variables: {},
   secrets: [],

@@ -5,17 +5,65 @@ import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import type { Duplex, Readable } from 'node:stream';
 import { getErrorMessage } from '@das/kernel';
-import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '@das/sandbox';
+import { locateFile } from '@das/kernel/installation';
+import {
+  type Exit,
+  type LaunchedProcess,
+  NotStartedError,
+  createLibraryEnvironment,
+  reaperPath,
+  removeFolder,
+  spawnProcess,
+} from '@das/sandbox';
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
-import type { Bytecode, Notice, Question, Request, StartFailure, ViewPlan } from './messages.js';
+import type { Bytecode, Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
 import { type PartWrites, type View, type ViewSource, noWrites } from './ports.js';
 import { listTempFiles } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
 
 const errorChars = 500;
 
+const program = locateFile('libs/workspace/python/view.py');
+
 let bytecode: Bytecode | undefined;
+
+/** The share of one worker in a view of software. */
+export interface SharedSoftware {
+  readonly place: NonNullable<ViewPlan['software']>;
+  /** Names the function with which the view of software kills the worker. */
+  onKill(kill: () => void): void;
+  beginPart(): void;
+  /** Returns undefined after a refusal. */
+  endPart(): Promise<SoftwareUse | undefined>;
+  leave(): void;
+}
+
+/** The surroundings of a view that has a worker. `tempFolder` is the path of $TMPDIR on the node. */
+interface WorkerPlace {
+  readonly tempFolder: string;
+  readonly software: SharedSoftware | undefined;
+}
+
+/** Resolves when the worker runs its program, or when a view of software is mounted. @throws NotStartedError. No process is left then. */
+export async function spawnView(
+  python: string,
+  plan: ViewPlan,
+  source: ViewSource,
+  worker?: WorkerPlace,
+): Promise<RunningView> {
+  const child = await spawnProcess(python, ['-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)], {
+    cwd: '/',
+    env: createLibraryEnvironment(),
+    // Ctrl-C in the terminal of the node must reach only the executor.
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe'],
+  });
+  const running = new RunningView(child, plan, source, worker);
+  await running.begin();
+  if (worker === undefined) for (const stream of [running.channel, running.stdout, running.stderr]) stream.destroy();
+  return running;
+}
 
 /** A worker with its daemon and its init. `pid` identifies the worker, so the limits of a job do not apply to the daemon. */
 export class RunningView implements LaunchedProcess, View {
@@ -41,8 +89,7 @@ export class RunningView implements LaunchedProcess, View {
     child: ChildProcess,
     private readonly plan: ViewPlan,
     private readonly source: ViewSource,
-    /** The path of $TMPDIR on the node. */
-    private readonly tempFolder: string,
+    private readonly worker: WorkerPlace | undefined,
   ) {
     const [, stdout, stderr, channel, daemon, init] = child.stdio as unknown as readonly Duplex[];
     [this.stdout, this.stderr, this.channel] = [stdout!, stderr!, channel!];
@@ -94,15 +141,23 @@ export class RunningView implements LaunchedProcess, View {
 
   /** @throws ViewEndedError. */
   async beginPart(): Promise<void> {
+    this.worker?.software?.beginPart();
     await this.#daemon.request({ ask: 'beginPart' });
+  }
+
+  /** Resolves when the daemon has handled all earlier messages. @throws ViewEndedError. */
+  async ping(): Promise<void> {
+    await this.#daemon.request({ ask: 'ping' });
+  }
+
+  /** Only for a view of software. @throws ViewEndedError. */
+  async describeUse(): Promise<SoftwareUse> {
+    return (await this.#daemon.request({ ask: 'endPart' })) as SoftwareUse;
   }
 
   /** Returns no changes after a refusal. @throws ViewEndedError. */
   async endPart(): Promise<PartWrites> {
-    const [reply, files] = await Promise.all([
-      this.#daemon.request({ ask: 'endPart' }),
-      listTempFiles(this.tempFolder),
-    ]);
+    const [reply, files] = await Promise.all([this.#askWrites(), listTempFiles(this.worker!.tempFolder)]);
     const { lostPath, ...writes } = { ...noWrites, ...(reply as Partial<PartWrites & { readonly lostPath: string }>) };
     const hasLeftFiles = files.some((file) => !this.#tempFiles.has(file));
     this.#tempFiles = new Set(files);
@@ -112,6 +167,12 @@ export class RunningView implements LaunchedProcess, View {
     const detail = `changes ${statePaths[0]!.slice(-100)}, which does not return, and also removes or overwrites a file`;
     this.source.refuse({ kind: 'unsupported', path: lostPath, detail });
     return noWrites;
+  }
+
+  async #askWrites(): Promise<unknown> {
+    const shared = this.worker?.software;
+    const software = await shared?.endPart();
+    return shared !== undefined && software === undefined ? {} : this.#daemon.request({ ask: 'endPart', software });
   }
 
   async #changeMounts(request: Request): Promise<void> {

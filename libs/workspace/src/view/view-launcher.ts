@@ -1,21 +1,11 @@
 import { chown, mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { CopySettings } from '@das/contracts';
-import {
-  type Command,
-  type LaunchContext,
-  type LaunchedProcess,
-  type Launcher,
-  createLibraryEnvironment,
-  reaperPath,
-  spawnProcess,
-} from '@das/sandbox';
-import { locateFile } from '@das/kernel/installation';
+import type { Command, LaunchContext, LaunchedProcess, Launcher } from '@das/sandbox';
+import type { ViewPlan } from './messages.js';
 import type { View, ViewSource } from './ports.js';
-import { RunningView } from './running-view.js';
+import { type SharedSoftware, spawnView } from './running-view.js';
 import { createViewPlan, tempName } from './view-plan.js';
-
-const program = locateFile('libs/workspace/python/view.py');
 
 export interface ViewLauncherOptions {
   /** The interpreter of the node, which runs the daemon. */
@@ -24,6 +14,8 @@ export interface ViewLauncherOptions {
   readonly source: ViewSource;
   /** No process uses the view between two parts, so the kernel may keep the names of the work during one. @default false */
   readonly keepsNames?: boolean;
+  /** Returns a view of software for the worker. Without one, its own view serves all files. */
+  readonly joinSoftware?: (plan: ViewPlan) => Promise<SharedSoftware | undefined>;
 }
 
 /** A worker whose root folder is a view. The view ends with the worker. */
@@ -43,15 +35,15 @@ export class ViewLauncher implements Launcher {
     const tempFolder = join(context.folder, tempName);
     await mkdir(tempFolder, { mode: 0o700 });
     if (context.account !== undefined) await chown(tempFolder, context.account.uid, context.account.gid);
-    const child = await spawnProcess(python, ['-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)], {
-      cwd: '/',
-      env: createLibraryEnvironment(),
-      // Ctrl-C in the terminal of the node must reach only the executor.
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe'],
-    });
-    const running = new RunningView(child, plan, source, tempFolder);
-    await running.begin();
-    return running;
+    const software = await this.options.joinSoftware?.(plan);
+    try {
+      const running = await spawnView(python, { ...plan, software: software?.place }, source, { tempFolder, software });
+      software?.onKill(() => running.signal('SIGKILL'));
+      void running.exited.then(() => software?.leave());
+      return running;
+    } catch (error) {
+      software?.leave();
+      throw error;
+    }
   }
 }

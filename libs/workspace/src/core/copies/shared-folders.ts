@@ -1,0 +1,23 @@
+import { contains } from '../path-names.js';
+import type { PathRules } from './zones.js';
+
+/** /etc is missing, because each view makes up some of its files. */
+const systemFolders = ['/usr', '/opt', '/nix', '/snap', '/bin', '/sbin', '/lib', '/lib64'];
+
+/**
+ * Returns the outermost folders of software that the workers of a node may share (ADR 109). A shared folder is another file system. So it
+ * must not lie within the data of the job, where `du -x` would skip it.
+ */
+export function listSharedFolders(rules: PathRules): string[] {
+  const { software, project, writable, home, foreign, work, named, included } = rules;
+  const inner = [...project, ...writable, ...home, ...foreign];
+  const outer = [...project, ...writable, ...work, ...named, ...included];
+  const fitting = [...new Set([...systemFolders, ...software])].filter(
+    (folder) =>
+      !contains('/etc', folder) &&
+      !inner.some((place) => contains(folder, place)) &&
+      !outer.some((place) => place !== folder && contains(place, folder)),
+  );
+  const isOutermost = (folder: string): boolean => !fitting.some((one) => one !== folder && contains(one, folder));
+  return fitting.filter(isOutermost);
+}

@@ -1,0 +1,152 @@
+import type { CopyRefusal } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
+import type { SoftwareUse, ViewPlan } from './messages.js';
+import type { SoftwareUser, ViewSource } from './ports.js';
+import { type RunningView, type SharedSoftware, spawnView } from './running-view.js';
+import { SoftwareSource } from './software-source.js';
+
+/** A view without workers ends after this time (ms). */
+export const softwareIdleMs = 10 * 60_000;
+
+const lost: CopyRefusal = { kind: 'unsupported', detail: 'has lost the view of its software' };
+
+export interface SoftwareViewOptions {
+  readonly python: string;
+  readonly clock: Clock;
+  readonly plan: ViewPlan;
+  readonly folders: readonly string[];
+  readonly blockPrefixes: readonly string[] | undefined;
+  /** Is called when the job of the view must stop sharing. */
+  readonly onRetired: (view: SoftwareView) => void;
+  /** Is called when the last worker has left a view whose job has ended, if the view may serve another job. */
+  readonly onFree: (view: SoftwareView) => void;
+}
+
+/** One daemon that serves the folders of software to several workers of one job at a time (ADR 109). */
+export class SoftwareView {
+  /** Resolves when the processes and the files of the view are gone. */
+  readonly ended: Promise<void>;
+  readonly #source: SoftwareSource;
+  readonly #starting: Promise<RunningView | undefined>;
+  /** The function that kills the worker of each user. */
+  readonly #users = new Map<SoftwareUser, () => void>();
+  #hasJob = true;
+  #isRetired = false;
+  #isStopped = false;
+  #cancelIdle: Cancel = () => undefined;
+
+  constructor(private readonly options: SoftwareViewOptions) {
+    const { python, plan, folders, blockPrefixes } = options;
+    const users = {
+      listParts: () => this.#listParts(),
+      killAll: () => this.#users.forEach((kill) => kill()),
+      waitFor: (answer: Promise<unknown>) => this.#users.forEach((_, user) => user.waitFor(answer)),
+      refuse: (refusal: CopyRefusal) => this.#refuse(refusal),
+      retire: () => this.retire(),
+    };
+    this.#source = new SoftwareSource(folders, users, blockPrefixes);
+    this.#starting = spawnView(python, plan, this.#source).catch(() => undefined);
+    this.ended = this.#starting.then(async (running) => {
+      await running?.exited;
+      if (running === undefined) this.retire();
+      else if (!this.#isStopped) this.#refuse(lost);
+    });
+  }
+
+  get userCount(): number {
+    return this.#users.size;
+  }
+
+  get isUsable(): boolean {
+    return !this.#isRetired && !this.#isStopped;
+  }
+
+  /** Adds a worker that is about to start. Returns undefined if the view cannot serve it. Otherwise the caller must call `leave`. */
+  async join(user: SoftwareUser): Promise<SharedSoftware | undefined> {
+    this.#cancelIdle();
+    this.#users.set(user, () => undefined);
+    const running = await this.#starting;
+    // After the reply, the daemon has delivered each earlier error, so the new worker gets none of them.
+    const isAlive = await running?.ping().then(
+      () => true,
+      () => false,
+    );
+    if (running === undefined || isAlive !== true || !this.isUsable) return void this.#leave(user);
+    this.#source.wake();
+    for (const answer of this.#source.open) user.waitFor(answer);
+    return {
+      place: { pid: running.pid, store: this.options.plan.store, folders: this.options.folders },
+      onKill: (kill) => void (this.#users.has(user) && this.#users.set(user, kill)),
+      beginPart: () => this.#source.wake(),
+      endPart: () => this.#describeUse(running),
+      leave: () => this.#leave(user),
+    };
+  }
+
+  /** Takes the view for another job if all its answers still hold. Stops it otherwise. */
+  async adopt(source: ViewSource): Promise<boolean> {
+    const isValid = await this.#source.answers.check(source).catch(() => false);
+    this.#hasJob = isValid;
+    if (!isValid) this.stop();
+    return this.isUsable;
+  }
+
+  /** Is called when the job has ended. */
+  release(): void {
+    this.#hasJob = false;
+    this.#source.wake();
+    if (this.#users.size === 0) void this.#offer();
+  }
+
+  /** The view takes no further worker, and ends with its last one. */
+  retire(): void {
+    if (this.#isRetired) return;
+    this.#isRetired = true;
+    this.options.onRetired(this);
+    if (this.#users.size === 0) this.stop();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelIdle();
+    this.#users.forEach((kill) => kill());
+    this.#source.wake();
+    void this.#starting.then((running) => running?.signal('SIGKILL'));
+  }
+
+  #listParts(): ViewSource[] | undefined {
+    const parts = [...this.#users.keys()].flatMap(({ part }) => part ?? []);
+    const mayCome = this.#hasJob && !this.#isStopped && this.#users.size > 0;
+    return parts.length > 0 || mayCome ? parts : undefined;
+  }
+
+  /** The daemon does not know which worker has caused a refusal, so all their parts go home. */
+  #refuse(refusal: CopyRefusal): void {
+    for (const user of this.#users.keys()) user.refuse(refusal);
+    this.retire();
+    this.stop();
+  }
+
+  /** Returns undefined after a refusal. */
+  async #describeUse(running: RunningView): Promise<SoftwareUse | undefined> {
+    const use = await running.describeUse().catch(() => undefined);
+    if (use === undefined) this.#refuse(lost);
+    return use;
+  }
+
+  #leave(user: SoftwareUser): void {
+    if (!this.#users.delete(user)) return;
+    this.#source.wake();
+    if (this.#users.size > 0) return;
+    if (!this.isUsable) return this.stop();
+    this.#cancelIdle = this.options.clock.callAfter(softwareIdleMs, () => this.stop());
+    if (!this.#hasJob) void this.#offer();
+  }
+
+  async #offer(): Promise<void> {
+    const use = await this.#starting.then((running) => running?.describeUse()).catch(() => undefined);
+    const isClean = use?.hasChanges === false && this.#source.open.size === 0 && this.#source.answers.isComplete;
+    if (isClean && this.isUsable) this.options.onFree(this);
+    else this.stop();
+  }
+}
