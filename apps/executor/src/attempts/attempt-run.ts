@@ -10,13 +10,13 @@ import {
 import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
-import { acquireWorker } from './acquire-worker.js';
+import { acquireWorker } from './parts/acquire-worker.js';
 import { AttemptLogs, openOutputs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
 import { EarlyFinish } from './early-finish.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { ItemOutputs } from '../commands/item-outputs.js';
-import { CopyAttempt, type Slot } from './copy-attempt.js';
+import { CopyAttempt, type Slot } from './parts/copy-attempt.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';

@@ -20,7 +20,7 @@ import {
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import type { EndCause } from './checks/incidents.js';
-import { beginCopyAttempt } from './copies/outlook.js';
+import { beginCopyAttempt } from './conditions/outlook.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';

@@ -2,7 +2,7 @@ import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
 import { countQueued } from './copies/next-parts.js';
-import { countLostSlots, listNodesInPlace } from './copies/outlook.js';
+import { countLostSlots, listNodesInPlace } from './conditions/outlook.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 

@@ -1,6 +1,6 @@
 import type { JobId, NodeId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
-import { assessOutlook } from '../copies/outlook.js';
+import { assessOutlook } from './outlook.js';
 import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';

@@ -1,6 +1,6 @@
 import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import { explainFetching } from '../copies/fetch-notice.js';
+import { explainFetching } from './fetch-notice.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';

@@ -4,7 +4,7 @@ import { countUsableSlots } from '../conditions/usable-slots.js';
 import { canAssign } from '../fit/admission.js';
 import { countFree } from '../queues/tracked-node.js';
 import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
-import { countWaitingItems, listAttemptsOn, listCopies } from './outlook.js';
+import { countWaitingItems, listAttemptsOn, listCopies } from '../conditions/outlook.js';
 import { isStillQueued } from './take-backs.js';
 
 /* A busy copy gets one more part, and fetches its inputs while it waits for a slot. A take-back withdraws it at no cost (ADR 110). */

@@ -85,6 +85,7 @@ describe('a copy starts', () => {
 describe('an idle slot in place', () => {
   it('takes a slow part back, and starts it only after the report of the node', () => {
     start(5);
+    report('lab', toProgress(2_700, 2_700));
     expect(listAsked(report('lab', toProgress(3_000, 2_700)))).toEqual([]);
     const asking = finishInPlace();
     expect([listAsked(asking), listSent(asking), asking.ended]).toEqual([['map:2-3'], [], []]);
@@ -125,6 +126,13 @@ describe('a cold node in a job of 20 s', () => {
   ])('%s', (_, progress, asked) => {
     start(20);
     expect(listAsked(report('lab', progress))).toEqual(asked);
+  });
+
+  it('loses its part shortly before a slot in place is idle, although it has cost little', () => {
+    start(20);
+    report('lab', toProgress(9_000, 8_950));
+    while (listAsked(finish('own')).length === 0);
+    expect(listLive('own')).toMatchObject([{ part: 'map:18-19' }]);
   });
 
   it('gets no further part after it has wasted its share', () => {

@@ -4,7 +4,7 @@ import { canAssign } from '../fit/admission.js';
 import { endAttempt } from '../parts.js';
 import { countFree } from '../queues/tracked-node.js';
 import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from '../state.js';
-import { listAttemptsOn, listCopies, listNodesInPlace } from './outlook.js';
+import { listAttemptsOn, listCopies, listNodesInPlace } from '../conditions/outlook.js';
 import { calculateServingMs, hasMostlyWaited, isSlowerThanNewRun, promisesItem } from './pace.js';
 
 /*
@@ -41,7 +41,7 @@ export const isStillQueued = (node: TrackedNode, live: LiveAttempt): boolean => 
 /** Must be called after the plan has assigned all other work. */
 export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number): void {
   if (!job.fits.hasNodeInPlace || !mayStartAttempt(job, now)) return;
-  for (const live of new Set([...listLateAttempts(state, job, now), ...listWastefulAttempts(state, job)])) {
+  for (const live of new Set([...listLateAttempts(state, job, now), ...listHopelessAttempts(state, job)])) {
     if (now - (live.askedBackAt ?? -Infinity) < repeatMs) continue;
     live.askedBackAt = now;
     state.stops.push({ node: live.node, attempts: [live.ref], isTakeBack: true });
@@ -74,16 +74,22 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
   return late.slice(0, Math.floor(idle / Math.max(1, late[0]?.slots ?? 1)));
 }
 
-/** Returns the first parts of copies that cost the submitter too much, and that will not end before the job does. */
-function listWastefulAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
+/**
+ * Returns the first parts of copies that will not end before the job does. They stay while they cost the submitter little. Near the end,
+ * they return before a slot is idle, because a slow link also delays the take-back.
+ */
+function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
   const { fits, msPerItem, record } = job;
-  if (msPerItem === undefined || !record.sealed || fits.waitingSince === undefined) return [];
+  if (msPerItem === undefined || !record.sealed) return [];
+  const { wasteMsMax, wantsColdCopy, leftMs } = fits.outlook;
   const cold = listCopies(state, job).flatMap((node) => (fits.isFetching(node.node) ? listAttemptsOn(node, job) : []));
   const costMs = cold.reduce((sum, { onCopy }) => sum + (onCopy ? calculateServingMs(onCopy) : 0), fits.wastedMs);
-  if (costMs < fits.outlook.wasteMsMax) return [];
+  if (cold.length === 0 || (costMs < wasteMsMax && wantsColdCopy)) return [];
+  // Otherwise, other jobs occupy the slots in place.
+  if (!listNodesInPlace(state, job).some(({ node }) => job.attempts.countOn(node) > 0)) return [];
   return cold.filter((live) => {
-    const offer = live.waitsForFiles ? findOffer(live) : undefined;
-    return offer !== undefined && !promisesItem(offer, estimateWorkMs(job, live), fits.outlook.leftMs);
+    const [offer, workMs] = [live.waitsForFiles ? findOffer(live) : undefined, estimateWorkMs(job, live)];
+    return offer !== undefined && !promisesItem(offer, workMs, leftMs + workMs);
   });
 }
 

@@ -8,7 +8,7 @@ import {
   openPart,
 } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { backlogMsMin } from '../copies/outlook.js';
+import { backlogMsMin } from '../conditions/outlook.js';
 import { awayMs } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 

@@ -2,9 +2,9 @@ import type { Assignment, CopyProgress, JobSpec } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import type { Clock } from '@das/kernel';
 import type { Page, PooledWorker } from '@das/workers';
-import type { JobEnvironment } from '../environments/environment.js';
-import type { CopyPart } from '../copies/copy-part.js';
-import { WaitMeter } from '../copies/wait-meter.js';
+import type { JobEnvironment } from '../../environments/environment.js';
+import type { CopyPart } from '../../copies/copy-part.js';
+import { WaitMeter } from '../../copies/wait-meter.js';
 
 /** The slot of a running attempt. */
 export interface Slot {

@@ -1,6 +1,6 @@
 import { type Assignment, type JobSpec, getOpenInput } from '@das/contracts';
 import type { PooledWorker, WorkerPools } from '@das/workers';
-import type { JobEnvironment } from '../environments/environment.js';
+import type { JobEnvironment } from '../../environments/environment.js';
 
 /** Takes a worker for an attempt from the pool of its environment. @throws the errors of {@link WorkerPools.acquire}. */
 export function acquireWorker(
