@@ -222,7 +222,7 @@ export const folders = {
     core: [],
     view: ['core'],
     stream: [],
-    service: ['core', 'machine', 'proofs', 'stream'],
+    service: ['core', 'machine', 'proofs'],
     machine: ['core'],
     proofs: ['core', 'machine'],
   },

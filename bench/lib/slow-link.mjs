@@ -1,4 +1,4 @@
-// A TCP proxy that adds latency and counts bytes. Unlike `tc netem`, it needs neither root nor a kernel module.
+// A TCP proxy that adds latency and limits the rate. Unlike `tc netem`, it needs neither root nor a kernel module.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
@@ -41,17 +41,15 @@ function createDirection(delayMs, rate) {
 
 /**
  * Forwards connections to a port of loopback, makes each round trip `latencyMs` longer, and limits each direction to `megabits` per second.
- * Timers have a resolution of 1 ms, so one direction has the whole delay. `readBytes` returns what the clients have received.
+ * Timers have a resolution of 1 ms, so one direction has the whole delay.
  */
 export async function openSlowLink(target, latencyMs, megabits = Infinity) {
-  let bytes = 0;
   const [copyUp, copyDown] = [0, latencyMs].map((delayMs) => createDirection(delayMs, 125 * megabits));
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ port: target, host: '127.0.0.1', noDelay: true });
     for (const socket of [near, far]) socket.on('error', () => socket.destroy());
-    far.on('data', (chunk) => (bytes += chunk.length));
     copyUp(near, far);
     copyDown(far, near);
   });
-  return { port: await listen(server), readBytes: () => bytes, close: () => void server.close() };
+  return { port: await listen(server), close: () => void server.close() };
 }

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import type { FileReply } from '@das/contracts';
 import { FakeClock } from '@das/testing';
-import { FrameSocket } from '../stream/frame-socket.js';
-import { encodeFrame } from '../stream/frames.js';
-import { StreamKey } from '../stream/stream-key.js';
+import { FrameSocket } from './frame-socket.js';
+import { encodeFrame } from './frames.js';
+import { StreamKey } from './stream-key.js';
 import { StreamServer } from './stream-server.js';
 
 const sockets: Socket[] = [];

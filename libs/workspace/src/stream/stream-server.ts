@@ -1,15 +1,20 @@
 import type { Duplex } from 'node:stream';
-import { type FileReply, fileRequestSchema, jobAttemptSchema } from '@das/contracts';
+import { type FileReply, type FileRequest, type JobAttempt, fileRequestSchema, jobAttemptSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { z } from 'zod';
-import { FrameSocket, beatMs } from '../stream/frame-socket.js';
-import { type Frame, FrameError } from '../stream/frames.js';
-import type { FileCall } from './file-service.js';
+import { FrameSocket, beatMs } from './frame-socket.js';
+import { type Frame, FrameError } from './frames.js';
 
 /** Beyond one of these limits, the service reads no further request of the node. */
 const openMax = { requests: 64, bytes: 16 * 1024 * 1024, unsentBytes: 1024 * 1024 };
 
 const envelopeSchema = z.object({ id: z.int().min(0), attempt: jobAttemptSchema.optional() });
+
+/** A request that has passed its schema. The node only claims its attempt. */
+interface StreamCall {
+  readonly attempt: JobAttempt | undefined;
+  readonly request: FileRequest;
+}
 
 /** Answers the requests of one node. They overlap, and each reply has the ID of its request. */
 export class StreamServer {
@@ -22,7 +27,7 @@ export class StreamServer {
   constructor(
     socket: Duplex,
     clock: Clock,
-    private readonly answer: (call: Omit<FileCall, 'node'>) => FileReply | Promise<FileReply>,
+    private readonly answer: (call: StreamCall) => FileReply | Promise<FileReply>,
   ) {
     let onClose!: (violation: string | undefined) => void;
     const cancelBeats = clock.callEvery(beatMs, () => this.#socket.sendBeat());
