@@ -48,9 +48,9 @@ function findUses(program, candidates) {
   return uses.filter(({ node }) => candidates.has(node.name));
 }
 
-/** Returns the edits that turn a variable into a function. The loader decides in `require.ahead` when an import is loaded. */
+/** Returns the edits that turn a variable into a function. The loader decides in `require.ahead` when an import is loaded, if it runs. */
 function rewriteDeclaration({ statement, id: { name }, init }) {
-  const ahead = isImport(init) ? ` require.ahead(${init.arguments[0].raw});` : '';
+  const ahead = isImport(init) ? ` (require.ahead ?? require)(${init.arguments[0].raw});` : '';
   return [
     [statement.start, init.start, `var ${name}$value; function ${name}() { return ${name}$value ??= (`],
     [init.end, statement.end, `); }${ahead}`],

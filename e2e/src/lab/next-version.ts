@@ -40,7 +40,7 @@ const patches: readonly (readonly [RegExp, string])[] = [
   [/(?<=^var release(?:\$\d+)? = ")\d[^"]+(?=";$)/m, nextRelease],
   [/^var migrations = \[\{$[^]*?^\}(?=\];$)/m, `$&, ${JSON.stringify(migration).replaceAll('$', '$$$$')}`],
   [
-    /^var jobOptionsSchema = .*\n\tname: (\S*defineOption\(\S*string\(\))/m,
+    /^\treturn jobOptionsSchema\$value .*\n\t\tname: (\S*defineOption\(\S*string\(\))/m,
     `$&, ${JSON.stringify(option)}), /* colour */ name: $1`,
   ],
   [/\tname(?=: .*\/\* colour \*\/)/, '\tcolour'],
