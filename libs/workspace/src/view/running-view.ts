@@ -34,8 +34,8 @@ export interface SharedSoftware {
   /** Names the function with which the view of software kills the worker. */
   onKill(kill: () => void): void;
   beginPart(): void;
-  /** Returns undefined after a refusal. */
-  endPart(): Promise<SoftwareUse | undefined>;
+  /** @throws ViewEndedError, because the part can have got errors instead of its software. */
+  endPart(): Promise<SoftwareUse>;
   leave(): void;
 }
 
@@ -170,9 +170,8 @@ export class RunningView implements LaunchedProcess, View {
   }
 
   async #askWrites(): Promise<unknown> {
-    const shared = this.worker?.software;
-    const software = await shared?.endPart();
-    return shared !== undefined && software === undefined ? {} : this.#daemon.request({ ask: 'endPart', software });
+    const software = await this.worker?.software?.endPart();
+    return this.#daemon.request({ ask: 'endPart', software });
   }
 
   async #changeMounts(request: Request): Promise<void> {

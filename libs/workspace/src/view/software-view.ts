@@ -1,14 +1,12 @@
 import type { CopyRefusal } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import type { SoftwareUse, ViewPlan } from './messages.js';
+import type { ViewPlan } from './messages.js';
 import type { SoftwareUser, ViewSource } from './ports.js';
 import { type RunningView, type SharedSoftware, spawnView } from './running-view.js';
 import { SoftwareSource } from './software-source.js';
 
 /** A view without workers ends after this time (ms). */
 export const softwareIdleMs = 10 * 60_000;
-
-const lost: CopyRefusal = { kind: 'unsupported', detail: 'has lost the view of its software' };
 
 export interface SoftwareViewOptions {
   readonly python: string;
@@ -48,8 +46,10 @@ export class SoftwareView {
     this.#starting = spawnView(python, plan, this.#source).catch(() => undefined);
     this.ended = this.#starting.then(async (running) => {
       await running?.exited;
-      if (running === undefined) this.retire();
-      else if (!this.#isStopped) this.#refuse(lost);
+      if (this.#isStopped) return;
+      // The workers end with this view, as with their own.
+      this.retire();
+      this.stop();
     });
   }
 
@@ -78,7 +78,7 @@ export class SoftwareView {
       place: { pid: running.pid, store: this.options.plan.store, folders: this.options.folders },
       onKill: (kill) => void (this.#users.has(user) && this.#users.set(user, kill)),
       beginPart: () => this.#source.wake(),
-      endPart: () => this.#describeUse(running),
+      endPart: () => running.describeUse(),
       leave: () => this.#leave(user),
     };
   }
@@ -125,13 +125,6 @@ export class SoftwareView {
     for (const user of this.#users.keys()) user.refuse(refusal);
     this.retire();
     this.stop();
-  }
-
-  /** Returns undefined after a refusal. */
-  async #describeUse(running: RunningView): Promise<SoftwareUse | undefined> {
-    const use = await running.describeUse().catch(() => undefined);
-    if (use === undefined) this.#refuse(lost);
-    return use;
   }
 
   #leave(user: SoftwareUser): void {

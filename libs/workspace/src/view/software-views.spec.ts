@@ -7,6 +7,7 @@ import { FakeClock, isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { LocalSource } from '../testing/local-source.js';
 import { ViewBench, python } from '../testing/view-bench.js';
+import { ViewEndedError } from './errors.js';
 import type { SoftwareUser, ViewSource } from './ports.js';
 import { softwareIdleMs } from './software-view.js';
 import { SoftwareViews } from './software-views.js';
@@ -132,11 +133,12 @@ describe('the workers of a job', () => {
     expect(await idle.worker.exited).toEqual({ code: null, signal: 'SIGKILL' });
   });
 
-  it('all go home if their view dies', async () => {
-    const { user, worker } = await start('j');
+  it('end with their view, and return no part', async () => {
+    const { user, view, worker } = await start('j');
     process.kill(findDaemon(), 'SIGKILL');
+    await expect(view.endPart()).rejects.toThrow(ViewEndedError);
     await worker.exited;
-    expect(user.refusals).toEqual([{ kind: 'unsupported', detail: 'has lost the view of its software' }]);
+    expect(user.refusals).toEqual([]);
   });
 
   it.each(['readable', 'private', 'work'] as const)('stop sharing after an answer of the zone %s', async (zone) => {
