@@ -37,7 +37,7 @@ describe('an item that fails on a copy runs again in place', () => {
       release();
     }
     const outcome = await ended;
-    expect(readNotes()).toMatch(/lab-2 gave a part back, because item \d+ failed there and succeeded here/);
+    expect(readNotes()).toMatch(/lab-2 returned a part, because item \d+ failed there and succeeded here/);
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);

@@ -235,7 +235,8 @@ export class ExecutorShell {
     const stopping = this.#runs.get(key)?.takeBack();
     if (stopping === undefined) return;
     this.#runs.delete(key);
-    await stopping;
+    // The worker is killed at once, so an error concerns only the cleanup.
+    await stopping.catch(this.#logStopError);
     const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
     this.#end(key, assignment, 'returned', { ...emptyReport, ...report });
   }

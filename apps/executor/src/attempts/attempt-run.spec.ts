@@ -444,20 +444,20 @@ describe('a take-back', () => {
 });
 
 it('lets a copy fetch the inputs of a queued part, and start it while one part returns its files', async () => {
-  const foresee = jest.fn();
+  const prefetch = jest.fn();
   const complete = async (_commit: Commit, _worker: PooledWorker, _rows: unknown, onDetached?: () => void) => {
     await flushPromises();
     onDetached?.();
     await new Promise(quiet);
   };
-  const copy = { foresee, complete, begin: quiet, watchItems: (pages: unknown) => pages };
+  const copy = { complete, begin: quiet, watchItems: (pages: unknown) => pages };
   const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy }) };
   const worker = printing();
   worker.runtime.run = async (_work, sink) => (
     await sink.addResults(1, Buffer.from('1\n')),
     { kind: 'ended', items: 1 }
   );
-  const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
+  const tools = toolsWith(new FakeClock(), worker, { environments, copies: { prefetch } } as unknown as AttemptContext);
   const context = { node, log: quietLog, bus: { publish: quiet, subscribe: async () => quiet } };
   const shell = new ExecutorShell(
     context as never,
@@ -472,5 +472,5 @@ it('lets a copy fetch the inputs of a queued part, and start it while one part r
   const listPhases = (): string[] => shell.listAttempts().map(({ phase }) => phase);
   await until(() => listPhases()[1] === 'running');
   for (let turn = 0; turn < 20; turn += 1) await drainEventLoop();
-  expect([listPhases(), foresee.mock.calls.length]).toEqual([['committing', 'running', 'queued'], 3]);
+  expect([listPhases(), prefetch.mock.calls.length]).toEqual([['committing', 'running', 'queued'], 2]);
 });

@@ -76,8 +76,7 @@ export class AttemptRun {
     const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
     const hasOtherEffects = (): boolean => this.#attempt.locks.isUsed || this.#outputs?.hasLiveOutput === true;
-    const open = (): Promise<JobEnvironment> => context.environments.open(spec, assignment, this.#stop.signal);
-    this.copy = new CopyAttempt({ clock: context.clock, open, hasOtherEffects }, spec, assignment.copy);
+    this.copy = new CopyAttempt(context, spec, assignment, this.#stop.signal, hasOtherEffects);
     this.#early = new EarlyFinish(context.clock);
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     const items = (this.#items = new PartInput(context, spec.input, assignment, this.#input.signal));

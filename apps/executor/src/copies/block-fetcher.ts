@@ -39,7 +39,7 @@ export class BlockFetcher {
   #isClosed = false;
 
   constructor(
-    private readonly link: Pick<FileLink, 'ask' | 'meter'>,
+    private readonly link: Pick<FileLink, 'ask' | 'meter' | 'isIdle'>,
     private readonly cache: BlockCache,
     owner: string,
   ) {
@@ -75,7 +75,7 @@ export class BlockFetcher {
     const queue = this.#queues[isUrgent ? 0 : 1];
     for (const wish of blocks.map((block) => this.#toWish(block, isSoftware, isWanted)))
       if (queue.size < queuedMax && measureBlock(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
-    this.#sendGuesses();
+    this.sendGuesses();
   }
 
   /** Deletes the blocks that are no software. The next start of the node deletes those that remain after an error. */
@@ -100,10 +100,11 @@ export class BlockFetcher {
     return !this.#pending.has(key) && !this.cache.has(key);
   }
 
-  #sendGuesses(): void {
+  /** Guesses rest while the node has no part of the job, because each costs the submitter. */
+  sendGuesses(): void {
     const { windowBytes } = this.link.meter;
     for (const queue of this.#queues)
-      while (queue.size > 0 && this.#flyingBytes < windowBytes && !this.#isClosed) {
+      while (queue.size > 0 && this.#flyingBytes < windowBytes && !this.#isClosed && !this.link.isIdle) {
         const pack = this.#takePack(queue, Math.min(fileMessageBytes, windowBytes / 2));
         if (pack.length > 0) this.#request(pack).catch(() => this.#queues.forEach((one) => one.clear()));
       }
@@ -127,7 +128,7 @@ export class BlockFetcher {
     const reading = this.#read(pack).finally(() => {
       for (const { key } of pack) if (this.#pending.get(key) === settled) this.#pending.delete(key);
       this.#flyingBytes -= bytes;
-      this.#sendGuesses();
+      this.sendGuesses();
     });
     const settled = reading.catch(() => undefined);
     for (const { key } of pack) this.#pending.set(key, settled);

@@ -13,6 +13,7 @@ import { BlockCache } from './block-cache.js';
 import { CopyJob } from './copy-job.js';
 import { CopyPart } from './copy-part.js';
 import { FileLink } from './file-link.js';
+import { prefetchInputs } from './part-guesses.js';
 import { Profiles } from './profiles.js';
 
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
@@ -303,6 +304,32 @@ it('asks in one request for the inputs and outputs of a later part, and no guess
   expect([machines.asked.toSorted(), part.failure]).toEqual([['edition', 'read', 'recover', 'stat'], undefined]);
 });
 
+it('fetches the input of a waiting part, which still sees a later change', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  await (await startPart(machines, job)).read('project/a.txt');
+  const stored = new Promise((resolve) =>
+    jest.spyOn(machines.cache, 'store').mockImplementationOnce(async (_, bytes) => resolve(String(bytes))),
+  );
+  prefetchInputs(job, [join(machines.folder, 'b.txt')], new AbortController().signal);
+  expect(await stored).toBe('project/b.txt');
+  writeFileSync(join(machines.folder, 'b.txt'), 'changed');
+  expect(await (await startPart(machines, job, ['b.txt'])).read('project/b.txt')).toBe('changed');
+});
+
+it('sends no guess while the node has no part of the job', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  const { part } = await startPart(machines, job);
+  const path = join(machines.home, 'bin/a.py');
+  const { entry } = await part.source.stat(path);
+  part.discard(false);
+  job.blocks.prefetch([{ path, entry: entry!, block: 0 }], { isSoftware: true });
+  expect(job.blocks.has({ path, entry: entry!, block: 0 }, true)).toBe(false);
+  await startPart(machines, job);
+  expect(job.blocks.has({ path, entry: entry!, block: 0 }, true)).toBe(true);
+});
+
 it('kills the worker and commits nothing after a refusal', async () => {
   const machines = await createMachines();
   const { read, write, signal, complete } = await startPart(machines);
@@ -323,7 +350,7 @@ it('lets the other parts continue after a refusal, and writes one note for each 
   for (const { part } of [refused, running]) await part.noteRefusal();
   expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
   expect(machines.notes).toEqual([
-    expect.stringMatching(/^lab-2 gave items .* because an item reads ~\/notes.*--include/),
+    expect.stringMatching(/^lab-2 returned items .* because an item reads ~\/notes.*--include/),
   ]);
 });
 

@@ -105,7 +105,7 @@ export class CopyPart {
   discard(hasFinishedItems: boolean): void {
     const { node, assignment, note } = this.context;
     this.#line.fail(new Error(spareReasons.takenBack));
-    const message = `${node} gave ${describePart(assignment.part)} back to your machine, which is faster. The first run has changed no file`;
+    const message = `your machine runs ${describePart(assignment.part)} again, because it is faster than ${node}. The first run has changed no file`;
     if (hasFinishedItems) void note(`back-${assignment.from}`, message);
   }
 
@@ -117,9 +117,10 @@ export class CopyPart {
     );
   }
 
-  /** Returns the edition for the worker. Asks for the record of the part in the same round trip. @throws like {@link readSettings}. */
-  renew(): Promise<number> {
+  /** Returns the edition for the worker. Asks for the record and the paths of the items in the same round trip. @throws like {@link readSettings}. */
+  renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
     this.recover().catch(() => undefined);
+    firstItems?.then((page) => page && this.#foresee(page)).catch(() => undefined);
     return this.source.renew();
   }
 
@@ -150,7 +151,7 @@ export class CopyPart {
   }
 
   /** Begins to fetch the files that the first page of items names. Further calls do nothing. */
-  foresee(page: Uint8Array): void {
+  #foresee(page: Uint8Array): void {
     if (!this.#hasForeseen) this.source.foresee(this.#listPaths(page));
     this.#hasForeseen = true;
   }
@@ -161,7 +162,7 @@ export class CopyPart {
       const page = await pages();
       if (page === undefined || (this.#itemBytes += page.raw.length) > itemBytesMax) return page;
       this.#items.push(page.raw);
-      this.foresee(page.raw);
+      this.#foresee(page.raw);
       return page;
     };
   }
@@ -186,7 +187,7 @@ export class CopyPart {
     const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
     await note(
       topic,
-      `${node} gave ${describePart(assignment.part)} back to your machine, because ${appendHint(failure)}`,
+      `${node} returned ${describePart(assignment.part)} to your machine, because ${appendHint(failure)}`,
     );
   }
 
@@ -266,12 +267,7 @@ export class CopyPart {
     if (path !== undefined) throw this.#line.refuse({ kind: 'shared', path });
   }
 
-  get #areFiles(): boolean {
-    const { input } = this.context.spec;
-    return input.kind === 'blocks' && input.files === true;
-  }
-
   #listPaths(page: Uint8Array): string[] {
-    return listItemPaths(page, this.context.job.settings?.folder ?? '/', this.#areFiles);
+    return listItemPaths(page, this.context.job.settings?.folder ?? '/', this.context.spec.input);
   }
 }

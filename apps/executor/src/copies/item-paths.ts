@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { filePathCharsMax } from '@das/contracts';
+import { type JobSpec, filePathCharsMax } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 
 function parseItem(line: string): unknown {
@@ -10,8 +10,9 @@ function parseItem(line: string): unknown {
 const listTexts = (item: unknown): string[] =>
   (typeof item === 'object' && item !== null ? Object.values(item) : [item]).filter((one) => typeof one === 'string');
 
-/** Returns the absolute paths that the items of a page can name. `areFiles`: the items come from `--files`, and name one path each. */
-export function listItemPaths(page: Uint8Array, folder: string, areFiles: boolean): string[] {
+/** Returns the absolute paths that the items of a page can name. The items of `--files` name one path each. */
+export function listItemPaths(page: Uint8Array, folder: string, input: JobSpec['input']): string[] {
+  const areFiles = input.kind === 'blocks' && input.files === true;
   const items = new TextDecoder().decode(page).split('\n').filter(Boolean).map(parseItem);
   return items
     .flatMap((item) => listTexts(areFiles ? (item as { readonly path?: unknown } | null)?.path : item))

@@ -7,7 +7,7 @@ import {
   fileMessagePaths,
   filePathCharsMax,
 } from '@das/contracts';
-import { type KnownFile, type WantedBlock, listAncestors, listBlocks } from '@das/workspace';
+import { type WantedBlock, listAncestors, listBlocks } from '@das/workspace';
 import type { CopyJob } from './copy-job.js';
 
 /** So much of the inputs of a part travels before an item reads it. */
@@ -90,14 +90,29 @@ export class PartGuesses {
     if (this.#hasInputs) return;
     this.#hasInputs = true;
     await Promise.all(this.#facts.values());
-    const inputs: WantedBlock[] = [];
-    for (const file of [...this.#items].flatMap((path) => this.#findInput(path) ?? []))
-      inputs.push(...listBlocks(file, 0, inputBlocksMax - inputs.length));
-    this.job.blocks.prefetch(inputs, { isSoftware: false, isWanted: () => this.part.isOpen() });
+    const inputs = [...this.#items].map((path) => [path, this.part.find(path)] as const);
+    queueInputs(this.job, inputs, () => this.part.isOpen());
   }
+}
 
-  #findInput(path: string): KnownFile | undefined {
-    const { zone, entry } = this.part.find(path) ?? {};
-    return (zone === 'work' || zone === 'readable') && entry?.kind === 'file' ? { path, entry } : undefined;
-  }
+/** Fetches the files that the items of a waiting part name, if earlier items have read theirs. */
+export function prefetchInputs(job: CopyJob, items: readonly string[], signal: AbortSignal): void {
+  if (!job.profile.habits.readsItems) return;
+  const asking = items.slice(0, inputBlocksMax).map(async (path) => [path, await job.batcher.ask(path)] as const);
+  Promise.all(asking).then(
+    (inputs) => queueInputs(job, inputs, () => !signal.aborted),
+    () => undefined,
+  );
+}
+
+function queueInputs(
+  job: CopyJob,
+  inputs: readonly (readonly [string, Partial<PathFacts> | undefined])[],
+  isWanted: () => boolean,
+): void {
+  const blocks: WantedBlock[] = [];
+  for (const [path, { zone, entry } = {}] of inputs)
+    if ((zone === 'work' || zone === 'readable') && entry?.kind === 'file')
+      blocks.push(...listBlocks({ path, entry }, 0, inputBlocksMax - blocks.length));
+  job.blocks.prefetch(blocks, { isSoftware: false, isWanted });
 }

@@ -18,6 +18,7 @@ export class PartSource implements ViewSource {
   readonly #own = new KnownPaths();
   readonly #guesses: PartGuesses;
   #chosen: Software | undefined;
+  #renewed: Promise<unknown> | undefined;
 
   constructor(
     private readonly job: CopyJob,
@@ -34,11 +35,13 @@ export class PartSource implements ViewSource {
     return this.job.blockPrefixes;
   }
 
-  /** Returns the edition for the worker of this part. Must precede all questions. */
+  /** Returns the edition for the worker of this part. Must be called before all questions, which then need not wait for it. */
   async renew(): Promise<number> {
     const isFirst = !this.job.hasBegun;
-    const edition = await this.#askEdition();
-    this.#chosen = this.job.software;
+    const renewing = this.#askEdition().finally(() => (this.#chosen = this.job.software));
+    this.#renewed = renewing.catch(() => undefined);
+    const edition = await renewing;
+    this.job.blocks.sendGuesses();
     if (isFirst) this.#guesses.foreseeStart();
     return edition;
   }
@@ -129,7 +132,8 @@ export class PartSource implements ViewSource {
   }
 
   async #askFacts(path: string): Promise<PathFacts> {
-    return this.#remember(path, await this.job.batcher.ask(path));
+    const [facts] = await Promise.all([this.job.batcher.ask(path), this.#renewed]);
+    return this.#remember(path, facts);
   }
 
   async #askNames(path: string): Promise<Listing> {

@@ -9,7 +9,7 @@ import { StreamKey } from '@das/workspace';
 const replyMs = 4_000;
 
 type Outcome = ReplyOf<typeof openFileStream>;
-/** `problem` completes "the machine of the submitter has not answered, and …". */
+/** `problem` is the reason for an error message. */
 export type Dialing =
   | Exclude<Outcome, { readonly outcome: 'offered' }>
   | { readonly outcome: 'opened'; readonly socket: Duplex }

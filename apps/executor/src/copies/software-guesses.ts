@@ -21,7 +21,7 @@ export class SoftwareGuesses {
   readonly #scans = new Map<string, number>();
 
   constructor(
-    private readonly link: Pick<FileLink, 'ask' | 'meter'>,
+    private readonly link: Pick<FileLink, 'ask' | 'meter' | 'isIdle'>,
     private readonly index: SoftwareIndex,
     private readonly blocks: BlockFetcher,
     private readonly profile: Profile,
@@ -113,7 +113,8 @@ export class SoftwareGuesses {
 
   /** An import reads hundreds of modules one after the other. Here, each level of the package costs two round trips. */
   async #fetchPackage(folder: string, left: { folders: number; bytes: number }): Promise<void> {
-    const names = (left.folders -= 1) < 0 ? undefined : (await this.index.open(folder, true))?.names;
+    const names =
+      (left.folders -= 1) < 0 || this.link.isIdle ? undefined : (await this.index.open(folder, true))?.names;
     if (names?.has('__init__.py') !== true) return;
     const below = [...names].filter((name) => !unusedFolder.test(name)).map((name) => join(folder, name));
     for (const path of below)

@@ -7,9 +7,11 @@ import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart, type LaunchInView } from '../copies/copy-part.js';
 import type { FileLink } from '../copies/file-link.js';
+import { listItemPaths } from '../copies/item-paths.js';
+import { prefetchInputs } from '../copies/part-guesses.js';
 import { Profiles } from '../copies/profiles.js';
 import type { FolderAccess } from '../folders/folder-access.js';
-import type { Environments, JobEnvironment } from './environment.js';
+import type { Environments, FirstPage, JobEnvironment } from './environment.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
 import { NotSharedError, createRefusal } from './proof-checker.js';
 
@@ -42,7 +44,12 @@ export class Copies implements Environments {
     this.#software = new SoftwareViews(context.python, context.clock);
   }
 
-  async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
+  async open(
+    spec: JobSpec,
+    assignment: Assignment,
+    signal: AbortSignal,
+    firstPage?: FirstPage,
+  ): Promise<JobEnvironment> {
     try {
       return await this.inPlace.open(spec, assignment, signal);
     } catch (error) {
@@ -63,8 +70,14 @@ export class Copies implements Environments {
           'the earlier job has begun its items on your files',
           'They run on a node that shares your files',
         );
-      return this.#openCopy(spec, assignment, signal);
+      return this.#openCopy(spec, await this.#createPart(spec, assignment, signal), firstPage);
     }
+  }
+
+  /** Fetches the inputs of a part that waits for its slot, until `signal` aborts. Does nothing before the first part of the job has begun. */
+  prefetch(spec: JobSpec, items: Uint8Array, signal: AbortSignal): void {
+    const job = this.#jobs.get(spec.job);
+    if (job?.settings !== undefined) prefetchInputs(job, listItemPaths(items, job.settings.folder, spec.input), signal);
   }
 
   /** Drops the variables of a job that has ended, and its files other than software. */
@@ -87,11 +100,10 @@ export class Copies implements Environments {
     return found?.reason;
   }
 
-  async #openCopy(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
+  async #openCopy(spec: JobSpec, copy: CopyPart, firstPage: FirstPage): Promise<JobEnvironment> {
     const { folders } = this.context;
-    const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
-    const edition = await copy.renew();
+    const edition = await copy.renew(firstPage?.then((page) => page?.raw));
     // The namespace of a view counts its own processes, so this limit works without control groups.
     const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
     const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);

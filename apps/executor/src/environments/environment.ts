@@ -1,7 +1,7 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { Inheritance, RecordedPart } from '@das/execution';
 import type { ProcessLimits } from '@das/sandbox';
-import type { LanguageBinding, ScriptJob } from '@das/workers';
+import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
 import type { SecretMask } from '../variables/secret-mask.js';
 
@@ -21,8 +21,11 @@ export interface JobEnvironment {
   readonly recover?: (() => Promise<RecordedPart | Inheritance | undefined>) | undefined;
 }
 
+/** The first items of an attempt, if they are read in advance. */
+export type FirstPage = Promise<Page | undefined> | undefined;
+
 /** One way to run jobs. */
 export interface Environments {
   /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. `signal` stops the attempt. */
-  open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment>;
+  open(spec: JobSpec, assignment: Assignment, signal: AbortSignal, firstPage?: FirstPage): Promise<JobEnvironment>;
 }

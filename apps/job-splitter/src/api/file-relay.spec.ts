@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
+import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import {
   type FilePollReply,
@@ -104,6 +105,19 @@ describe('the relay of files', () => {
     const refusing = await startPoll(job, { refusal });
     expect(await ask(job)).toEqual({ outcome: 'refused', refusal });
     await api.passTimeFor(refusing.polled);
+  });
+
+  it('gives the offers to the service, also while a Python program waits for a node', async () => {
+    const job = await submit(key);
+    const [service, python] = [await startPoll(job), await startPoll(job, {})];
+    expect([await ask(job), await service.polled]).toMatchObject([{ outcome: 'offered' }, { offers: [ofNode] }]);
+    expect(await api.passTimeFor(python.polled)).toEqual({ isWanted: false, offers: [] });
+  });
+
+  it('closes a connection with pipelined upgrades', async () => {
+    const socket = connect(Number(new URL(api.url).port), '127.0.0.1').on('error', () => undefined);
+    socket.resume().write('GET /health HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n'.repeat(50));
+    await new Promise((resolve) => socket.once('close', resolve));
   });
 
   it('names the node of a live attempt to the service', async () => {

@@ -7,7 +7,6 @@ import {
   type JobRecord,
   type ReplyOf,
   type RequestOf,
-  fileRelayLimits,
   filesServed,
   findLiveAttempt,
   getJob,
@@ -26,8 +25,6 @@ import { StreamGate } from './stream-gate.js';
 
 /** Interval at which a job is read again, because the announcement of its end can be lost (ms). */
 const rereadMs = 10_000;
-/** A service without a poll for this time is away (ms). Its job is forgotten when it has no stream left. */
-const silenceMs = 2 * fileRelayLimits.pollMs;
 const servedJobsMax = 4_096;
 
 type Outcome = ReplyOf<typeof openFileStream>;
@@ -85,7 +82,7 @@ export class FileRelay implements OnModuleInit, OnModuleDestroy {
 
   #offer(served: ServedJob, node: NodeId, nodeKey: string): Outcome {
     const [{ publicKey, refusal }, { url }] = [served.service, this.address];
-    if (this.#isSilent(served) || url === undefined) return { outcome: 'again' };
+    if (served.isSilent || url === undefined) return { outcome: 'again' };
     if (refusal !== undefined) return { outcome: 'refused', refusal };
     if (publicKey === undefined) return (served.announce(), { outcome: 'again' });
     served.streams.get(node)?.close();
@@ -113,13 +110,9 @@ export class FileRelay implements OnModuleInit, OnModuleDestroy {
     return served;
   }
 
-  #isSilent({ polledAt }: ServedJob): boolean {
-    return this.clock.monotonic() - polledAt >= silenceMs;
-  }
-
   /** After a fault of the store, the next interval reads the job again. */
   async #closeIfNeedless(job: JobId, served: ServedJob): Promise<void> {
-    if (this.#isSilent(served) && served.streams.size === 0) return this.#close(job);
+    if (served.isSilent && served.streams.size === 0) return this.#close(job);
     const reply = await this.store.ask(getJob, { job }).catch(() => undefined);
     if (reply !== undefined && (reply.body.job === undefined || isJobEnded(reply.body.job.state))) this.#close(job);
   }

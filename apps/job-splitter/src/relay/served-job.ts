@@ -10,10 +10,11 @@ export class ServedJob {
   /** The body of the latest poll. */
   service: FilePoll = {};
   /** The monotonic time of the latest poll (ms). */
-  polledAt = 0;
+  #polledAt = -Infinity;
   readonly #offers = new Map<NodeId, Offer>();
   #isWanted = false;
-  #wake: (() => void) | undefined;
+  /** Ends each waiting poll. */
+  readonly #polls = new Map<FilePoll, () => void>();
 
   /** `workspace` is the hash of the key that the service must present. */
   constructor(
@@ -21,13 +22,22 @@ export class ServedJob {
     readonly workspace: string | undefined,
   ) {}
 
-  /** Waits until a node wants a stream. A new poll ends the previous one, whose connection is probably broken. */
+  /** Whether the service is away. */
+  get isSilent(): boolean {
+    return this.clock.monotonic() - this.#polledAt >= 2 * fileRelayLimits.pollMs;
+  }
+
+  /**
+   * Waits until a node wants a stream. The newest poll with a key gets the offers, because the connection of an older one is probably
+   * broken. A poll without a key counts only while no service has one. Each poll waits for its full time, so that two clients cannot spin.
+   */
   async poll(service: FilePoll, gone?: AbortSignal): Promise<FilePollReply> {
-    if (service.publicKey !== this.service.publicKey) this.#offers.clear();
-    [this.service, this.polledAt] = [service, this.clock.monotonic()];
-    this.#wake?.();
-    const isReplaced = !this.#isWanted && (await this.#waitForNode(gone));
-    if (isReplaced || gone?.aborted === true) return { isWanted: false, offers: [] };
+    if (service.publicKey !== undefined || this.service.publicKey === undefined || this.isSilent) {
+      if (service.publicKey !== this.service.publicKey) this.#offers.clear();
+      [this.service, this.#polledAt] = [service, this.clock.monotonic()];
+    }
+    if (!this.#isWanted || this.service !== service) await this.#waitForNode(service, gone);
+    if (this.service !== service || gone?.aborted === true) return { isWanted: false, offers: [] };
     const reply = { isWanted: this.#isWanted, offers: [...this.#offers.values()] };
     this.#isWanted = false;
     this.#offers.clear();
@@ -38,27 +48,25 @@ export class ServedJob {
   announce(offer?: Offer): void {
     if (offer !== undefined) this.#offers.set(offer.node, offer);
     this.#isWanted = true;
-    this.#wake?.();
+    this.#polls.get(this.service)?.();
   }
 
   close(): void {
     for (const stream of this.streams.values()) stream.close();
-    this.#wake?.();
+    for (const wake of this.#polls.values()) wake();
   }
 
-  /** Returns whether another poll has arrived. */
-  async #waitForNode(gone: AbortSignal | undefined): Promise<boolean> {
-    const { service } = this;
-    await new Promise<void>((resolve) => {
+  #waitForNode(service: FilePoll, gone: AbortSignal | undefined): Promise<void> {
+    return new Promise<void>((resolve) => {
       const wake = (): void => {
         cancel();
         gone?.removeEventListener('abort', wake);
+        this.#polls.delete(service);
         resolve();
       };
       const cancel = this.clock.callAfter(fileRelayLimits.pollMs, wake);
       gone?.addEventListener('abort', wake);
-      this.#wake = wake;
+      this.#polls.set(service, wake);
     });
-    return this.service !== service;
   }
 }

@@ -34,7 +34,7 @@ class Overlay:
         for folder, name in (*log.names, *((tree.resolve(parent), name) for parent, name in changed)):
             node = folder and folder.children.get(name)
             if node is not None and node.is_folder:
-                # A process can be in this folder, and the submitter now has it too.
+                # A process can be in this folder. The next lookup finds whether the submitter has it yet.
                 node.is_new, node.content.origin = False, node.path
             elif folder is not None:
                 tree.forget(folder, name)

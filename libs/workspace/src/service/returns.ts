@@ -69,6 +69,13 @@ export class Returns {
     return { answer: 'done' };
   }
 
+  /** Returns whether a piece of results is in the record of its attempt. The node then repeats its requests after a break. */
+  async isRepeated(attempt: JobAttempt, { offset, content }: Request<'save'>): Promise<boolean> {
+    const record = this.records.get(attempt);
+    if ((await record.readDecision()) !== 'recorded') return false;
+    return (await record.read()).results.subarray(offset, offset + content.length).equals(content);
+  }
+
   /** Returns the reply to `apply` if the attempt is decided or lacks results. Returns undefined if its changes can be checked now. */
   async findReply(attempt: JobAttempt, { resultBytes }: Request<'apply'>): Promise<FileReply | undefined> {
     const record = this.records.get(attempt);

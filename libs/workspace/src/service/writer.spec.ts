@@ -74,7 +74,9 @@ describe('the changes of a part', () => {
     await home.service.close();
     await home.open();
     const steps = await home.ask({ ask: 'stage', step: 0, changes: [file('p/new', 'x')], pieces: [toPiece(0, 'x')] });
-    expect([steps.answer, home.listAll()]).toEqual(['fenced', ['new', 'old']]);
+    expect([steps.answer, home.listAll()]).toEqual(['restart', ['new', 'old']]);
+    expect([await send([file('p/new', 'x')]), home.listAll()]).toEqual(['done', ['new', 'old']]);
+    expect(await home.ask({ ask: 'save', offset: 0, content: Buffer.from('y') })).toEqual({ answer: 'fenced' });
   });
 
   it('appear together at apply, with their modes and times', async () => {

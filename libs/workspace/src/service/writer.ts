@@ -23,6 +23,8 @@ interface Attempt {
   readonly staged: StagedPart;
   steps: number;
   refusal?: CopyRefusal;
+  /** The changes are recorded already, and the node has missed the reply. */
+  isRepeated?: boolean;
   /** Resolves when the requests so far are answered. */
   turn: Promise<unknown>;
   cancelExpiry?: Cancel;
@@ -100,17 +102,20 @@ export class Writer {
   }
 
   /** The results come first. A node that has restarted can run an attempt again, and its earlier steps must not count. */
-  #save(attempt: Attempt, request: Save): Promise<FileReply> {
+  async #save(attempt: Attempt, request: Save): Promise<FileReply> {
     if (request.offset === 0) restart(attempt);
-    return this.returns.save(attempt.ref, request);
+    const reply = await this.returns.save(attempt.ref, request);
+    attempt.isRepeated = reply.answer === 'fenced' && (await this.returns.isRepeated(attempt.ref, request));
+    return attempt.isRepeated ? { answer: 'done' } : reply;
   }
 
   async #stage(attempt: Attempt, { step, changes, pieces }: Stage): Promise<FileReply> {
+    if (attempt.isRepeated === true) return { answer: 'done' };
     if (step > attempt.steps) return restart(attempt);
     if (step < attempt.steps) return { answer: 'done' };
-    // After a break, a new service gets the steps of an attempt that an earlier one has applied.
+    // After a break, a new service gets the steps of an attempt that is decided. Its results show how.
     if (step === 0 && (await this.returns.records.get(attempt.ref).readDecision()) !== undefined)
-      return { answer: 'fenced' };
+      return restart(attempt);
     for (const change of changes) attempt.staged.add(change);
     withWalker((walker) => {
       for (const { change, offset, content } of pieces) attempt.staged.write(walker, change, offset, content);

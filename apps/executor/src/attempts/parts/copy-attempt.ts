@@ -1,8 +1,8 @@
 import type { Assignment, CopyProgress, JobSpec } from '@das/contracts';
 import type { Commit } from '@das/execution';
-import type { Clock } from '@das/kernel';
-import type { Page, PooledWorker } from '@das/workers';
-import type { JobEnvironment } from '../../environments/environment.js';
+import type { PooledWorker } from '@das/workers';
+import type { FirstPage, JobEnvironment } from '../../environments/environment.js';
+import type { AttemptContext } from '../attempt-context.js';
 import type { CopyPart } from '../../copies/copy-part.js';
 import { WaitMeter } from '../../copies/wait-meter.js';
 
@@ -13,13 +13,6 @@ export interface Slot {
   free(): void;
 }
 
-interface CopyAttemptContext {
-  readonly clock: Clock;
-  readonly open: () => Promise<JobEnvironment>;
-  /** Returns whether the attempt has used a lock, or has sent live output. */
-  readonly hasOtherEffects: () => boolean;
-}
-
 /**
  * The steps of an attempt that concern its speed on a copy: it transfers files outside of its slot, measures its waits, and decides whether
  * it can be taken back (ADR 110). Any other attempt must stay.
@@ -27,40 +20,45 @@ interface CopyAttemptContext {
 export class CopyAttempt {
   #meter: WaitMeter | undefined;
   #part: CopyPart | undefined;
-  #opening: Promise<JobEnvironment> | undefined;
+  #firstPage: FirstPage;
   #slot: Slot | undefined;
   /** Set if the files return without the worker. */
   #returning: Promise<void> | undefined;
   #hasWorked = false;
   #isFinal: boolean;
 
+  /** `hasOtherEffects` returns whether the attempt has used a lock, or has sent live output. */
   constructor(
-    private readonly context: CopyAttemptContext,
-    { options, command }: JobSpec,
-    private readonly use: Assignment['copy'],
+    private readonly context: Pick<AttemptContext, 'clock' | 'environments' | 'copies'>,
+    private readonly spec: JobSpec,
+    private readonly assignment: Assignment,
+    private readonly signal: AbortSignal,
+    private readonly hasOtherEffects: () => boolean,
   ) {
-    this.#isFinal = use !== 'trial' || command?.once === true || (options.write?.length ?? 0) > 0;
+    this.#isFinal = assignment.copy !== 'trial' || spec.command?.once === true || (spec.options.write?.length ?? 0) > 0;
   }
 
   /** Whether a second run could repeat an effect of this one. */
   get #mustStay(): boolean {
-    return this.#isFinal || this.context.hasOtherEffects() || this.#part?.mustStay === true;
+    return this.#isFinal || this.hasOtherEffects() || this.#part?.mustStay === true;
   }
 
-  /** Begins to fetch the inputs that the first items name. An error counts only when the attempt starts. */
-  prepare(firstPage: Promise<Page | undefined> | undefined): void {
-    if (this.use !== 'trial') return;
-    Promise.all([(this.#opening ??= this.context.open()), firstPage])
-      .then(([{ copy }, page]) => page && copy?.foresee(page.raw))
+  /** Fetches the inputs while the attempt waits for its slot. It keeps only their blocks, because any other answer could become outdated. */
+  prepare(firstPage: FirstPage): void {
+    this.#firstPage = firstPage;
+    const isWaiting = (): boolean => this.assignment.copy === 'trial' && this.#meter === undefined;
+    firstPage
+      ?.then((page) => page && isWaiting() && this.context.copies.prefetch(this.spec, page.raw, this.signal))
       .catch(() => undefined);
   }
 
   /** Must be called when the attempt gets its slot. Returns the environment when it is open. */
   async start(slot: Slot | undefined): Promise<JobEnvironment> {
-    if (this.use !== undefined) this.#meter = new WaitMeter(this.context.clock);
+    if (this.assignment.copy !== undefined) this.#meter = new WaitMeter(this.context.clock);
     // Without a node in place, a part that misses the changes of the part before it could not go home.
-    if (this.use === 'trial') this.#slot = slot;
-    const environment = await this.measure((this.#opening ??= this.context.open()));
+    if (this.assignment.copy === 'trial') this.#slot = slot;
+    const { context, spec, assignment, signal } = this;
+    const environment = await this.measure(context.environments.open(spec, assignment, signal, this.#firstPage));
     this.#part = environment.copy;
     // A node with a new mount runs the assignment in place.
     if (this.#part === undefined) this.#isFinal = true;

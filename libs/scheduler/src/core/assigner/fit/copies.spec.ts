@@ -239,7 +239,7 @@ describe('a command that runs once', () => {
 });
 
 describe('a failure on trial', () => {
-  const note = 'lab gave a part back, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
+  const note = 'lab returned a part, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
   beforeEach(() => {
     startTrial();
     giveBack('lab', failed);
