@@ -1,7 +1,8 @@
 // Measures whether a second machine pays: `node bench/second-machine.mjs [--rounds 3] [--programs gzip,g++] [--cases short,long,far,poor,cost]`.
 // Each machine has one core and one slot, and the limit is xargs on both cores. One round of all cases takes about half an hour. The figures
 // are added to bench/results/second-machine.json. Exit code 1 if an output differs from that of xargs, or if a first job is slower than
-// xargs on one core. It needs two cores, access to /dev/fuse, ffmpeg, ImageMagick, g++, and scikit-learn for /usr/bin/python3.
+// xargs on one core. It needs two cores, access to /dev/fuse, ffmpeg, ImageMagick, g++, and scikit-learn for /usr/bin/python3. Run it as an ordinary
+// user, because the nodes of root share no software.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,11 +15,12 @@ import { findFreePort, openSlowLink } from './lib/slow-link.mjs';
 
 const options = readOptions({
   rounds: 3,
+  shortSeconds: 30,
+  longSeconds: 120,
   programs: Object.keys(ordinaryJobs).join(),
   cases: 'short,long,far,poor,cost',
 });
 const links = { far: { latencyMs: 30, megabits: 100 }, poor: { latencyMs: 200, megabits: 2 } };
-const longSeconds = 120;
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
 const settleMs = 2_000;
 
@@ -83,7 +85,8 @@ const prepare = ({ laptop }, job, count) =>
 
 /** Returns the figures of one round with the inputs of the given size. A share is the speed as a part of that of xargs on both cores. */
 async function measureShort(site, job, cases) {
-  await prepare(site, job, job.count);
+  if (!cases.has('short') && !cases.has('poor')) return {};
+  await prepare(site, job, Math.round(options.shortSeconds / job.itemSeconds));
   const one = await runXargs(site, job, [0]);
   const figures = { oneCoreSeconds: one.seconds };
   if (cases.has('short')) {
@@ -109,9 +112,9 @@ async function measureShort(site, job, cases) {
   };
 }
 
-async function measureLong(site, job, cases, oneCoreSeconds) {
+async function measureLong(site, job, cases) {
   if (!cases.has('long') && !cases.has('far')) return {};
-  await prepare(site, job, Math.round((job.count * longSeconds) / oneCoreSeconds));
+  await prepare(site, job, Math.round(options.longSeconds / job.itemSeconds));
   const limit = await runXargs(site, job, [0, 1]);
   const measureShare = async (link) =>
     limit.seconds / (await withColdNode(site, link, () => runDas(site, job, limit))).seconds;
@@ -135,9 +138,16 @@ async function measureCost(site) {
   };
 }
 
+/** Machines differ in speed, so a sample gives the number of items. Its first run brings the program into memory. */
 async function measureProgram(site, name, cases) {
-  const short = await measureShort(site, ordinaryJobs[name], cases);
-  return { ...short, ...(await measureLong(site, ordinaryJobs[name], cases, short.oneCoreSeconds)) };
+  const { sample } = ordinaryJobs[name];
+  await prepare(site, ordinaryJobs[name], sample);
+  const [, { seconds }] = [
+    await runXargs(site, ordinaryJobs[name], [0, 1]),
+    await runXargs(site, ordinaryJobs[name], [0]),
+  ];
+  const job = { ...ordinaryJobs[name], itemSeconds: seconds / sample };
+  return { ...(await measureShort(site, job, cases)), ...(await measureLong(site, job, cases)) };
 }
 
 /** Repeats a measurement. Returns the median of each figure, with the number of its runs. */

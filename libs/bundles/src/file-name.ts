@@ -16,11 +16,13 @@ export const decodeExactly = (bytes: Buffer): string =>
 
 /** Reverses {@link decodeExactly}. Several texts can have the same bytes, so a caller that checks a text must compare it with its decoded form. */
 export const encodeExactly = (text: string): Buffer =>
-  Buffer.concat(
-    text
-      .split(/([\udc80-\udcff])/u)
-      .map((part, at) => (at % 2 === 0 ? Buffer.from(part) : Buffer.from(part, 'latin1'))),
-  );
+  !/[\udc80-\udcff]/.test(text)
+    ? Buffer.from(text)
+    : Buffer.concat(
+        text
+          .split(/([\udc80-\udcff])/u)
+          .map((part, at) => (at % 2 === 0 ? Buffer.from(part) : Buffer.from(part, 'latin1'))),
+      );
 
 function decodeWith(name: Buffer, escape: (byte: number) => string): string {
   if (isUtf8(name)) return name.toString();

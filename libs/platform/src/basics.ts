@@ -20,6 +20,7 @@ export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
+export { freeMemory } from './free-memory.js';
 export { sleep } from './sleep.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';
 export { unlessAborted } from './unless-aborted.js';

@@ -1,7 +1,7 @@
 import { brotliDecompressSync } from 'node:zlib';
 import { type CopyRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import { createId } from '@das/platform/basics';
+import { createId, freeMemory } from '@das/platform/basics';
 import { type Block, type WantedBlock, measureBlock } from '@das/workspace';
 import { type BlockCache, toOwnerPrefix, toScopePrefix } from './block-cache.js';
 import { type FileLink, createInvalidError } from './file-link.js';
@@ -141,7 +141,9 @@ export class BlockFetcher {
     const reply = await this.link.ask({ ask: 'read', blocks, mayCompress });
     if (reply.answer === 'refused') return pack.map(() => reply);
     if (reply.answer !== 'read' || reply.blocks.length !== pack.length) throw createInvalidError();
-    return Promise.all(pack.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
+    const outcomes = await Promise.all(pack.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
+    freeMemory(reply.blocks.flatMap(({ content }) => content ?? []));
+    return outcomes;
   }
 
   async #store(wish: Wish, { content, isCompressed, ...outcome }: Answer): Promise<Outcome> {

@@ -274,7 +274,7 @@ describe('the paths that a program has used', () => {
 
   it('never serve another user', () => {
     const profiles = new Profiles();
-    profiles.open('ann', 'p').add('/usr/bin/a');
+    profiles.open('ann', 'p').addPath('/usr/bin/a');
     expect([profiles.open('ann', 'p').list(), profiles.open('bob', 'p').list()]).toEqual([[['/usr/bin/a', []]], []]);
   });
 

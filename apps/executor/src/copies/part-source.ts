@@ -53,7 +53,7 @@ export class PartSource implements ViewSource {
 
   async stat(path: string): Promise<PathFacts> {
     const facts = this.#find(path) ?? (await this.line.guard(this.#learn(path)));
-    if (this.#software.index.isSoftware(path)) this.job.profile.add(path);
+    if (this.#software.index.isSoftware(path)) this.job.profile.addPath(path);
     else if (!holdsForJob(facts.zone) && facts.zone !== 'hidden') this.#guesses.notePath(path);
     return facts;
   }

@@ -7,23 +7,28 @@ const profilesMax = 64;
 /** The paths that the jobs of one program have used. It contains no answer, so nothing in it can be outdated. */
 export class Profile {
   readonly habits = new Habits();
-  readonly #used = new Map<string, Set<number>>();
+  readonly #used = new Set<string>();
+  /** It also has files that were fetched ahead, and that the program may never use. */
+  readonly #blocks = new LRUCache<string, Set<number>>({ max: 2 * profileLimits.paths });
 
   /** A full profile can consist of paths that the program no longer uses. */
   get isFull(): boolean {
     return this.#used.size >= profileLimits.paths;
   }
 
-  /** Notes a path of software, and a block of it. */
-  add(path: string, block?: number): void {
-    const blocks = this.#used.get(path) ?? (this.isFull ? undefined : new Set<number>());
-    if (blocks === undefined) return;
-    this.#used.set(path, block !== undefined && blocks.size < profileLimits.blocks ? blocks.add(block) : blocks);
+  /** Notes a path of software that the program has used. */
+  addPath(path: string): void {
+    if (!this.isFull) this.#used.add(path);
+  }
+
+  addBlock(path: string, block: number): void {
+    const blocks = this.#blocks.get(path) ?? new Set<number>();
+    if (blocks.size < profileLimits.blocks) this.#blocks.set(path, blocks.add(block));
   }
 
   /** Returns the paths in the order of their first use. */
   list(): UsedPaths {
-    return [...this.#used].map(([path, blocks]) => [path, [...blocks]]);
+    return [...this.#used].map((path) => [path, [...(this.#blocks.get(path) ?? [])]]);
   }
 }
 

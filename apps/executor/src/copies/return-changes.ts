@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import { freeMemory } from '@das/platform/basics';
 import type { ViewChange } from '@das/workspace';
 import { createReplayFault } from './recorded-results.js';
 import type { ServiceLine } from './service-line.js';
@@ -34,8 +35,12 @@ async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], re
     if (request.ask === 'apply' && !isSmall) await sent.at(-1);
     if (sent.length === windowRequests && (await sent.shift()!).answer === 'restart') return false;
     sent.push(line.ask(request, 'done', 'restart'));
+    const pieces = request.ask === 'stage' ? request.pieces.map(({ content }) => content) : [];
     // The line keeps the first failure, and each later request reports it.
-    sent.at(-1)!.catch(() => undefined);
+    sent.at(-1)!.then(
+      () => freeMemory(pieces),
+      () => undefined,
+    );
   }
   const applied = await sent.at(-1)!;
   if (applied.answer === 'done' && applied.failure !== undefined) throw createReplayFault(applied.failure);

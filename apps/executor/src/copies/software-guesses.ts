@@ -51,7 +51,8 @@ export class SoftwareGuesses {
   follow(wanted: WantedBlock, ahead: readonly WantedBlock[]): void {
     const { path, block } = wanted;
     const neighbours = selectNeighbours(wanted, this.index.known.listFiles(dirname(path)));
-    this.profile.add(path, block);
+    this.profile.addPath(path);
+    this.profile.addBlock(path, block);
     this.#prefetch([...ahead, ...neighbours.filter((one) => this.index.isSoftware(one.path))], true);
     if (block === 0) void this.#followScan(path);
     const root = this.link.meter.isFar && /\.pyc?$/.test(path) ? this.#findPackage(path) : undefined;
@@ -82,7 +83,7 @@ export class SoftwareGuesses {
 
   #prefetch(blocks: readonly WantedBlock[], isUrgent: boolean): void {
     // A view reads cached blocks without a question, so this is the only place that sees them.
-    for (const { path, block } of blocks) this.profile.add(path, block);
+    for (const { path, block } of blocks) this.profile.addBlock(path, block);
     this.blocks.prefetch(blocks, { isSoftware: true, isUrgent });
   }
 

@@ -11,7 +11,11 @@ export function createSocketPair(canPass = (): boolean => true): [Duplex, Duplex
   const create = (other: () => Duplex): Duplex =>
     new Duplex({
       read: () => undefined,
-      write: (chunk: Buffer, _, done) => (canPass() && queueMicrotask(() => other().push(chunk)), done()),
+      write: (chunk: Buffer, _, done) => {
+        const copy = Buffer.from(chunk);
+        if (canPass()) queueMicrotask(() => other().push(copy));
+        done();
+      },
       destroy: (_, done) => (canPass() && other().destroy(), done(null)),
     });
   const ends: [Duplex, Duplex] = [create(() => ends[1]), create(() => ends[0])];

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { fileRelayLimits } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import { acceptUpgrade, createRandomKey } from '@das/platform/basics';
+import { acceptUpgrade, createRandomKey, freeMemory } from '@das/platform/basics';
 
 /** Copies the bytes of two connections to each other, until one of them closes. A slow reader pauses the writer, so little is buffered. */
 export function joinSockets(one: Socket, other: Socket): void {
@@ -9,7 +9,11 @@ export function joinSockets(one: Socket, other: Socket): void {
     [one, other],
     [other, one],
   ] as const) {
-    from.setNoDelay(true).pipe(to);
+    from.setNoDelay(true).on('data', (chunk: Buffer) => {
+      if (!to.write(chunk, (error) => error ?? freeMemory([chunk]))) from.pause();
+    });
+    to.on('drain', () => from.resume());
+    from.resume();
     // After a regular end, the last bytes must still arrive: they can be the reason for the end.
     from.once('close', () => (from.readableEnded ? to.destroySoon() : to.destroy()));
     if (from.destroyed) to.destroy();

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
@@ -25,10 +25,9 @@ export function getKind(stats: BigIntStats): FileEntry['kind'] {
 
 /** The rules compare texts, so a path must be the only text for its bytes. Lone surrogates could otherwise spell a hidden name. */
 function isCanonical(path: string): boolean {
-  const [first, ...names] = path.split('/');
-  if (first !== '' || names.length === 0 || names.length > namesMax) return false;
-  if (path !== '/' && names.some((name) => /^\.{0,2}$|\0/.test(name))) return false;
-  return decodeExactly(encodeExactly(path)) === path;
+  if (!path.startsWith('/') || path.split('/').length > namesMax + 1) return false;
+  if (path !== '/' && /\/\.{0,2}(\/|$)|\0/.test(path)) return false;
+  return !/[\ud800-\udfff]/.test(path) || decodeExactly(encodeExactly(path)) === path;
 }
 
 /** Applies the rules to the disk. Every path of a request passes through {@link look}. Its methods throw file system errors. */
@@ -61,19 +60,19 @@ export class Inspector {
   /** `isContentUsed`: the caller will read or replace the content. A listing would be slow if it searched each file for keys. */
   look(walker: Walker, path: string, isContentUsed = false): Inspection {
     if (!isCanonical(path)) return { zone: 'hidden' };
-    const { barriers, ...found } = walker.find(path);
-    const { stats, freeIn } = found;
+    const { barriers, stats, error, freeIn } = walker.find(path);
     const bytes = Number(stats?.size ?? 0);
-    const { isAbsent, ...access } = decideAccess(this.rules.places, path, {
-      ...barriers,
+    const { isAbsent, zone, secret } = decideAccess(this.rules.places, path, {
+      closedAt: barriers.closedAt,
+      ownerOnlyAt: barriers.ownerOnlyAt,
       kind: stats && getKind(stats),
       bytes,
       freeIn,
       isLinkedCredential: stats !== undefined && this.rules.isLinkedCredential(stats),
       readHead: isContentUsed ? () => tryReadHead(walker, path, bytes) : undefined,
     });
-    if (access.zone === 'hidden') return access;
-    return isAbsent ? { ...access, error: 'ENOENT' } : { ...access, ...found };
+    if (zone === 'hidden') return { zone };
+    return isAbsent ? { zone, secret, error: 'ENOENT' } : { zone, secret, stats, error, freeIn };
   }
 
   /** Returns the answer to `stat`. */
@@ -108,7 +107,7 @@ export class Inspector {
 
   /** Returns a digest that changes with a file. The salt keeps other users from naming the file in the cache of a node. */
   toVersion({ dev, ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
-    return createHash('sha256').update(`${this.salt} ${dev} ${ino} ${size} ${mtimeNs} ${ctimeNs}`).digest('hex');
+    return hash('sha256', `${this.salt} ${dev} ${ino} ${size} ${mtimeNs} ${ctimeNs}`);
   }
 
   /** Returns whether an entry belongs to the submitter. */
@@ -137,12 +136,15 @@ function hasRight(address: Buffer, right: number): boolean {
   }
 }
 
+/** One zero byte suffices to show that a file is no text. */
+const toText = (head: Buffer): string => (head.includes(0) ? '\0' : head.toString('latin1'));
+
 /** A file that the submitter cannot read has no secret that the service could send. */
 function tryReadHead(walker: Walker, path: string, bytes: number): string {
   // Each block of a large file causes a search, so only its first page counts.
   const head = Buffer.allocUnsafe(bytes > searchedBytesMax ? 4_096 : bytes);
   try {
-    return readQuietly((flags) => walker.open(path, flags, (file) => head.toString('latin1', 0, readSync(file, head))));
+    return readQuietly((flags) => walker.open(path, flags, (file) => toText(head.subarray(0, readSync(file, head)))));
   } catch (error) {
     if (!pathErrors.has(getCode(error))) throw error;
     return '';

@@ -25,7 +25,7 @@ const closedZones: ReadonlySet<Zone> = new Set(['hidden', 'private']);
 
 /** Returns the names in a folder, in the order of the file system. `readdirSync` would sort them. @throws file system errors. */
 export function listNames(walker: Walker, folder: string): string[] {
-  const listing = opendirSync(walker.enter(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 1_024 });
+  const listing = opendirSync(walker.enter(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 256 });
   const names: string[] = [];
   try {
     for (let entry = listing.readSync(); entry !== null; entry = listing.readSync())

@@ -23,8 +23,8 @@ interface OpenFolder {
 
 /** The result of a walk. It has either `stats` or `error`. */
 export interface Finding {
-  readonly stats?: BigIntStats;
-  readonly error?: string;
+  readonly stats?: BigIntStats | undefined;
+  readonly error?: string | undefined;
   /** For a missing path: the innermost folder above it that exists. */
   readonly freeIn?: string | undefined;
   readonly barriers: Barriers;
@@ -42,9 +42,13 @@ const addBarriers = (outer: Barriers, path: string, mode: number, needed: number
  */
 export class Walker {
   readonly #folders: OpenFolder[] = [];
+  /** The folder that is open last, if the walk has reached it. */
+  #entered: string | undefined;
 
   /** Returns an address of a folder, which is valid until the next call. @throws file system errors; ENOTDIR for a link. */
   enter(folder: string): string {
+    if (folder === this.#entered) return this.#address;
+    this.#entered = undefined;
     const names = ['/', ...listNamesBelow('/', folder)];
     const firstOther = this.#folders.findIndex(({ name }, at) => name !== names[at]);
     if (firstOther >= 0) this.#leave(firstOther);
@@ -54,6 +58,7 @@ export class Walker {
       const barriers = addBarriers(this.#barriers, path, fstatSync(descriptor).mode, 0o1);
       this.#folders.push({ name, descriptor, barriers });
     }
+    this.#entered = folder;
     return this.#address;
   }
 
@@ -89,6 +94,7 @@ export class Walker {
   /** Closes all folders. The walker remains usable. */
   close(): void {
     this.#leave(0);
+    this.#entered = undefined;
   }
 
   get #address(): string {

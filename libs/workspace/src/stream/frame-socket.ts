@@ -1,3 +1,4 @@
+import process from 'node:process';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '@das/kernel';
 import { type Frame, FrameError, FrameReader, beat, encodeFrame } from './frames.js';
@@ -6,6 +7,9 @@ import { type Frame, FrameError, FrameReader, beat, encodeFrame } from './frames
 export const beatMs = 2_000;
 /** Time for which the last frame may take to leave (ms). */
 const lingerMs = 1_000;
+
+/** More bytes leave at once, and do not wait for further frames. */
+const gatherBytes = 64 * 1024;
 
 export interface FrameListener {
   /** `receivedMs` is the time between the first and the last byte. @throws FrameError, which closes the stream. */
@@ -42,13 +46,21 @@ export class FrameSocket {
     return this.socket.writableLength;
   }
 
-  /** The contents must not change afterwards. @throws RangeError if the message is too large; nothing is sent then. */
-  send(message: object): void {
+  /**
+   * The contents must not change until `onSent` gets them. The frames of one turn share their packets.
+   * @throws RangeError if the message is too large; nothing is sent then.
+   */
+  send(message: object, onSent?: (contents: readonly Uint8Array[]) => void): void {
     const pieces = encodeFrame(message);
     if (this.#isClosed) return;
-    this.socket.cork();
-    for (const piece of pieces) this.socket.write(piece);
-    this.socket.uncork();
+    if (this.socket.writableCorked === 0) {
+      this.socket.cork();
+      process.nextTick(() => this.socket.uncork());
+    }
+    const [last, done] = [pieces.at(-1)!, (error?: Error | null): void => void (error ?? onSent?.(pieces))];
+    for (const piece of pieces.slice(0, -1)) this.socket.write(piece);
+    this.socket.write(last, done);
+    if (this.unsentBytes >= gatherBytes) this.socket.uncork();
   }
 
   sendBeat(): void {

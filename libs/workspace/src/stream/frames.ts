@@ -4,6 +4,7 @@
  */
 import { fileMessageBytes } from '@das/contracts';
 import { tryOr } from '@das/kernel';
+import { freeMemory } from '@das/platform/basics';
 
 const prefixBytes = 8;
 /** It suffices for the facts of one request, also if all are long links. */
@@ -43,13 +44,14 @@ export function encodeFrame(message: object): Uint8Array[] {
   return [start, ...contents];
 }
 
-/** A received message, whose fields are not validated yet. */
+/** A received message, whose fields are not validated yet. Its contents share memory with nothing else. */
 export interface Frame {
   readonly message: Fields;
   readonly bytes: number;
+  readonly body: Uint8Array;
 }
 
-/** Collects received bytes into frames. It allocates memory only for bytes that have arrived. */
+/** Collects received bytes into frames. It allocates memory only for bytes that have arrived, and frees the chunks that it has read. */
 export class FrameReader {
   #chunks: Buffer[] = [];
   #bytes = 0;
@@ -78,16 +80,19 @@ export class FrameReader {
     if (this.#bytes < head + body) return undefined;
     this.#lengths = undefined;
     const frame = this.#take(head + body);
-    return { message: decodeMessage(frame.subarray(0, head), frame.subarray(head)), bytes: frame.length };
+    const content = frame.subarray(head);
+    return { message: decodeMessage(frame.subarray(0, head), content), bytes: frame.length, body: content };
   }
 
   #take(bytes: number): Buffer {
     let [count, available] = [0, 0];
     while (available < bytes) available += this.#chunks[count++]!.length;
     const taken = this.#chunks.splice(0, count);
-    if (available > bytes) this.#chunks.unshift(taken.at(-1)!.subarray(bytes - available));
+    const joined = Buffer.concat(taken, bytes);
+    if (available > bytes) this.#chunks.unshift(taken.pop()!.subarray(bytes - available));
     this.#bytes -= bytes;
-    return count === 1 ? taken[0]!.subarray(0, bytes) : Buffer.concat(taken, bytes);
+    freeMemory(taken);
+    return joined;
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { type FileReply, type FileRequest, type JobAttempt, fileRequestSchema, jobAttemptSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { freeMemory } from '@das/platform/basics';
 import { z } from 'zod';
 import { FrameSocket, beatMs } from './frame-socket.js';
 import { type Frame, FrameError } from './frames.js';
@@ -23,7 +24,7 @@ export class StreamServer {
   readonly #socket: FrameSocket;
   readonly #open = { requests: 0, bytes: 0 };
 
-  /** `answer` never rejects. It should not return a promise for a read, because a promise hides the size of its reply. */
+  /** `answer` never rejects, and keeps no content of a request or a reply. It should not return a promise for a read, because a promise hides the size of its reply. */
   constructor(
     socket: Duplex,
     clock: Clock,
@@ -45,7 +46,7 @@ export class StreamServer {
     return requests < openMax.requests && bytes < openMax.bytes && this.#socket.unsentBytes < openMax.unsentBytes;
   }
 
-  #take({ message, bytes }: Frame): void {
+  #take({ message, bytes, body }: Frame): void {
     const [envelope, request] = [envelopeSchema.safeParse(message).data, fileRequestSchema.safeParse(message).data];
     if (envelope === undefined || request === undefined) throw new FrameError('a request does not fit its schema');
     const reply = this.answer({ attempt: envelope.attempt, request });
@@ -53,6 +54,7 @@ export class StreamServer {
     this.#count(1, bytes);
     void reply.then((later) => {
       this.#count(-1, -bytes);
+      freeMemory([body]);
       this.#send(envelope.id, later);
       this.#socket.read();
     });
@@ -65,7 +67,7 @@ export class StreamServer {
 
   #send(id: number, reply: FileReply): void {
     try {
-      this.#socket.send({ ...reply, id });
+      this.#socket.send({ ...reply, id }, freeMemory);
     } catch {
       const refusal = { kind: 'unsupported', detail: 'needs an answer that is too large' } as const;
       this.#socket.send({ answer: 'refused', refusal, id });

@@ -8,18 +8,24 @@ const windowBytes = { least: mebibyte / 2, first: 2 * mebibyte, most: 8 * mebiby
 /** Below this rate (bytes per ms; 250 Mbit/s), compression saves more time than it costs the submitter. */
 const slowRate = 31_250;
 /** Above this round trip (ms), a guess that saves one is worth a few that are wasted. */
-const farMs = 3;
+const farMs = 2;
+
+const findMedian = (values: readonly number[]): number | undefined =>
+  values.toSorted((one, other) => one - other)[values.length >> 1];
 
 /** Estimates the link to the submitter from the replies that arrive. Its values only steer guesses. */
 export class LinkMeter {
   #roundTripMs = Infinity;
   readonly #rates: number[] = [];
+  /** The latest times until a small reply (ms). */
+  readonly #waits: number[] = [];
 
   /** `waitedMs`: since the request. `receivedMs`: between the first and the last byte, which does not include the work of the submitter. */
   addReply(bytes: number, waitedMs: number, receivedMs: number): void {
     this.#roundTripMs = Math.min(this.#roundTripMs, waitedMs);
-    if (bytes >= sampleBytesMin && this.#rates.push(bytes / Math.max(receivedMs, 0.1)) > samplesMax)
-      this.#rates.shift();
+    const [samples, value] =
+      bytes < sampleBytesMin ? [this.#waits, waitedMs] : [this.#rates, bytes / Math.max(receivedMs, 0.1)];
+    if (samples.push(value) > samplesMax) samples.shift();
   }
 
   /** The amount of guesses that may be on their way (bytes). */
@@ -32,12 +38,13 @@ export class LinkMeter {
     return this.#rates.length > 2 && this.#rate! < slowRate;
   }
 
+  /** A busy submitter is far too, because each request waits for its processor. */
   get isFar(): boolean {
-    return Number.isFinite(this.#roundTripMs) && this.#roundTripMs > farMs;
+    return this.#waits.length === samplesMax && findMedian(this.#waits)! > farMs;
   }
 
   /** The median (bytes per ms). */
   get #rate(): number | undefined {
-    return this.#rates.toSorted((one, other) => one - other)[this.#rates.length >> 1];
+    return findMedian(this.#rates);
   }
 }

@@ -1,0 +1,13 @@
+import { freeMemory } from './free-memory.js';
+
+it('frees a large buffer, also twice, and never the pool that small buffers share', async () => {
+  const [large, small] = [Buffer.alloc(100_000), Buffer.from('kept')];
+  freeMemory([large, large.subarray(1), small]);
+  freeMemory([large]);
+  expect([large.length, String(small)]).toEqual([0, 'kept']);
+  // The port has closed completely by now.
+  await new Promise((resolve) => setTimeout(resolve));
+  const later = Buffer.alloc(100_000);
+  freeMemory([later]);
+  expect(later).toHaveLength(0);
+});
