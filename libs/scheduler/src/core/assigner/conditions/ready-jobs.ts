@@ -1,7 +1,7 @@
 import type { JobId, NodeId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
 import { assessOutlook } from './outlook.js';
-import { canAssign, toPlacementKey } from '../fit/admission.js';
+import { isSerial, canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
@@ -81,7 +81,7 @@ const findNextPortable = (job: TrackedJob): TrackedPart | undefined =>
 
 /** Returns the pending part that the node gets next. Returns undefined if it gets a new part. */
 export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | undefined {
-  if (job.fits.getCopyUse(node) !== 'trial') return findNextPending(job);
+  if (job.fits.getCopyUse(node) !== 'trial' || isSerial(job)) return findNextPending(job);
   // A new part for such a node is small, so few items wait while the node fetches.
   return job.fits.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
 }

@@ -36,11 +36,16 @@ function acceptsPart({ fits }: TrackedJob, node: TrackedNode, now: number): bool
   return isHeld(fit) ? now >= fit.until && !isProbing(fit, node) : !isExcluded(fit);
 }
 
+/** With `-j1`, an item can depend on the one before it, so no part may pass another. */
+export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options.concurrency === 1;
+
 /** Returns whether a copy must leave the waiting parts to other nodes. */
-function givesWay({ fits, suspicions, attempts, msPerItem = 0 }: TrackedJob, { node, slots }: TrackedNode): boolean {
+function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
+  const { fits, suspicions, attempts, pending, msPerItem = 0 } = job;
   const { outlook, scores } = fits;
   if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
   if (fits.getCopyUse(node) !== 'trial') return false;
+  if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
   if (fits.hasOnlyPinnedWork || (suspicions.get(node) ?? 0) >= slots) return true;
   // The last items stay in place if one of them would end later on the copy than all of them in place.

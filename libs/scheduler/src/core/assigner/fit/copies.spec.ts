@@ -400,3 +400,25 @@ describe('a file service that is unavailable', () => {
     expect([listNotes(), findWaiting()?.code]).toEqual([[text], 'slots']);
   });
 });
+
+describe('a job with -j1 whose node in place is busy', () => {
+  beforeEach(() => {
+    slots = { own: 1, lab: 1 };
+    report('own');
+    cluster.load(createJobRecord('other', 1, { spec: { options } }));
+    report('lab');
+    cluster.load(createRecord(3, { options: { ...options, concurrency: 1 } }));
+    giveBack('lab', needed, { unstarted: true });
+    cluster.wait(2_000);
+    for (const name of ['own', 'lab']) report(name);
+  });
+
+  it('gives a copy its first item', () => expect(listLive('lab')).toMatchObject([{ part: 'map:0-1' }]));
+
+  it('gives a copy no later item while an earlier one must run in place', () => {
+    giveBack('lab', sentHome);
+    cluster.wait(2_000);
+    for (const name of ['own', 'lab']) report(name);
+    expect(listLive('lab')).toEqual([]);
+  });
+});
