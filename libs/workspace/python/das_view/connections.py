@@ -14,11 +14,12 @@ import struct
 from das_sandbox import seccomp
 from das_sandbox.seccomp import ALLOW, ARGUMENTS, EQUAL, LOAD, NEW_LISTENER, NOTIFY, NUMBER, RECEIVE, RETURN, SEND
 
+from .crossings import MOVES, Crossings
 from .local_services import LocalServices, is_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterator, Sequence
 
     from das_sandbox.json_types import JsonObject
 
@@ -38,16 +39,22 @@ NSCD = tuple(struct.pack('=H', socket.AF_UNIX) + path for path in (b'/var/run/ns
 class ConnectionWatch:
     """Checks the calls of this process's future children. This process itself must name no destination afterwards,
     because it would wait for its own reply. The constructor raises OSError before Linux 5.5, and if a container runtime
-    has taken the only listener. `announce` is called once, before the first call to another machine continues."""
+    has taken the only listener. `announce` is called once, before the first call to another machine continues.
+    A process has only one listener, so this class also passes on the links and renames of a view with `shared` folders."""
 
-    def __init__(self, root: str, refuse: Callable[[JsonObject], None], announce: Callable[[], None]) -> None:
+    def __init__(
+        self, root: str, shared: Sequence[str], refuse: Callable[[JsonObject], None], announce: Callable[[], None]
+    ) -> None:
         self._announce, self._has_announced = announce, False
         self._services, self._refuse = LocalServices(root), refuse
-        self._calls = {numbers[seccomp.get_column()]: name for name, numbers in CALLS.items()}
+        self._crossings = Crossings(root, self._services.processes, shared)
+        column = seccomp.get_column()
+        moves = {numbers[column]: name for name, (numbers, _) in MOVES.items() if shared and numbers[column] >= 0}
+        self._calls = {numbers[column]: name for name, numbers in CALLS.items()} | moves
         try:
-            self.listener = seccomp.install(create_filter(), NEW_LISTENER | WAIT_KILLABLE)
+            self.listener = seccomp.install(create_filter(list(moves)), NEW_LISTENER | WAIT_KILLABLE)
         except OSError:
-            self.listener = seccomp.install(create_filter(), NEW_LISTENER)
+            self.listener = seccomp.install(create_filter(list(moves)), NEW_LISTENER)
         # A kernel that cannot continue a call rejects the flag before it searches for the request.
         with contextlib.suppress(FileNotFoundError):
             fcntl.ioctl(self.listener, SEND, REPLY.pack(0, 0, CONTINUE))
@@ -58,8 +65,15 @@ class ConnectionWatch:
         with contextlib.suppress(FileNotFoundError, ProcessLookupError, InterruptedError):
             received = fcntl.ioctl(self.listener, RECEIVE, bytes(seccomp.REQUEST.size))
             request, thread, number, *values = seccomp.REQUEST.unpack(received)
-            error = self._check(thread, self._calls[number], values)
+            call = self._calls[number]
+            error = (self._check_move if call in MOVES else self._check)(thread, call, values)
             fcntl.ioctl(self.listener, SEND, REPLY.pack(request, -error, 0 if error else CONTINUE))
+
+    def _check_move(self, thread: int, call: str, values: list[int]) -> int:
+        if not self._crossings.crosses(thread, call, values):
+            return 0
+        self._refuse({'kind': 'unsupported', 'detail': 'links or moves a file between software and another folder'})
+        return errno.EXDEV
 
     def _check(self, thread: int, call: str, values: list[int]) -> int:
         """Returns the error number for the caller, or 0."""
@@ -82,12 +96,12 @@ class ConnectionWatch:
         return errno.EACCES
 
 
-def create_filter() -> bytes:
+def create_filter(others: list[int]) -> bytes:
     """The main filter of the worker checks the architecture."""
     column, program = seccomp.get_column(), seccomp.Program()
     program.put(LOAD, NUMBER)
-    for name in ('connect', 'sendmsg', 'sendmmsg'):
-        program.put(EQUAL, CALLS[name][column], yes='check')
+    for number in [CALLS[name][column] for name in ('connect', 'sendmsg', 'sendmmsg')] + others:
+        program.put(EQUAL, number, yes='check')
     program.put(EQUAL, CALLS['sendto'][column], no='allowed')
     # `send` is a `sendto` whose address has the length 0.
     program.put(LOAD, ARGUMENTS + 8 * 5)

@@ -41,7 +41,8 @@ class Init:
                 self._keep_namespaces()
             self._add_folders()
             self._step = 'connections'
-            watch = ConnectionWatch(self._mounts.root, self._refuse, self._announce_network)
+            shared = self._plan.get('software', {}).get('folders', [])
+            watch = ConnectionWatch(self._mounts.root, shared, self._refuse, self._announce_network)
             self._serve(self._start_worker(), watch)
         except EOFError:
             pass

@@ -98,6 +98,20 @@ describe('the workers of a job', () => {
     expect([...one.user.fetched, ...other.user.fetched].filter((path) => path.endsWith('/lib/a:0'))).toHaveLength(1);
   });
 
+  it.each([
+    ['ln ../tools/lib/a here', ['unsupported']],
+    ['ln -s $(realpath ../tools) t; ln t/lib/a here', ['unsupported']],
+    ['ln -s ../tools/lib/a soft; ln -L soft here', ['unsupported']],
+    ['echo > mine; cd ../tools/lib; ln "$OLDPWD/mine" .', ['unsupported']],
+    [`echo > mine; ${python} -c 'import os; os.rename("mine", "../tools/mine")'`, ['unsupported']],
+    ['mkdir d; ln -s ../tools/lib/a soft; mv soft d; echo > mine; ln mine d/; mv -T d e', []],
+  ])('notice whether `%s` leaves a shared folder', async (line, kinds) => {
+    const { run, user } = await start('j');
+    await run(`{ ${line}; } 2>&1`);
+    await until(() => user.refusals.length >= kinds.length);
+    expect(listKinds(user)).toEqual(kinds);
+  });
+
   it('get another view for each 16 of them', async () => {
     const shells = await Promise.all(Array.from({ length: 17 }, () => start('j')));
     const devices = await Promise.all(shells.map(({ run }) => run('stat -c %d /usr')));
@@ -183,7 +197,7 @@ describe.each([false, true])('a shared view (after the first part: %s)', (isLate
 
   it.each([
     ['cp ../tools/theirs f', 'copies the mode of a file of another user'],
-    ['mv input ../tools/__pycache__/', 'changes a cache, and also removes or overwrites a file'],
+    ['cp input ../tools/__pycache__/; rm input', 'changes a cache, and also removes or overwrites a file'],
     ['true > ../tools/__pycache__/x; ln -s ../tools/__pycache__/x l', 'creates a link to a file that does not return'],
   ])('hides no loss from the part: %s', async (line, detail) => {
     write('theirs', 'text', 0o444);
