@@ -34,7 +34,9 @@ function createDirection(delayMs, rate) {
       freeAt = Math.max(freeAt, now) + chunk.length / rate;
       if (queue.push({ chunk, dueAt: freeAt + delayMs }) === 1) send();
       const fullMs = freeAt - now - bufferBytes / rate;
-      if (fullMs > 0) setTimeout(() => from.resume(), fullMs, from.pause());
+      if (fullMs <= 0) return;
+      from.pause();
+      setTimeout(() => from.resume(), fullMs);
     });
   };
 }

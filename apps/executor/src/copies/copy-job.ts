@@ -1,5 +1,6 @@
 import process from 'node:process';
 import type { CopySettings, FileReply, JobAttempt } from '@das/contracts';
+import type { Clock } from '@das/kernel';
 import type { BlockCache } from './block-cache.js';
 import { BlockFetcher } from './block-fetcher.js';
 import { FactBatcher } from './fact-batcher.js';
@@ -13,6 +14,7 @@ export interface CopyJobContext {
   readonly cache: BlockCache;
   readonly profiles: Profiles;
   readonly owner: string;
+  readonly clock: Pick<Clock, 'monotonic'>;
 }
 
 /** The knowledge of a node about the software of a job. A change of the software replaces it as a whole. */
@@ -47,6 +49,10 @@ export class CopyJob {
     const { link, cache, owner } = context;
     [this.link, this.blocks, this.batcher] = [link, new BlockFetcher(link, cache, owner), new FactBatcher(link)];
     this.blockPrefixes = this.blocks.prefixes.map((prefix) => cache.locate(prefix));
+  }
+
+  get clock(): CopyJobContext['clock'] {
+    return this.context.clock;
   }
 
   get settings(): CopySettings | undefined {

@@ -76,7 +76,7 @@ function createJob(machines: Machines, owner = 'ann'): CopyJob {
     await (turn = turn.then(() => machines.before(call.request)));
     return machines.service.answer({ ...call, node: 'lab-2' });
   });
-  return new CopyJob({ link: new FileLink(dialer, clock), cache, profiles, owner });
+  return new CopyJob({ link: new FileLink(dialer, clock), cache, profiles, owner, clock });
 }
 
 async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
@@ -302,6 +302,17 @@ it('asks in one request for the inputs and outputs of a later part, and no guess
   await part.source.stat(join(machines.folder, 'b.out'));
   await read('project/b.txt');
   expect([machines.asked.toSorted(), part.failure]).toEqual([['edition', 'read', 'recover', 'stat'], undefined]);
+});
+
+it('asks again for an old guess, so an item finds a file that has appeared since its part began', async () => {
+  const machines = await createMachines();
+  const [job, flag] = [createJob(machines), join(machines.folder, 'flag')];
+  await (await startPart(machines, job)).part.source.stat(flag);
+  const { part, read } = await startPart(machines, job, ['b.txt']);
+  await read('project/b.txt');
+  writeFileSync(flag, '');
+  (job.clock as FakeClock).advance(501);
+  expect(await part.source.stat(flag)).toMatchObject({ entry: { kind: 'file' } });
 });
 
 it('fetches the input of a waiting part, which still sees a later change', async () => {

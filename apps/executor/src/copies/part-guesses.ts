@@ -13,18 +13,25 @@ import type { CopyJob } from './copy-job.js';
 /** So much of the inputs of a part travels before an item reads it. */
 const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
 
+/** An older guess is asked again before its first use (ms). An item must see a file that another process has made while its part ran. */
+const freshMs = 500;
+
 /** The answers of one part. */
 export interface PartFacts {
   find(path: string): PathFacts | undefined;
-  /** Keeps the answer for `find`. */
-  ask(path: string): Promise<PathFacts>;
   /** Returns whether the part still runs. */
   isOpen(): boolean;
 }
 
+interface Guessed {
+  readonly facts: Promise<PathFacts | undefined>;
+  readonly askedAt: number;
+}
+
 /** Asks ahead for the work of one part. A guess that fails has no effect: the part then asks itself. */
 export class PartGuesses {
-  readonly #facts = new Map<string, Promise<unknown>>();
+  /** The guesses that the part has not used yet. */
+  readonly #facts = new Map<string, Guessed>();
   readonly #attributes = new Map<string, Promise<FileReply | undefined>>();
   #items: ReadonlySet<string> = new Set();
   #learnHabit: ((path: string) => void) | undefined;
@@ -57,9 +64,15 @@ export class PartGuesses {
     if (habits.readsItems) void this.#prefetchInputs();
   }
 
-  /** Returns undefined unless a guess has asked for the facts of the path. */
-  waitForFacts(path: string): Promise<unknown> | undefined {
-    return this.#facts.get(path);
+  /** Returns undefined unless a guess has asked for the path. An old guess is renewed together with the next ones, which are old too. */
+  takeFacts(path: string): Promise<PathFacts | undefined> | undefined {
+    const isOld = (one: string): boolean =>
+      this.job.clock.monotonic() - (this.#facts.get(one)?.askedAt ?? Infinity) > freshMs;
+    if (isOld(path))
+      for (const one of new Set([path, ...this.#facts.keys()].filter(isOld).slice(0, fileMessagePaths))) this.#ask(one);
+    const guessed = this.#facts.get(path);
+    this.#facts.delete(path);
+    return guessed?.facts;
   }
 
   /** Returns the reply to a guess. Later parts will ask ahead for a folder. */
@@ -81,17 +94,21 @@ export class PartGuesses {
   }
 
   #foreseeFacts(paths: readonly string[]): void {
-    const ask = (path: string): Promise<unknown> => this.part.ask(path).catch(() => undefined);
-    for (const path of paths)
-      if (this.part.find(path) === undefined && !this.#facts.has(path)) this.#facts.set(path, ask(path));
+    for (const path of paths) if (this.part.find(path) === undefined && !this.#facts.has(path)) this.#ask(path);
+  }
+
+  #ask(path: string): void {
+    this.#facts.set(path, {
+      facts: this.job.batcher.ask(path).catch(() => undefined),
+      askedAt: this.job.clock.monotonic(),
+    });
   }
 
   async #prefetchInputs(): Promise<void> {
     if (this.#hasInputs) return;
     this.#hasInputs = true;
-    await Promise.all(this.#facts.values());
-    const inputs = [...this.#items].map((path) => [path, this.part.find(path)] as const);
-    queueInputs(this.job, inputs, () => this.part.isOpen());
+    const find = async (path: string) => [path, await (this.part.find(path) ?? this.#facts.get(path)?.facts)] as const;
+    queueInputs(this.job, await Promise.all([...this.#items].map(find)), () => this.part.isOpen());
   }
 }
 

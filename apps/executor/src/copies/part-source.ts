@@ -26,7 +26,6 @@ export class PartSource implements ViewSource {
   ) {
     this.#guesses = new PartGuesses(job, {
       find: (path) => this.#find(path),
-      ask: (path) => this.#askFacts(path),
       isOpen: () => line.isOpen,
     });
   }
@@ -127,13 +126,9 @@ export class PartSource implements ViewSource {
   }
 
   async #learn(path: string): Promise<PathFacts> {
-    await (this.#guesses.waitForFacts(path) ?? this.#software.index.search(path));
-    return this.#find(path) ?? this.#askFacts(path);
-  }
-
-  async #askFacts(path: string): Promise<PathFacts> {
-    const [facts] = await Promise.all([this.job.batcher.ask(path), this.#renewed]);
-    return this.#remember(path, facts);
+    await this.#renewed;
+    const guessed = await (this.#guesses.takeFacts(path) ?? this.#software.index.search(path));
+    return this.#find(path) ?? this.#remember(path, guessed ?? (await this.job.batcher.ask(path)));
   }
 
   async #askNames(path: string): Promise<Listing> {

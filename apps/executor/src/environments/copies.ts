@@ -139,9 +139,9 @@ export class Copies implements Environments {
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
-    const { node, note, createLink } = this.context;
+    const { node, note, clock, createLink } = this.context;
     const shared = { cache: await this.#openCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
-    const job = this.#jobs.get(spec.job) ?? new CopyJob({ ...shared, link: createLink(spec) });
+    const job = this.#jobs.get(spec.job) ?? new CopyJob({ ...shared, clock, link: createLink(spec) });
     this.#jobs.set(spec.job, job);
     const idle = [...this.#jobs].filter(([, other]) => other !== job && other.link.isIdle);
     for (const [old] of idle.slice(0, -idleJobsMax)) this.forget(old);

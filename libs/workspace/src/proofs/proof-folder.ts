@@ -1,4 +1,4 @@
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type Stats, constants } from 'node:fs';
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -124,7 +124,7 @@ export class ProofFolder {
   /** Lists a shelf, the least recently touched file first. Of more than `max` files, it lists a random sample. */
   async list(shelf: Shelf, max = Infinity): Promise<ShelfEntry[]> {
     const all = (await readdir(this.#getFolder(shelf)).catch(() => [])).filter(isId);
-    const from = all.length > max ? randomInt(all.length) : 0;
+    const from = all.length > max ? Buffer.from(createRandomKey(4)).readUInt32LE() % all.length : 0;
     const ids = [...all.slice(from), ...all.slice(0, from)].slice(0, max);
     const times = await Promise.all(ids.map((id) => stat(this.#getFile(shelf, id)).catch(() => undefined)));
     return ids
