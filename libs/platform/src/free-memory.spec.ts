@@ -11,3 +11,11 @@ it('frees a large buffer, also twice, and never the pool that small buffers shar
   freeMemory([later]);
   expect(later).toHaveLength(0);
 });
+
+it('spares a larger pool, as Node.js 26 has', () => {
+  jest.replaceProperty(Buffer, 'poolSize', 65_536);
+  const pool = Buffer.alloc(65_536);
+  freeMemory([pool]);
+  jest.restoreAllMocks();
+  expect(pool).toHaveLength(65_536);
+});

@@ -1,4 +1,6 @@
-/** Smaller memory is not worth a call, and can belong to the shared pool of `Buffer`. */
+import { tryOr } from '@das/kernel';
+
+/** Smaller memory is not worth a call. */
 const bytesMin = 12 * 1024;
 
 let sink: InstanceType<typeof MessageChannel>['port1'] | undefined;
@@ -9,10 +11,13 @@ let sink: InstanceType<typeof MessageChannel>['port1'] | undefined;
  * `ArrayBuffer.prototype.transfer`, which Node.js 20 lacks.
  */
 export function freeMemory(buffers: readonly Uint8Array[]): void {
-  const memory = new Set(
-    buffers.map(({ buffer }) => buffer as ArrayBuffer).filter(({ byteLength }) => byteLength >= bytesMin),
-  );
-  if (memory.size === 0) return;
+  const memory = [...new Set(buffers.map(({ buffer }) => buffer as ArrayBuffer))].filter(isWorthFreeing);
+  if (memory.length === 0) return;
   if (sink === undefined) (sink = new MessageChannel().port1).close();
-  sink.postMessage(undefined, [...memory]);
+  // Node.js refuses some memory. The garbage collector then frees it.
+  tryOr(() => sink?.postMessage(undefined, memory), undefined);
 }
+
+/** Small buffers share a pool, whose size depends on the version of Node.js. It may have a few bytes more, for alignment. */
+const isWorthFreeing = ({ byteLength }: ArrayBuffer): boolean =>
+  byteLength >= bytesMin && (byteLength < Buffer.poolSize || byteLength > Buffer.poolSize + 64);
