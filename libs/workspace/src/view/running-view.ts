@@ -34,6 +34,8 @@ export interface SharedSoftware {
   /** Names the function with which the view of software kills the worker. */
   onKill(kill: () => void): void;
   beginPart(): void;
+  /** The worker may wait for an answer, and can exit only after it. */
+  markKilled(): void;
   /** @throws ViewEndedError, because the part can have got errors instead of its software. */
   endPart(): Promise<SoftwareUse>;
   leave(): void;
@@ -122,8 +124,10 @@ export class RunningView implements LaunchedProcess, View {
       // The signal cannot be sent, because no process of the group is left.
     }
     // A process that waits for a file dies only when the daemon has answered or exited.
-    if (signal === 'SIGKILL') this.#daemon.end();
-    this.#isKilled ||= signal === 'SIGKILL';
+    if (signal !== 'SIGKILL') return;
+    this.#isKilled = true;
+    this.#daemon.end();
+    this.worker?.software?.markKilled();
   }
 
   async bind(folder: string, as: Parameters<LaunchedProcess['bind']>[1]): Promise<string> {

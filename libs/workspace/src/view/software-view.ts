@@ -28,6 +28,7 @@ export class SoftwareView {
   readonly #starting: Promise<RunningView | undefined>;
   /** The function that kills the worker of each user. */
   readonly #users = new Map<SoftwareUser, () => void>();
+  readonly #killed = new WeakSet<SoftwareUser>();
   #hasJob = true;
   #isRetired = false;
   #isStopped = false;
@@ -78,6 +79,7 @@ export class SoftwareView {
       place: { pid: running.pid, store: this.options.plan.store, folders: this.options.folders },
       onKill: (kill) => void (this.#users.has(user) && this.#users.set(user, kill)),
       beginPart: () => this.#source.wake(),
+      markKilled: () => (this.#killed.add(user), this.#source.wake()),
       endPart: () => running.describeUse(),
       leave: () => this.#leave(user),
     };
@@ -116,7 +118,9 @@ export class SoftwareView {
 
   #listParts(): ViewSource[] | undefined {
     const parts = [...this.#users.keys()].flatMap(({ part }) => part ?? []);
-    const mayCome = this.#hasJob && !this.#isStopped && this.#users.size > 0;
+    // The next part can need the slot or the GPU of a killed worker, so that worker must not wait for it.
+    const hasKilled = [...this.#users.keys()].some((user) => this.#killed.has(user));
+    const mayCome = this.#hasJob && !this.#isStopped && this.#users.size > 0 && !hasKilled;
     return parts.length > 0 || mayCome ? parts : undefined;
   }
 

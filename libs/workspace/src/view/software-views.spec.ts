@@ -147,6 +147,15 @@ describe('the workers of a job', () => {
     expect(await idle.worker.exited).toEqual({ code: null, signal: 'SIGKILL' });
   });
 
+  it('can be killed while they wait between two parts', async () => {
+    const { run, user, end } = await start('j');
+    await run('cat /dev/null');
+    user.part = undefined;
+    void run('cat ../tools/lib/a');
+    await until(() => user.waits > 0);
+    await end();
+  });
+
   it('end with their view, and return no part', async () => {
     const { user, view, worker } = await start('j');
     process.kill(findDaemon(), 'SIGKILL');
