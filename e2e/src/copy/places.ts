@@ -1,7 +1,7 @@
 // The places of the differential test that need a second machine: only on its copy, and on both machines.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { api } from '@das/contracts';
+import { type PartView, api, spareReasons } from '@das/contracts';
 import { until } from '../harness.js';
 import { readLines } from '../processes.js';
 import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
@@ -33,7 +33,10 @@ export const onBoth =
     const mounted = until('lab-2 has a view', async () => site.hasView());
     await mounted.finally(() => site.rest.call(api.resumeNode, { node: 'node-1' }));
     const outcome = await ended;
-    if (outcome.code === 0) expect(await site.hasCommitted()).toBe(true);
+    // `node-1` can become idle while the copy still fetches.
+    const hasWorked = ({ state, reason }: PartView['attempts'][number]): boolean =>
+      state === 'committed' || reason === spareReasons.takenBack;
+    if (outcome.code === 0) expect((await site.listAttempts()).some(hasWorked)).toBe(true);
     return outcome;
   };
 
