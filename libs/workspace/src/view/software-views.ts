@@ -9,7 +9,7 @@ import type { SharedSoftware } from './running-view.js';
 import { SoftwareView } from './software-view.js';
 
 /** One daemon has one thread, so it serves at most this number of workers. */
-export const softwareUsersMax = 16;
+const softwareUsersMax = 16;
 /** Each view needs about 15 MB that the kernel cannot reclaim. */
 const keptMax = 8;
 
