@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { needsCluster, script, testCluster } from './harness.js';
+import { needsCluster, script, testCluster, until } from './harness.js';
 
 needsCluster();
 
@@ -30,13 +30,14 @@ async function listPackages(url: string): Promise<string[]> {
 }
 
 /** Runs a job on a new node, and returns the packages that the node has loaded. */
-async function listLoadedPackages(env: Record<string, string>): Promise<string[]> {
+async function listLoadedPackages(env: Record<string, string>, mayStop = (): boolean => true): Promise<string[]> {
   const folder = await mkdtemp(join(tmpdir(), 'das-probe-'));
   try {
     await writeFile(join(folder, 'probe.cjs'), probe);
     {
       await using running = await testCluster({ nodes: 1, env: { ...env, NODE_OPTIONS: `-r ${folder}/probe.cjs` } });
       await running.runJob({ code: script('def map(n):\n    return n\n'), input: { range: [0, 2] } });
+      await until('the node may stop', async () => mayStop());
     }
     const files = (await readdir(folder)).filter((name) => name.endsWith('.urls'));
     const texts = await Promise.all(files.map((name) => readFile(join(folder, name), 'utf8')));
@@ -68,7 +69,8 @@ describe('a node', () => {
     await once(collector.listen(0, '127.0.0.1'), 'listening');
     const url = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: url, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' };
-    const packages = await listLoadedPackages(env).finally(() => collector.close());
+    // The job can end before the first export of spans.
+    const packages = await listLoadedPackages(env, () => services.has('TraceService')).finally(() => collector.close());
     expect(packages).toEqual(expect.arrayContaining(['@opentelemetry/sdk-node', '@grpc/grpc-js']));
     expect([...services].sort()).toEqual(['LogsService', 'MetricsService', 'TraceService']);
   });

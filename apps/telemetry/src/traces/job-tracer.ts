@@ -36,6 +36,8 @@ const waitingMax = 1_000;
 @Injectable()
 export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown {
   readonly #waiting: JobId[] = [];
+  /** The jobs that end in the second before the first decision. A lone node runs jobs by then. */
+  #early: JobId[] | undefined = [];
   #sender: SpanSender | undefined;
   #unsubscribe: Cancel | undefined;
   #work: Promise<void> | undefined;
@@ -52,18 +54,24 @@ export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown 
     // This module loads libraries for tracing, so import it only if traces are exported.
     if (!isExported(this.env, 'traces')) return;
     this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node);
-    this.reporter.onDecision(() => this.#updateSubscription());
+    if (!this.reporter.isWorker) this.#subscribe();
+    this.reporter.onDecision(() => this.#followDecision());
   }
 
-  #updateSubscription(): void {
-    if (this.reporter.isTracer)
-      this.#unsubscribe ??= listen(this.bus, jobEnded, ({ job, state }) => {
-        if (isJobEnded(state as JobState) && this.reporter.sendsTraces()) this.#traceJob(job);
-      });
-    else {
-      this.#unsubscribe?.();
-      this.#unsubscribe = undefined;
-    }
+  #followDecision(): void {
+    if (this.reporter.sendsTraces()) for (const job of this.#early ?? []) this.#traceJob(job);
+    this.#early = undefined;
+    if (this.reporter.isTracer) return this.#subscribe();
+    this.#unsubscribe?.();
+    this.#unsubscribe = undefined;
+  }
+
+  #subscribe(): void {
+    this.#unsubscribe ??= listen(this.bus, jobEnded, ({ job, state }) => {
+      if (!isJobEnded(state as JobState)) return;
+      if (this.#early !== undefined) this.#early.push(job);
+      else if (this.reporter.sendsTraces()) this.#traceJob(job);
+    });
   }
 
   async onApplicationShutdown(): Promise<void> {
