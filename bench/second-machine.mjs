@@ -1,6 +1,6 @@
 // Measures whether a second machine pays: `node bench/second-machine.mjs [--rounds 3] [--programs gzip,g++] [--cases short,long,far,poor,cost]`.
 // Each machine has one core and one slot, and the limit is xargs on both cores. One round of all cases takes about half an hour. The figures
-// are added to bench/results/second-machine.json. Exit code 1 if an output differs from that of xargs, or if a first job is slower than
+// are added to bench/results/second-machine.json. Exit code 1 if an output differs from the output of xargs, or if a first job is slower than
 // xargs on one core. It needs two cores, access to /dev/fuse, ffmpeg, ImageMagick, g++, and scikit-learn for /usr/bin/python3. Run it as an ordinary
 // user, because the nodes of root share no software.
 import { execFileSync } from 'node:child_process';
@@ -47,7 +47,7 @@ const listInputs = ({ laptop }) =>
 /** @throws Error if the outputs differ from `expected`. */
 async function runDas(site, { command }, expected, ...flags) {
   const run = await measure(site, () => site.laptop.das('run', ...flags, command, ':::', ...listInputs(site)));
-  if (run.outputs !== expected.outputs) throw new Error(`the outputs of ${command} differ from those of xargs`);
+  if (run.outputs !== expected.outputs) throw new Error(`the outputs of ${command} differ from the outputs of xargs`);
   const { nodes = [] } = JSON.parse(await site.laptop.das('job', 'last', '--json'));
   const { items = 0, fetchedBytes = 0 } = nodes.find(({ node }) => node !== 'node-1') ?? {};
   console.log(

@@ -46,6 +46,6 @@ export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';
 export { FileService, toRefusedReply } from './service/file-service.js';
 export { StreamServer } from './stream/stream-server.js';
-export { FrameSocket, beatMs } from './stream/frame-socket.js';
+export { FrameSocket, heartbeatMs } from './stream/frame-socket.js';
 export { type Frame, FrameError } from './stream/frames.js';
 export { StreamKey } from './stream/stream-key.js';

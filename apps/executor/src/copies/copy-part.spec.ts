@@ -260,7 +260,7 @@ describe('the paths that a program has used', () => {
     return machines;
   }
 
-  it('are asked for again in the next job, which so gets the changed software', async () => {
+  it('are requested in the next job, so it gets the changed software', async () => {
     const machines = await runFirstJob();
     await machines.restart();
     expect(await waitForGuess(machines, createJob(machines))).toBe('changed');
@@ -304,7 +304,7 @@ it('asks in one request for the inputs and outputs of a later part, and no guess
   expect([machines.asked.toSorted(), part.failure]).toEqual([['edition', 'read', 'recover', 'stat'], undefined]);
 });
 
-it('asks again for an old guess, so an item finds a file that has appeared since its part began', async () => {
+it('renews an old guess, so an item finds a file that has appeared since its part began', async () => {
   const machines = await createMachines();
   const [job, flag] = [createJob(machines), join(machines.folder, 'flag')];
   await (await startPart(machines, job)).part.source.stat(flag);

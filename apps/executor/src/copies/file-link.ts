@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { FrameSocket, type LinkMeter, beatMs } from '@das/workspace';
+import { FrameSocket, type LinkMeter, heartbeatMs } from '@das/workspace';
 import { RefusedError } from '../output/output.js';
 import { OpenRequests } from './open-requests.js';
 import type { RelayDialer } from './relay-dialer.js';
@@ -16,7 +16,7 @@ const finalWaitMs = 5 * 60_000;
 /** The pause between two tries grows with the time without a stream, within these limits (ms). */
 const pauseMs = { least: 50, most: 1_000 };
 /** A stream without a byte for this time is broken (ms). */
-const silenceMs = 3 * beatMs;
+const silenceMs = 3 * heartbeatMs;
 const extendEveryMs = fileRelayLimits.leaseMs / 4;
 
 /** An attempt that uses the link. */
@@ -60,7 +60,7 @@ export class FileLink {
     return count;
   }
 
-  /** Only a node with a live attempt gets a stream. Returns a function that ends the use, and drops the requests of the attempt. */
+  /** Only a node with a live attempt gets a stream. Returns a function that detaches the attempt and drops its requests. */
   attach(user: LinkUser): Cancel {
     this.#users.add(user);
     this.#dialIfNeeded();
@@ -129,7 +129,7 @@ export class FileLink {
   #adopt(socket: Duplex): void {
     if (this.#isClosed) return void socket.destroy();
     const timers = [
-      this.clock.callEvery(beatMs, () => this.clock.monotonic() - stream.heardAt >= silenceMs && stream.close()),
+      this.clock.callEvery(heartbeatMs, () => this.clock.monotonic() - stream.heardAt >= silenceMs && stream.close()),
       this.clock.callEvery(extendEveryMs, () => void this.#extendLease()),
     ];
     const onClose = (violation: string | undefined): void => {

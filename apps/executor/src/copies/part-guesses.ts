@@ -10,10 +10,10 @@ import {
 import { type WantedBlock, listAncestors, listBlocks } from '@das/workspace';
 import type { CopyJob } from './copy-job.js';
 
-/** So much of the inputs of a part travels before an item reads it. */
+/** A part fetches up to this number of blocks of its inputs in advance. */
 const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
 
-/** An older guess is asked again before its first use (ms). An item must see a file that another process has made while its part ran. */
+/** An older guess is renewed before its first use (ms). An item must see a file that another process has made while its part ran. */
 const freshMs = 500;
 
 /** The answers of one part. */

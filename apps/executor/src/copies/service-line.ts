@@ -36,7 +36,7 @@ export class ServiceLine {
     return !this.#isClosed;
   }
 
-  /** Lets the requests speak for an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
+  /** Sends the requests in the name of an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
   attach({ job, generation, part, attempt, copy }: Assignment, signal: AbortSignal): void {
     this.#attempt = { job, generation, part, attempt };
     const onStale = (error: Error): void => void this.fail(error);
@@ -45,7 +45,7 @@ export class ServiceLine {
     else signal.addEventListener('abort', () => this.close(), { once: true });
   }
 
-  /** Ends all waiting. */
+  /** Rejects each open wait, and detaches the attempt. */
   close(): void {
     this.#isClosed = true;
     for (const reject of this.#waiting) reject(this.failure ?? new StoppedError());

@@ -6,7 +6,7 @@ import type { FileLink } from './file-link.js';
 import type { Profile } from './profiles.js';
 import type { SoftwareIndex } from './software-index.js';
 
-/** So much of a Python package travels ahead. Larger files wait for their first read. */
+/** The limits for the files of a Python package that are fetched in advance. Larger files wait for their first read. */
 const packageLimits = { folders: 256, bytes: 48 * 1024 * 1024, fileBytes: 1024 * 1024 };
 /** After this number of sibling folders, a program probably reads the same file in all of them. */
 const scanFolders = { least: 3, most: 1_024 };

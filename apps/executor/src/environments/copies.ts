@@ -87,7 +87,7 @@ export class Copies implements Environments {
     this.#software.release(job);
   }
 
-  /** Closes all streams at once. Resolves when the views of software are gone too. */
+  /** Closes all streams at once. Resolves when the views of software have exited too. */
   close(): Promise<void> {
     for (const job of this.#jobs.keys()) this.forget(job);
     return this.#software.close();

@@ -77,7 +77,7 @@ describe('the relay of files', () => {
     expect(await text(node)).toBe('answer');
   });
 
-  it('ends a stream whose node no longer runs a part', async () => {
+  it('closes a stream whose node no longer runs a part', async () => {
     const { job, node, service } = await openStream();
     api.clock.advance(0.6 * fileRelayLimits.leaseMs);
     expect(await ask(job, {})).toEqual({ outcome: 'extended' });
@@ -89,7 +89,7 @@ describe('the relay of files', () => {
     await once(node, 'close');
   });
 
-  it('ends the streams with the job, and reports that to the service', async () => {
+  it('closes the streams of a cancelled job, and notifies the service', async () => {
     const { job, node } = await openStream();
     await Promise.all([once(node, 'close'), api.rest.post(`/v1/jobs/${job}/cancel`).expect(200)]);
     expect(await poll(job, key)).toMatchObject({ code: 'JOB_ENDED' });

@@ -22,7 +22,7 @@ export class ServedJob {
     readonly workspace: string | undefined,
   ) {}
 
-  /** Whether the service is away. */
+  /** Whether the service has stopped polling. */
   get isSilent(): boolean {
     return this.clock.monotonic() - this.#polledAt >= 2 * fileRelayLimits.pollMs;
   }

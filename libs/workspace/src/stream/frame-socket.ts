@@ -1,10 +1,10 @@
 import process from 'node:process';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '@das/kernel';
-import { type Frame, FrameError, FrameReader, beat, encodeFrame } from './frames.js';
+import { type Frame, FrameError, FrameReader, heartbeat, encodeFrame } from './frames.js';
 
-/** The file service sends a beat at this interval (ms), so that a node can distinguish a slow answer from a broken link. */
-export const beatMs = 2_000;
+/** The file service sends a heartbeat at this interval (ms), so that a node can distinguish a slow answer from a broken link. */
+export const heartbeatMs = 2_000;
 /** Time for which the last frame may take to leave (ms). */
 const lingerMs = 1_000;
 
@@ -63,8 +63,8 @@ export class FrameSocket {
     if (this.unsentBytes >= gatherBytes) this.socket.uncork();
   }
 
-  sendBeat(): void {
-    if (!this.#isClosed && this.unsentBytes === 0) this.socket.write(beat);
+  sendHeartbeat(): void {
+    if (!this.#isClosed && this.unsentBytes === 0) this.socket.write(heartbeat);
   }
 
   /** Passes on the frames that have arrived. */

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { FrameError, FrameReader, beat, encodeFrame, headBytesMax } from './frames.js';
+import { FrameError, FrameReader, heartbeat, encodeFrame, headBytesMax } from './frames.js';
 
 function readAll(chunks: readonly Uint8Array[]): unknown[] {
   const [reader, messages] = [new FrameReader(), [] as unknown[]];
@@ -19,7 +19,7 @@ it('reads what was written, however the bytes are cut', () => {
   const content = fc.uint8Array().map((bytes) => Buffer.from(bytes));
   const message = fc.record({ content, path: fc.constant('/\udcff'), blocks: fc.array(fc.record({ content })) });
   const property = fc.property(fc.array(message), fc.integer({ min: 1, max: 50 }), (messages, size) => {
-    const bytes = Buffer.concat(messages.flatMap((one) => [...encodeFrame(one), beat]));
+    const bytes = Buffer.concat(messages.flatMap((one) => [...encodeFrame(one), heartbeat]));
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
       bytes.subarray(at * size, (at + 1) * size),
     );

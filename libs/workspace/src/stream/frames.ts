@@ -1,6 +1,6 @@
 /*
  * A frame has two lengths (32 bits, little endian), a head of JSON, and a body of raw bytes. In the head, each `content` of a message is
- * replaced by its length. A frame without a head is a beat.
+ * replaced by its length. A frame without a head is a heartbeat.
  */
 import { fileMessageBytes } from '@das/contracts';
 import { tryOr } from '@das/kernel';
@@ -15,8 +15,8 @@ const listFields = ['blocks', 'pieces'] as const;
 /** The other end has sent something that the protocol does not permit. The message never quotes it. */
 export class FrameError extends Error {}
 
-/** The frame of a beat. */
-export const beat: Uint8Array = new Uint8Array(prefixBytes);
+/** The frame of a heartbeat. */
+export const heartbeat: Uint8Array = new Uint8Array(prefixBytes);
 
 type Fields = Record<string, unknown>;
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
@@ -70,7 +70,7 @@ export class FrameReader {
       this.#chunks = [Buffer.concat(this.#chunks)];
   }
 
-  /** Returns the next complete frame. Skips beats. @throws FrameError. */
+  /** Returns the next complete frame. Skips heartbeats. @throws FrameError. */
   read(): Frame | undefined {
     while (this.#lengths === undefined) {
       if (this.#bytes < prefixBytes) return undefined;

@@ -3,7 +3,7 @@ import { type FileReply, type FileRequest, type JobAttempt, fileRequestSchema, j
 import type { Clock } from '@das/kernel';
 import { freeMemory } from '@das/platform/basics';
 import { z } from 'zod';
-import { FrameSocket, beatMs } from './frame-socket.js';
+import { FrameSocket, heartbeatMs } from './frame-socket.js';
 import { type Frame, FrameError } from './frames.js';
 
 /** Beyond one of these limits, the service reads no further request of the node. */
@@ -31,8 +31,8 @@ export class StreamServer {
     private readonly answer: (call: StreamCall) => FileReply | Promise<FileReply>,
   ) {
     let onClose!: (violation: string | undefined) => void;
-    const cancelBeats = clock.callEvery(beatMs, () => this.#socket.sendBeat());
-    this.closed = new Promise<string | undefined>((resolve) => (onClose = resolve)).finally(cancelBeats);
+    const cancelHeartbeats = clock.callEvery(heartbeatMs, () => this.#socket.sendHeartbeat());
+    this.closed = new Promise<string | undefined>((resolve) => (onClose = resolve)).finally(cancelHeartbeats);
     const canRead = (): boolean => this.#hasRoom();
     this.#socket = new FrameSocket(socket, clock, { onClose, canRead, onFrame: (frame) => this.#take(frame) });
   }
