@@ -77,6 +77,7 @@ class ConnectionWatch:
 
     def _check(self, thread: int, call: str, values: list[int]) -> int:
         """Returns the error number for the caller, or 0."""
+        addresses: set[bytes] = set()
         try:
             with open('%s/%d/mem' % (self._services.processes, thread), 'rb', buffering=0) as memory:
                 addresses = set(read_addresses(memory.fileno(), call, values))

@@ -87,7 +87,7 @@ class Operations:
             raise Failure(errno.ENOSYS)
         return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
 
-    def end_part(self, request: JsonObject) -> JsonObject:
+    def end_part(self, request: JsonObject, /) -> JsonObject:
         """Returns the `PartWrites`."""
         return list_writes(self._overlay.log, request.get('software', {}))
 
@@ -232,7 +232,7 @@ class Operations:
             offset += 1
         return bytes(reply)
 
-    def _identify_listing(self, _: Node, handle: int) -> int:
+    def _identify_listing(self, _folder: Node, handle: int, /) -> int:
         return handle
 
     def _pack_names(self, folder: Node) -> list[bytes]:

@@ -65,7 +65,7 @@ def continue_in_fork(text: str, env: dict[str, str]) -> NoReturn:
         exec(text, {'__name__': '__main__'})
         sys.stdout.flush()
         os._exit(0)
-    except BaseException:
-        sys.excepthook(*sys.exc_info())
+    except BaseException as error:
+        sys.excepthook(type(error), error, error.__traceback__)
     finally:
         os._exit(70)

@@ -67,7 +67,7 @@ class SoftwareOperations(Operations):
     # Programs lock the files of such a cache, and a lock ends with its handle.
     _has_other_caches = False
 
-    def end_part(self, _: JsonObject) -> JsonObject:
+    def end_part(self, _request: JsonObject, /) -> JsonObject:
         """Returns the `SoftwareUse`."""
         if self._sees_handles and not self._has_other_caches:
             self._sees_handles = False
@@ -115,5 +115,5 @@ class SoftwareOperations(Operations):
             raise Refusal('unsupported', node.path, 'locks a cache within a folder of software')
         return super()._setlk(node, body, may_wait)
 
-    def _identify_listing(self, folder: Node, _: int) -> int:
+    def _identify_listing(self, folder: Node, _handle: int, /) -> int:
         return -folder.number
