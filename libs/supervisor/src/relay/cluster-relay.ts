@@ -5,12 +5,12 @@ import { StartError, replaceFile, sleep } from '@das/platform/basics';
 import type { Route } from '../core/routes.js';
 import type { Servers } from './broker-link.js';
 import { Relay } from './relay.js';
-import { type Address, relayLimits } from './uplink.js';
+import { type Via, relayLimits } from './uplink.js';
 
 /** The options of a cluster that concern its relay. */
 export interface RelayChoices {
   /** Relays through which the nodes reach the broker. If it is omitted, they connect to the broker directly. */
-  readonly via?: readonly Address[] | undefined;
+  readonly via?: Via | undefined;
   /** Port on which other machines can connect through this one. It is open on `bind`, or on all addresses. */
   readonly relayPort?: number | undefined;
 }
@@ -101,7 +101,7 @@ async function waitForRoute(
 
 /** Calls `use` with a URL on this machine that leads through the neighbours to the API. @throws StartError if there is no route. */
 export async function withApiTunnel<T>(
-  options: Pick<Options, 'name' | 'clock' | 'env'> & { readonly via: readonly Address[] },
+  options: Pick<Options, 'name' | 'clock' | 'env'> & { readonly via: Via },
   use: (url: string) => Promise<T>,
 ): Promise<T> {
   const relay = new Relay({ name: options.name, clock: options.clock, upstream: options.via });

@@ -5,15 +5,16 @@ import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from '../core/routes.js';
 import { BrokerLink, type Servers } from './broker-link.js';
+import { forward } from './forward.js';
 import { Neighbour } from './neighbour.js';
 import { Newcomers } from './newcomers.js';
-import { type Address, type Target, type Uplink, relayLimits } from './uplink.js';
+import { type Target, type Uplink, type Via, relayLimits } from './uplink.js';
 
 export interface RelayOptions {
   /** Name of the relay in routes: the name of a node. */
   readonly name: string;
-  /** The neighbours, or the servers to which the relay connects itself. */
-  readonly upstream: readonly Address[] | Servers;
+  /** The way to the next relay, or the servers to which the relay connects itself. */
+  readonly upstream: Via | Servers;
   readonly clock: Clock;
   /** Receives a new route, at most once in {@link relayLimits.beatMs}. */
   readonly onRoute?: (route: Route | null) => void;
@@ -39,11 +40,7 @@ export class Relay {
   constructor(private readonly options: RelayOptions) {
     const { upstream, clock } = options;
     this.#newcomers = new Newcomers(clock);
-    const onChange = (): void => this.#updateRoute();
-    this.#uplinks =
-      'listBrokerUrls' in upstream
-        ? [new BrokerLink(upstream, clock, onChange)]
-        : upstream.map((address) => new Neighbour(address, clock, onChange));
+    this.#uplinks = createUplinks(upstream, clock, () => this.#updateRoute());
     this.#cancelBeats = clock.callEvery(relayLimits.beatMs, () => this.#beat());
     this.#beat();
   }
@@ -175,9 +172,8 @@ export class Relay {
   }
 }
 
-function forward(from: Socket, to: Socket): void {
-  // Keep-alive probes end a tunnel whose other side has disappeared.
-  from.setNoDelay(true).setKeepAlive(true, relayLimits.openMs).pipe(to);
-  // After a regular end, the last bytes must still arrive: they can be the error message of the broker.
-  from.once('close', () => (from.readableEnded ? to.destroySoon() : to.destroy()));
+function createUplinks(upstream: Via | Servers, clock: Clock, onChange: () => void): Uplink[] {
+  if (typeof upstream === 'function') return [upstream(onChange)];
+  if ('listBrokerUrls' in upstream) return [new BrokerLink(upstream, clock, onChange)];
+  return upstream.map((address) => new Neighbour(address, clock, onChange));
 }

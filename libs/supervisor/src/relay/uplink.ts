@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { Offer, Route } from '../core/routes.js';
 
 export interface Address {
@@ -9,16 +9,19 @@ export interface Address {
 /** The end of a tunnel: the broker, or the REST API of a control node. */
 export type Target = 'bus' | 'api';
 
-/** The next step from a relay towards the broker: a neighbour, or the broker itself. */
+/** The next step from a relay towards the broker: a neighbour, a connection of SSH, or the broker itself. */
 export interface Uplink extends Offer {
   /** Checks the connection, and opens it again if necessary. The relay calls it every {@link relayLimits.beatMs}. */
   check(): void;
   /** Opens a tunnel. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
-  open(via: Route, target: Target): Promise<Socket>;
+  open(via: Route, target: Target): Promise<Duplex>;
   /** Returns the reason why the relay has no route through this uplink. */
   describe(): string;
   close(): void;
 }
+
+/** The way of a machine that cannot connect to the broker: its neighbours, or a function that creates an uplink. */
+export type Via = readonly Address[] | ((onChange: () => void) => Uplink);
 
 export const relayLimits = {
   /** Interval at which a relay repeats its route and checks its uplinks (ms). */
