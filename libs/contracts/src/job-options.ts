@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { nodePathsSchema } from './folders.js';
+import { hostsSchema } from './values/hosts.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
@@ -166,6 +167,7 @@ export const jobOptionsSchema = z.strictObject({
   ...schedulingOptions,
   limits: resourceLimitsSchema.optional(),
   // The following options have no flag.
+  hosts: hostsSchema.optional(),
   reuse: jobIdSchema
     .optional()
     .describe(

@@ -54,7 +54,7 @@ const columns = 'NODE STATE SLOTS RUNNING QUEUED CORES MEMORY GPUS PYTHON SANDBO
 export function formatNodes(list: readonly NodeView[]): string {
   const rows = list.map((node) => [
     `${node.name}${node.leader ? ' *' : ''}`,
-    node.drained === true ? `${node.state}, drained` : node.state,
+    [node.state, node.drained === true && 'drained', node.isReserved === true && 'reserved'].filter(Boolean).join(', '),
     node.slots,
     node.running,
     node.queued,

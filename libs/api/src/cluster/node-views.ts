@@ -75,6 +75,7 @@ function applyRow(view: NodeView, row: NodeRow): NodeView {
     id: row.id,
     ...limitOffer(view, row),
     invitation: row.invitation,
+    ...(row.permit?.isReserved === true && { isReserved: true }),
     ...(!isAvailable(view) && { seenAt: row.seenAt }),
     ...(excess.length > 0 && { warning: view.warning ?? warning }),
   };

@@ -30,12 +30,15 @@ export const findNode = defineOperation(
 /** Interval at which a node repeats its report (ms). */
 export const reportEveryMs = 60_000;
 
-const nodeReportSchema = nodePermitSchema.partial().extend({
-  version: z.string().max(60),
-  address: z.string().max(80).optional().describe('gossip address'),
-  restUrl: z.string().max(300).optional().describe('counts only for a control node'),
-  hasLeft: z.boolean().optional().describe('the node has stopped in order'),
-});
+const nodeReportSchema = nodePermitSchema
+  .omit({ isReserved: true })
+  .partial()
+  .extend({
+    version: z.string().max(60),
+    address: z.string().max(80).optional().describe('gossip address'),
+    restUrl: z.string().max(300).optional().describe('counts only for a control node'),
+    hasLeft: z.boolean().optional().describe('the node has stopped in order'),
+  });
 /** What a node says about itself. Unlike gossip, it cannot come from another node. */
 export type NodeReport = z.infer<typeof nodeReportSchema>;
 

@@ -6,6 +6,7 @@ export const nodePermitSchema = z
   .object({
     slots: z.int().min(0).max(limits.slotsMax),
     labels: labelsSchema.refine((labels) => JSON.stringify(labels).length <= labelsBytesMax, 'too many labels'),
+    isReserved: z.boolean().optional().describe('the node gets only the jobs that name it'),
   })
   .describe('the labels that the node may have, and its maximum number of slots, until it joins again');
 export type NodePermit = z.infer<typeof nodePermitSchema>;
