@@ -268,6 +268,7 @@ export const folders = {
     processes: [],
     relay: ['core'],
     replication: ['core', 'home', 'nats', 'postgres', 'processes'],
+    servers: ['home', 'nats', 'postgres', 'relay'],
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

@@ -73,7 +73,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
     });
     Object.assign(running, { cluster, userFolder: env['HOME'], keepLogs: explainByLogs(cluster) });
     const ca = await readHomeCa(home);
-    return Object.assign(running, ca && { ca, fetch: createFetch(ca) });
+    return Object.assign(running, { ca }, ca && cluster.urls[0]?.startsWith('https:') && { fetch: createFetch(ca) });
   } catch (error) {
     await running.stop();
     throw error;
@@ -107,7 +107,7 @@ export class TestCluster implements AsyncDisposable {
   readonly userFolder: string | undefined;
   /** A folder in which the test and all scripts may read and write. It exists only with the option `hasScriptFolder`. */
   readonly scriptFolder: string = '';
-  /** The certificate of the CA (PEM), if the cluster is secured: `env: { DAS_TLS: 'on' }`. */
+  /** The certificate of the CA (PEM), if the cluster has an authority. */
   readonly ca: string | undefined;
   /** Trusts {@link ca}, and sends no token. */
   readonly fetch: ReturnType<typeof createFetch> = (url, init) => fetch(url, init);

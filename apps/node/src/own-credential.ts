@@ -41,7 +41,8 @@ async function writeOwnCredential(
   const node = { name: config.DAS_NODE, hosts, earlier: existsSync(path) ? readCredential(path) : undefined };
   const like = { variablesKey, ...describeBus(config) };
   const terms = { now: new SystemClock().now(), lifetimeMs: config.DAS_CREDENTIAL_LIFETIME_MS, like };
-  await writeCredential(path, await issueOwnCredential(await loadAuthority(authority), node, terms));
+  const credential = await issueOwnCredential(await loadAuthority(authority), node, terms);
+  if (credential !== node.earlier) await writeCredential(path, credential);
 }
 
 function describeBus(config: CommonConfig): { natsJwt: string } | { busToken: string | undefined } {

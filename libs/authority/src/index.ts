@@ -1,11 +1,11 @@
 export { type Authority, createAuthority, loadAuthority, saveAuthority } from './authority.js';
 export { createClientKeys, createNatsKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
-export { toNatsKey } from './nats-keys.js';
+export { signText, toNatsKey } from './nats-keys.js';
 export { createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 export { issueBusIdentity, issueRouteIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';
 export { createServerCa, issueServerIdentity, listRevokedKeys } from './nats-server.js';
 export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
 export { createRenewal, renewNodeCredential } from './renewal.js';
-export { formatCreds } from './nats-claims.js';
+export { formatCreds, signTokenUser } from './nats-claims.js';
 export { readRevokedKeys, recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';

@@ -100,5 +100,9 @@ export async function signSystem({ nats }: Authority): Promise<{ operator: strin
 export const signSystemUser = ({ nats }: Authority, natsKey: string, expiresAt: number): Promise<string> =>
   encodeUser('authority', natsKey, toKeyPair(nats.system), {}, { exp: toSeconds(expiresAt) });
 
+/** Signs a credential that may use every subject of the cluster's account. It stands for the token of a loopback cluster. */
+export const signTokenUser = ({ nats }: Authority, natsKey: string): Promise<string> =>
+  encodeUser('token', natsKey, toKeyPair(nats.account), {});
+
 /** Returns the content of a `.creds` file, which all NATS clients read. */
 export const formatCreds = (jwt: string, natsSeed: string): Uint8Array => fmtCreds(jwt, toKeyPair(natsSeed));

@@ -1,13 +1,14 @@
 import type { SealedCredential } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import { createAccount, createCurve, createOperator, createUser, fromPublic, fromSeed } from '@nats-io/nkeys';
+import { toKeyPair } from '@das/messaging/nats/key-pair';
+import { createAccount, createCurve, createOperator, createUser, fromPublic } from '@nats-io/nkeys';
+
+export { signText, toKeyPair } from '@das/messaging/nats/key-pair';
 
 const creators = { operator: createOperator, account: createAccount, user: createUser };
 
 /** Creates a private NATS key (Ed25519). */
 export const createSeed = (kind: keyof typeof creators): string => Buffer.from(creators[kind]().getSeed()).toString();
-
-export const toKeyPair = (seed: string) => fromSeed(Buffer.from(seed));
 
 /** Returns the public key of a private NATS key. */
 export const toNatsKey = (seed: string): string => toKeyPair(seed).getPublicKey();
@@ -16,10 +17,6 @@ export const toNatsKey = (seed: string): string => toKeyPair(seed).getPublicKey(
 export function isUserKey(key: string): boolean {
   return tryOr(() => /^U[A-Z2-7]{55}$/.test(key) && fromPublic(key).getPublicKey() === key, false);
 }
-
-/** Signs a text with a private NATS key. Returns base64url. */
-export const signText = (seed: string, text: string): string =>
-  Buffer.from(toKeyPair(seed).sign(Buffer.from(text))).toString('base64url');
 
 /** Returns whether the owner of a public NATS key has made this signature. */
 export function verifyText(key: string, text: string, signature: string): boolean {

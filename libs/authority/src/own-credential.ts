@@ -1,10 +1,15 @@
+import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import type { NodeCredential } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import type { Authority } from './authority.js';
-import { isTlsName } from './names.js';
+import { checkTlsNames, isTlsName } from './names.js';
 import { type Terms, createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 
 const interfacesMax = 32;
+/** A start uses a credential again during this share of its lifetime. A new one needs the certificate library. */
+const reusedShare = 1 / 3;
 
 /** Returns the names and addresses under which clients reach a server of this machine. `given` are the ones that the user has named. */
 export function listOwnHosts(bind: string, given: readonly string[]): string[] {
@@ -13,7 +18,10 @@ export function listOwnHosts(bind: string, given: readonly string[]): string[] {
   return [...[hostname(), 'localhost', '127.0.0.1', '::1', ...bound].filter(isTlsName), ...given];
 }
 
-/** Issues the credential of a node that has the authority. The node keeps the keys of its `earlier` credential. @throws Fault. */
+/**
+ * Issues the credential of a node that has the authority. Returns its `earlier` credential if that is recent and has the same content.
+ * Otherwise the node keeps only its keys. @throws Fault.
+ */
 export async function issueOwnCredential(
   authority: Authority,
   node: { readonly name: string; readonly hosts: readonly string[]; readonly earlier: NodeCredential | undefined },
@@ -21,8 +29,24 @@ export async function issueOwnCredential(
 ): Promise<NodeCredential> {
   const { name, hosts, earlier } = node;
   const kept = earlier?.ca === authority.ca.certificate && earlier.role === 'authority' ? earlier : undefined;
+  if (kept?.name === name && meetsTerms(kept, terms) && hasHosts(kept, [name, ...hosts])) return kept;
   const keys = await createNodeKeys(name, hosts, { natsSeed: kept?.natsSeed, tlsKey: kept?.tls?.key });
   const { natsKey, certificateRequest } = keys;
   const issued = await issueNodeCredential(authority, { name, role: 'authority', natsKey, certificateRequest }, terms);
   return toNodeCredential(issued, keys);
+}
+
+function meetsTerms(credential: NodeCredential, { now, lifetimeMs, like }: Terms): boolean {
+  const { issuedAt, expiresAt, variablesKey, natsJwt, busToken } = credential;
+  const isRecent = expiresAt - issuedAt === lifetimeMs && now >= issuedAt && now < issuedAt + lifetimeMs * reusedShare;
+  const hasSameBus = (natsJwt === undefined) === (like.natsJwt === undefined) && busToken === like.busToken;
+  return isRecent && hasSameBus && variablesKey === like.variablesKey;
+}
+
+/** Returns whether the certificate has exactly these hosts. */
+function hasHosts({ tls }: NodeCredential, hosts: readonly string[]): boolean {
+  const certificate = tls && tryOr(() => new X509Certificate(tls.certificate), undefined);
+  const names = checkTlsNames(hosts);
+  if (certificate?.subjectAltName?.split(', ').length !== names.length) return false;
+  return names.every((name) => (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name)));
 }

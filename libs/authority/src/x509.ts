@@ -1,11 +1,10 @@
 // The only file that uses the certificate library. All keys are ECDSA P-256, and all texts are PEM.
-import 'reflect-metadata';
 // oxlint-disable-next-line das/imports -- `webcrypto` only converts keys here.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { toDate } from '@das/kernel';
-import * as x509 from '@peculiar/x509';
 import { createRefusal } from './names.js';
+import type { Pkcs10CertificateRequest, X509Certificate } from './x509-library.js';
 
 /** A private key and its certificate. */
 export interface Identity {
@@ -30,8 +29,9 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 /** Certificates are valid before they are issued, because clocks differ (ms). */
 const backdateMs = 3_600_000;
 const caLifetimeMs = 3_653 * 86_400_000;
-const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
-const usages = { server: [serverAuth], client: [clientAuth], peer: [serverAuth, clientAuth] };
+
+/** The library is large, and most starts create no certificate. */
+const loadLibrary = () => import('./x509-library.js');
 
 export const createPrivateKeyPem = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
@@ -52,6 +52,7 @@ async function importKeys(key: string) {
 
 /** Creates a CA for 10 years. It cannot have intermediate CAs. */
 export async function createCa(commonName: string, now: number): Promise<Identity> {
+  const x509 = await loadLibrary();
   const key = createPrivateKeyPem();
   const keys = await importKeys(key);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -71,6 +72,9 @@ export async function createCa(commonName: string, now: number): Promise<Identit
 
 /** Signs a certificate. It expires with the CA at the latest. */
 export async function signCertificate(ca: Identity, content: CertificateContent): Promise<string> {
+  const x509 = await loadLibrary();
+  const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
+  const usages = { server: [serverAuth], client: [clientAuth], peer: [serverAuth, clientAuth] };
   const issuer = new x509.X509Certificate(ca.certificate);
   const publicKey = new x509.PublicKey(content.publicKey);
   const names = content.hosts.map((value) => ({ type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const), value }));
@@ -96,6 +100,7 @@ export async function signCertificate(ca: Identity, content: CertificateContent)
 
 /** Creates a certificate request, which proves that the sender has the private key. */
 export async function createRequest(key: string, commonName: string, hosts: readonly string[]): Promise<string> {
+  const x509 = await loadLibrary();
   const names = hosts.map((value) => ({ type: isIP(value) === 0 ? ('dns' as const) : ('ip' as const), value }));
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
     name: [{ CN: [commonName] }],
@@ -108,16 +113,18 @@ export async function createRequest(key: string, commonName: string, hosts: read
 
 type Subject = Pick<CertificateContent, 'publicKey' | 'hosts'>;
 
-function toSubject({ publicKey, extensions }: x509.X509Certificate | x509.Pkcs10CertificateRequest): Subject {
+async function toSubject({ publicKey, extensions }: X509Certificate | Pkcs10CertificateRequest): Promise<Subject> {
+  const x509 = await loadLibrary();
   const names = extensions.find((extension) => extension instanceof x509.SubjectAlternativeNameExtension)?.names;
   return { publicKey: publicKey.toString(), hosts: names?.items.map(({ value }) => value) ?? [] };
 }
 
 /** Returns the key and the hosts of a certificate request, and ignores all else that it asks for. @throws Fault if it is invalid. */
 export async function readRequest(pem: string): Promise<Subject> {
+  const x509 = await loadLibrary();
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);
-    const subject = toSubject(request);
+    const subject = await toSubject(request);
     const curve = createPublicKey(subject.publicKey).asymmetricKeyDetails?.namedCurve;
     if (curve === 'prime256v1' && (await request.verify())) return subject;
   } catch {
@@ -130,13 +137,15 @@ export async function readRequest(pem: string): Promise<Subject> {
 
 /** Returns the content of a server certificate, even if it has expired. Returns undefined unless this CA has issued it to this name. */
 export async function readOwnCertificate(ca: Identity, pem: string, commonName: string): Promise<Subject | undefined> {
+  const x509 = await loadLibrary();
+  const { serverAuth } = x509.ExtendedKeyUsage;
   try {
     const certificate = new x509.X509Certificate(pem);
     const { publicKey } = new x509.X509Certificate(ca.certificate);
     const isServer = certificate.getExtension(x509.ExtendedKeyUsageExtension)?.usages.includes(serverAuth);
     const isOwn = certificate.subjectName.getField('CN')[0] === commonName;
     const isSigned = await certificate.verify({ publicKey, signatureOnly: true });
-    return isServer && isOwn && isSigned ? toSubject(certificate) : undefined;
+    return isServer && isOwn && isSigned ? await toSubject(certificate) : undefined;
   } catch {
     return undefined;
   }

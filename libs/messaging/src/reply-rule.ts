@@ -9,3 +9,6 @@ export function mayReplyTo(subject: string, replyTo: string, isVerified: boolean
   const sender = parseSender(subject);
   return (['node', 'client'] as const).some((kind) => replyTo.startsWith(`${formatInbox(kind, sender)}.`));
 }
+
+/** Returns whether a subject is an inbox that belongs to no credential. Only a client with the cluster's token can subscribe to it. */
+export const isTokenInbox = (subject: string): boolean => /^_INBOX\.(?!(node|client)\.)/.test(subject);

@@ -84,7 +84,7 @@ export const commonConfig = z.object({
     .describe('Token that the cluster requires. Default: the file `token` in DAS_HOME, otherwise the login.')
     .meta({ topic: 'client', isSaved: false }),
   DAS_AUTHORITY: textSetting(
-    'File with the keys that issue all credentials (docs/reference/credentials.md), if your own NATS server verifies them. Default: `authority.json` in DAS_HOME, if other machines can connect.',
+    'File with the keys that issue all credentials (docs/reference/credentials.md), if your own NATS server verifies them. Default: `authority.json` in DAS_HOME.',
   ).meta({ topic: 'broker' }),
   DAS_CREDENTIAL_FILE: textSetting(
     'File with the credential of this node. `das join` sets it. Default with DAS_AUTHORITY: `<home>/credentials/<node>.json`.',
@@ -103,9 +103,16 @@ export const commonConfig = z.object({
     .enum(['auto', 'on', 'off'])
     .default('auto')
     .describe(
-      'auto: `das up` uses TLS and credentials if other machines can connect. on: also on loopback. off: REST has no TLS, because a proxy provides it.',
+      'auto: TLS is required if other machines can connect. on: also on loopback. off: REST has no TLS, because a proxy provides it.',
     )
     .meta({ topic: 'network' }),
+  DAS_LOOPBACK: z
+    .enum(['true', 'false'])
+    .default('false')
+    .describe(
+      'Whether the node belongs to a loopback cluster (docs/reference/credentials.md). It then also accepts plain HTTP, and the cluster token in NATS. `das up` sets it.',
+    )
+    .meta({ isSaved: false }),
   DAS_TLS_NAMES: textSetting('Further host names and addresses for the certificate of this node, separated by commas.'),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
     { min: 100, max: 600_000, default: 10_000 },
@@ -172,6 +179,8 @@ function readToken(path: string): string {
   throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: `${path} is empty; expected the cluster token` }]);
 }
 
-/** Returns whether the REST API of a node uses TLS. Each node of a secured cluster does, unless a proxy in front has TLS. */
+/** Returns whether the REST API of a node requires TLS. It does not in a loopback cluster, or if a proxy in front has TLS. */
 export const hasRestTls = (env: Env): boolean =>
-  Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) && env['DAS_TLS'] !== 'off';
+  Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) &&
+  env['DAS_TLS'] !== 'off' &&
+  env['DAS_LOOPBACK'] !== 'true';

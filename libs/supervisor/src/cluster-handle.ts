@@ -1,5 +1,7 @@
+import type { Duplex } from 'node:stream';
 import type { CredentialError } from '@das/platform/basics';
 import type { NodeHandle } from './node-process.js';
+import type { Target } from './relay/uplink.js';
 import type { Server } from './server-watch.js';
 
 /** A cluster of nodes on this machine, including the servers that the cluster started. */
@@ -10,6 +12,7 @@ export interface Cluster {
   readonly nodes: readonly NodeHandle[];
   /** REST base URLs of the nodes, in the order of {@link nodes}. */
   readonly urls: readonly string[];
+  /** URL of the broker for clients. In a loopback cluster, it accepts only the token. */
   readonly natsUrl: string;
   /** URL of the database. It contains the password, so never log it. Undefined for nodes that joined another cluster. */
   readonly databaseUrl: string | undefined;
@@ -20,6 +23,16 @@ export interface Cluster {
   readonly refusal: Promise<CredentialError>;
   /** @throws RangeError if this cluster has no node of this name. */
   getNode(name: string): NodeHandle;
+  /** Opens a raw connection to the broker, or to an API that accepts TLS. It grants no right. Rejects if no server accepts it in 5 s. */
+  openTunnel(target: Target): Promise<Duplex>;
   /** Stops the nodes, then NATS, then Postgres. Can be called more than once. */
   stop(): Promise<void>;
+}
+
+/** The caller aborted the start. All processes are stopped. */
+export class StartAbortedError extends Error {
+  constructor() {
+    super('the start was interrupted, and all processes are stopped');
+    this.name = 'StartAbortedError';
+  }
 }

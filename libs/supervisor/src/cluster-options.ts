@@ -99,16 +99,23 @@ export function readMqttUrl({ DAS_MQTT_URL: url }: ClusterOptions['env']): strin
   return /:\d+$/.test(url) ? url : `${url}:${url.startsWith('mqtts:') ? 8883 : 1883}`;
 }
 
-/** Returns true if jobs can only come from this machine, where only this user has the token. */
+/** Returns true if jobs can only come from this machine, where only this user has the token. Workers can neither submit nor lead. */
 const isPrivate = (options: ClusterOptions): boolean => options.natsUrl === undefined && isLocal(options);
 
 const isLocal = ({ relayPort, servers, bind = '127.0.0.1' }: ClusterOptions): boolean =>
   servers === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
 
-/** Returns whether the nodes have the authority. Nodes that join another cluster get their credentials from it. */
+/** Returns whether this is a loopback cluster (ADR 112): its API also accepts plain HTTP, and its NATS also accepts the token. */
+export const isLoopbackCluster = (options: ClusterOptions): boolean =>
+  isPrivate(options) && needsAuthority(options) && !requiresTls(options);
+
+const requiresTls = (options: ClusterOptions): boolean =>
+  !isLocal(options) || options.env['DAS_TLS'] === 'on' || Boolean(options.env['DAS_AUTHORITY']);
+
+/** Returns whether the nodes have the authority. Nodes that join get their credentials, and a broker of the user may not know it. */
 export function needsAuthority(options: ClusterOptions): boolean {
   if (options.databaseUrl === 'none' || ('joined' in options && options.joined)) return false;
-  return !isLocal(options) || options.env['DAS_TLS'] === 'on' || Boolean(options.env['DAS_AUTHORITY']);
+  return options.natsUrl === undefined || requiresTls(options);
 }
 
 function createAuthorityEnvironment(options: ClusterOptions, home: string): Record<string, string | undefined> {
@@ -161,6 +168,7 @@ export function createNodeEnvironment(
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',
     DAS_ALLOW_OWN: isPrivate(options) ? options.env['DAS_ALLOW_OWN'] || 'true' : 'false',
+    DAS_LOOPBACK: String(isLoopbackCluster(options)),
     DAS_ALONE: String(isPrivate(options) && options.nodes.length === 1),
     DAS_REST_PORT: String(node.port ?? 0),
     ...(grpcPort > 0 && { DAS_GRPC_PORT: String(grpcPort + node.index) }),

@@ -34,6 +34,7 @@ const clusterStateSchema = z.object({
   state: z.enum(['starting', 'waiting', 'ready', 'stopping']).describe('waiting: for other server machines'),
   supervisor: identitySchema,
   tokenFile: z.string(),
+  isLoopback: z.boolean().optional().describe('a loopback cluster, whose own clients use no TLS'),
   nats: serverSchema.optional(),
   postgres: serverSchema.optional().describe('url without user and password'),
   etcd: serverSchema.optional(),

@@ -1,9 +1,10 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { Duplex } from 'node:stream';
 import type { ServerRecord } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
 import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
-import type { Cluster } from './cluster-handle.js';
+import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import {
   type ClusterOptions,
   createNodeEnvironment,
@@ -16,19 +17,22 @@ import { type ClusterState, getTokenFile } from './cluster-state.js';
 import { followAddress } from './follow-address.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
-import { type SecuredHome, secureHome } from './home/secured-home.js';
+import { secureHome } from './home/secured-home.js';
 import { HomeWatch } from './home-watch.js';
 import { JoinedNode } from './joined/joined-node.js';
-import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
+import { chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
+import { type Servers, openServer } from './relay/broker-link.js';
+import type { Target } from './relay/uplink.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
 import type { ServerMachine } from './replication/server-machine.js';
 import { ServerReaper } from './server-reaper.js';
-import { type NatsServerOptions, startNatsServer } from './nats/nats.js';
+import type { NatsServerOptions } from './nats/nats.js';
+import { type OwnBroker, startOwnBroker } from './servers/own-broker.js';
+import { startOwnPostgres } from './servers/own-postgres.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
-import { startPostgres } from './postgres/postgres.js';
-import { type WatchOptions, WatchedServer } from './server-watch.js';
-import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
+import type { WatchOptions, WatchedServer } from './server-watch.js';
+import { removeSocketFolder } from './postgres/socket-folder.js';
 import { StateFile, describeCluster } from './state-file.js';
 import { type StoredToken, ensureToken } from './token.js';
 import { removeUnusedFolders } from './home/unused-folders.js';
@@ -54,14 +58,6 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-/** The caller aborted the start. All processes are stopped. */
-export class StartAbortedError extends Error {
-  constructor() {
-    super('the start was interrupted, and all processes are stopped');
-    this.name = 'StartAbortedError';
-  }
-}
-
 class LocalCluster implements Cluster {
   readonly home: string;
   token = '';
@@ -74,7 +70,7 @@ class LocalCluster implements Cluster {
   #servers: Promise<unknown> = Promise.resolve();
   #ownDatabaseUrl: string | undefined;
   #storedToken: Promise<StoredToken> | undefined;
-  #secured: SecuredHome | undefined;
+  #broker: OwnBroker | undefined;
   #watch: HomeWatch | undefined;
   #announced: AnnouncedServers | undefined;
   #machine: ServerMachine | undefined;
@@ -102,6 +98,9 @@ class LocalCluster implements Cluster {
     return this.nodes.flatMap((node) => node.rest ?? []);
   }
   get natsUrl(): string {
+    return this.#broker?.front?.url ?? this.#brokerUrl;
+  }
+  get #brokerUrl(): string {
     if (this.#joined?.verifiesBroker)
       return this.#announced?.putFirst(this.#joined.brokerUrl) ?? this.#joined.brokerUrl;
     return this.#joined?.brokerUrl ?? this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
@@ -121,6 +120,19 @@ class LocalCluster implements Cluster {
     return found;
   }
 
+  openTunnel(target: Target): Promise<Duplex> {
+    return openServer(this.#tunnelEnds, target, this.#clock);
+  }
+
+  readonly #tunnelEnds: Servers = {
+    listApiUrls: () => [
+      // The ports of a loopback cluster also accept TLS.
+      ...this.urls.map((url) => (this.#broker?.front ? url.replace('http:', 'https:') : url)),
+      ...(this.#joined ? [this.#joined.url] : []),
+    ],
+    listBrokerUrls: () => [this.#brokerUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
+  };
+
   claim(): Promise<void> {
     return this.#stateFile.claim();
   }
@@ -135,11 +147,10 @@ class LocalCluster implements Cluster {
     // Creates keyrings only if the cluster starts its own NATS server. An existing server may already connect other nodes. The new nodes
     // then request the keyring from these nodes.
     if (this.options.natsUrl === undefined) await ensureKeyrings(this.home, this.options.nodes);
-    if (needsAuthority(this.options)) this.#secured = await secureHome(this.home, this.options.env, this.#clock.now());
     if (this.#stopped) return;
     this.#serverReaper = new ServerReaper();
     const { database } = await (this.options.servers
-      ? this.#startServerMachine(this.options.servers)
+      ? this.#startServerMachine(this.options.servers, record)
       : this.#startServers(record));
     if (this.#stopped) return;
     await this.#startRelay();
@@ -149,7 +160,7 @@ class LocalCluster implements Cluster {
     if (this.#stopped) return;
     this.nodes = this.options.nodes.map((name, index) => this.#createNode(parseNodeId(name), index, ports[name]));
     await this.#startNodes(database);
-    await keepPorts(this.home, this.nodes, this.nats?.port).catch((thrown: unknown) =>
+    await keepPorts(this.home, this.nodes, this.#broker?.ports).catch((thrown: unknown) =>
       this.#note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );
     if (record.refusal) await saveRefusal(this.home, undefined);
@@ -173,11 +184,7 @@ class LocalCluster implements Cluster {
   async #startRelay(): Promise<void> {
     const { options, home } = this;
     if (options.via === undefined && options.relayPort === undefined) return;
-    const servers = {
-      listApiUrls: () => [...this.urls, ...(this.#joined ? [this.#joined.url] : [])],
-      listBrokerUrls: () => [this.natsUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
-    };
-    const name = options.nodes[0] ?? 'relay';
+    const [name, servers] = [options.nodes[0] ?? 'relay', this.#tunnelEnds];
     this.#relay = new ClusterRelay({ ...options, name, home, servers, clock: this.#clock, note: this.#note });
     await this.#relay.start();
   }
@@ -212,6 +219,7 @@ class LocalCluster implements Cluster {
     await this.#announced?.flush();
     await Promise.allSettled(this.nodes.map((node) => node.stop()));
     await this.#relay?.stop();
+    this.#broker?.front?.close();
     await this.nats?.stop();
     await this.#machine?.stop();
     await this.postgres?.stop();
@@ -232,11 +240,11 @@ class LocalCluster implements Cluster {
   /** Resolves when the nodes can start. They load their code while Postgres starts: `database` resolves when it runs. */
   async #startServers(record: HomeRecord): Promise<{ database: Promise<void> | undefined }> {
     const { natsUrl, databaseUrl } = this.options;
-    const startNats = async () => this.#startNats({ port: await chooseNatsPort(this.options, record) });
-    const bus = natsUrl === undefined ? startNats() : this.#findOtherNats(natsUrl);
     let onUrl!: (url: string) => void;
     const url = new Promise<string>((resolve) => (onUrl = resolve));
     const database = databaseUrl === undefined ? this.#startPostgres(onUrl) : undefined;
+    // The first start creates its keys while initdb runs.
+    const bus = natsUrl === undefined ? this.#startNats(record) : this.#findOtherNats(natsUrl);
     this.#servers = Promise.allSettled([bus, database]);
     await bus;
     if (database) this.#ownDatabaseUrl = await Promise.race([url, database.then(() => url)]);
@@ -244,11 +252,12 @@ class LocalCluster implements Cluster {
   }
 
   /** Resolves when one of the three machines has the primary database. */
-  async #startServerMachine(servers: ServerRecord): Promise<{ database?: undefined }> {
+  async #startServerMachine(servers: ServerRecord, record: HomeRecord): Promise<{ database?: undefined }> {
     const options = { ...this.#watchOptions, home: this.home, env: this.options.env, onWaiting: this.#onWaiting };
     const starting = import('./replication/server-machine.js').then(async ({ ServerMachine }) => {
+      await this.#secureHome();
       const machine = (this.#machine = await ServerMachine.prepare(servers, options));
-      await this.#startNats(machine.natsOptions);
+      await this.#startNats(record, machine.natsOptions);
       machine.start();
       return machine;
     });
@@ -259,30 +268,31 @@ class LocalCluster implements Cluster {
     return {};
   }
 
-  async #startNats(own: Partial<NatsServerOptions>): Promise<void> {
-    const dir = await this.#createFolder('nats');
-    const host = this.options.bind ?? '127.0.0.1';
-    const options = { dir, token: this.token, host, renderAccess: this.#secured?.prepareNats, ...own };
-    this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions, join(dir, 'nats.log'));
+  async #startNats(record: HomeRecord, ofServer?: Partial<NatsServerOptions>): Promise<void> {
+    const parts = {
+      home: this.home,
+      authority: await this.#secureHome(),
+      token: this.token,
+      watch: this.#watchOptions,
+    };
+    this.#broker = await startOwnBroker(this.options, record, parts, ofServer);
+    this.nats = this.#broker.server;
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.
     void this.#save();
   }
 
+  readonly #secureHome = () => secureHome(this.home, this.options.env, this.#clock.now());
+
   async #findOtherNats(natsUrl: string): Promise<void> {
+    if (needsAuthority(this.options)) await this.#secureHome();
     if (this.#stopped || this.options.via || isMqttUrl(natsUrl)) return;
     this.#announced = new AnnouncedServers({ home: this.home, natsUrl, note: this.#note });
     await this.#announced.load();
   }
 
   async #startPostgres(onUrl: (url: string) => void): Promise<void> {
-    const dir = await this.#createFolder('postgres');
-    // Creates the folder for objects. The services never create it, because a missing folder can also mean that a file system is not
-    // mounted.
-    await this.#createFolder('objects', 0o700);
-    const socketFolder = await openSocketFolder(dir);
-    const server = await startPostgres({ dir, socketFolder, bin: this.options.env['DAS_PG_BIN'], onUrl });
-    this.postgres = new WatchedServer('Postgres', server, this.#watchOptions, join(dir, 'postgres.log'));
+    this.postgres = await startOwnPostgres(this.home, this.options.env, this.#watchOptions, onUrl);
     void this.#save();
   }
 
@@ -294,7 +304,7 @@ class LocalCluster implements Cluster {
   #createNode(name: NodeId, index: number, port: number | undefined): NodeProcess {
     const node = { name, index, home: this.home, tokenFile: this.tokenFile, gpus: this.#gpus, port };
     const createEnv = () => {
-      const bus = { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl };
+      const bus = { natsUrl: this.#brokerUrl, natsFallbackUrl: this.#announced?.fallbackUrl };
       const env = createNodeEnvironment(this.options, node, { ...bus, databaseUrl: this.databaseUrl });
       return { ...env, ...this.#joined?.nodeEnv, ...this.#relay?.nodeEnv, ...this.#machine?.nodeEnv };
     };
@@ -315,12 +325,6 @@ class LocalCluster implements Cluster {
     });
   }
 
-  async #createFolder(name: string, mode = 0o711): Promise<string> {
-    const folder = join(this.home, name);
-    await mkdir(folder, { recursive: true, mode });
-    return folder;
-  }
-
   /** Saves the current state, and informs the reaper about the servers. */
   #save(): Promise<void> {
     const { patroni, etcd } = this.#machine?.processes.running ?? {};
@@ -335,7 +339,10 @@ class LocalCluster implements Cluster {
   #collectState(): Promise<ClusterState> {
     const { nodes, nats, postgres, tokenFile, options } = this;
     const servers = { nats, postgres, ...this.#machine?.processes.running };
-    return describeCluster({ state: this.#phase, tokenFile, nodes, servers }, options);
+    return describeCluster(
+      { state: this.#phase, tokenFile, nodes, servers, frontUrl: this.#broker?.front?.url },
+      options,
+    );
   }
 }
 

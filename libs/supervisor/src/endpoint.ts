@@ -169,7 +169,7 @@ async function locateGiven(urls: string[], options: EndpointOptions, io: Surroun
   const key = readKey(home ?? '', env);
   if (home === undefined || !urls.some((url) => url.startsWith('https:'))) return { urls, ...key };
   // Other addresses may lead to another cluster, or to a proxy with a public certificate.
-  const ports = (await listRunningUrls(home)).filter((url) => url.startsWith('https:')).map(getPort);
+  const ports = (await listRunningUrls(home)).map(getPort);
   return { urls, ...key, ca: urls.some((url) => ports.includes(getPort(url))) ? await readHomeCa(home) : undefined };
 }
 
@@ -187,11 +187,14 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   const running = home === homes.join ? 'join' : 'up';
   const startedBy = urls.length > 0 ? running : await findSavedStart(homes);
   const isWorker = startedBy === 'join' && (await readHomeRecord(homes.join)).joined?.role === 'worker';
-  const trust = { ca: await readHomeCa(home), plainAgent: createHomeAgent(home) };
+  const trust = {
+    ca: state?.isLoopback && urls.length > 0 ? undefined : await readHomeCa(home),
+    plainAgent: createHomeAgent(home),
+  };
   return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy, isWorker, isSupervised } };
 }
 
-/** Returns the certificate of the CA of a home. A private cluster has none. */
+/** Returns the certificate of the CA of a home, if it has one. */
 export const readHomeCa = (home: string): Promise<string | undefined> =>
   readFile(join(home, 'ca.crt'), 'utf8').catch(() => undefined);
 

@@ -46,10 +46,10 @@ export async function chooseRestPorts(options: Options, { restPorts }: HomeRecor
 export async function keepPorts(
   home: string,
   nodes: readonly { readonly name: string; readonly rest: string | undefined }[],
-  natsPort: number | undefined,
+  ofBroker: Pick<HomeRecord, 'natsPort' | 'brokerPort'> | undefined,
 ): Promise<void> {
   const ports = nodes.flatMap(({ name, rest }) =>
     rest === undefined ? [] : [[name, Number(new URL(rest).port)] as const],
   );
-  await updateHomeRecord(home, { restPorts: Object.fromEntries(ports), ...(natsPort !== undefined && { natsPort }) });
+  await updateHomeRecord(home, { restPorts: Object.fromEntries(ports), ...ofBroker });
 }

@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, redactUrls } from '@das/kernel';
-import type { ClusterOptions } from './cluster-options.js';
+import { type ClusterOptions, isLoopbackCluster } from './cluster-options.js';
 import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
 import type { NodeProcess } from './node-process.js';
 import { identify } from './processes/process-identity.js';
@@ -60,17 +60,21 @@ export class StateFile {
 
 interface ClusterParts extends Pick<ClusterState, 'state' | 'tokenFile'> {
   readonly nodes: readonly NodeProcess[];
+  /** The URL at which NATS accepts the token. */
+  readonly frontUrl: string | undefined;
   readonly servers: Partial<Record<'nats' | 'postgres' | 'etcd' | 'patroni', WatchedServer | undefined>>;
 }
 
 /** Returns the content of the state file. */
 export async function describeCluster(
-  { nodes, servers, ...cluster }: ClusterParts,
-  { natsUrl, databaseUrl }: ClusterOptions,
+  { nodes, servers, frontUrl, ...cluster }: ClusterParts,
+  options: ClusterOptions,
 ): Promise<ClusterState> {
+  const { natsUrl = frontUrl, databaseUrl } = options;
   return {
     version: 1,
     ...cluster,
+    isLoopback: isLoopbackCluster(options),
     supervisor: await identifySelf(),
     nats: await describeServer(natsUrl, servers.nats),
     postgres: databaseUrl === 'none' ? undefined : await describeServer(databaseUrl, servers.postgres),

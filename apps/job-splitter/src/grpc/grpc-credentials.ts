@@ -16,7 +16,7 @@ export function createGrpcCredentials(config: GrpcConfig, file: CredentialFile, 
     return ServerCredentials.createSsl(readClientCa(config.DAS_TLS_CA, now), identities, true);
   }
   if (file.current?.tls === undefined) {
-    const message = 'needs certificates; start the cluster with DAS_TLS=on or --bind (docs/guides/integrate/grpc.md)';
+    const message = 'needs certificates; start the cluster with --bind (docs/guides/integrate/grpc.md)';
     throw new ConfigError([{ variable: 'DAS_GRPC_PORT', message }]);
   }
   const provider = provideCertificates(file);

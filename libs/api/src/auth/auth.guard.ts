@@ -1,7 +1,7 @@
 import { type CanActivate, type ExecutionContext, Inject, Injectable } from '@nestjs/common';
-import { type ApiOperation, Fault, api, clusterToken } from '@das/contracts';
+import { type ApiOperation, Fault, api, clusterToken, tokenIdSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { CLOCK, CredentialFile, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { CLOCK, CommonSettings, CredentialFile, LOGGER, type Logger, writeAudit } from '@das/platform';
 import type { Request, Response } from 'express';
 import { Reflector } from '@nestjs/core';
 import { readSession } from './session-cookie.js';
@@ -53,6 +53,7 @@ export class AuthGuard implements CanActivate {
     @Inject(LOGGER) private readonly log: Logger,
     private readonly reflector: Reflector,
     private readonly credential: CredentialFile,
+    private readonly common: CommonSettings,
     private readonly tokens: Tokens,
     private readonly logins: Logins,
     private readonly sessions: Sessions,
@@ -95,7 +96,7 @@ export class AuthGuard implements CanActivate {
 
   /**
    * The broker verifies the sender of a message, and TLS verifies the common name of a gRPC client. Both are token IDs. Without the
-   * authority, every client of these servers has all rights.
+   * authority, every client of these servers has all rights. In a loopback cluster, only the admin can use a name that is no token ID.
    */
   private async enterRpc(context: ExecutionContext): Promise<Entrance> {
     const [fields, carrier, call] = context.getArgs<[Entrance['fields'], { from?: string }, GrpcCall | undefined]>();
@@ -103,7 +104,8 @@ export class AuthGuard implements CanActivate {
     const name = call ? call.getAuthContext().sslPeerCertificate?.subject?.CN : carrier.from;
     const address = typeof name === 'string' ? name : '';
     const isVerified = call ? current !== undefined : current?.natsJwt !== undefined;
-    const identity = await this.tokens.checkId(isVerified ? address : clusterToken.id);
+    const isFreeName = this.common.DAS_LOOPBACK === 'true' && !tokenIdSchema.safeParse(address).success;
+    const identity = await this.tokens.checkId(isVerified && !isFreeName ? address : clusterToken.id);
     if (call?.destroy) this.closeWithCredential(call, identity);
     return { identity, address, carrier, fields, jobField: call ? 'id' : 'job' };
   }

@@ -1,6 +1,6 @@
 import { Fault, sessionLimits } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
-import { type CredentialFile, hashToken } from '@das/platform';
+import { type CommonSettings, CredentialFile, hashToken } from '@das/platform';
 import { storeOperationNames, storeOperations } from '@das/store';
 import { MemoryResultStore } from '@das/store/testing';
 import { FakeClock } from '@das/testing';
@@ -19,8 +19,9 @@ async function createCluster(mode: 'secured' | 'private' = 'secured') {
     const name = storeOperationNames.find((known) => storeOperations[known].operation === operation)!;
     return { body: await store[name](body, new Uint8Array()) };
   };
-  const credential = { current: mode === 'secured' ? {} : undefined } as CredentialFile;
-  const createNode = () => new Sessions(clock, { request } as unknown as ServiceBus, credential);
+  const credential = { current: {} } as CredentialFile;
+  const common = { DAS_LOOPBACK: String(mode !== 'secured') } as CommonSettings;
+  const createNode = () => new Sessions(clock, { request } as unknown as ServiceBus, credential, common);
   return { clock, database, first: createNode(), second: createNode() };
 }
 

@@ -10,7 +10,7 @@ import {
 } from '@das/contracts';
 import { type Clock, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CredentialFile, createRandomKey, hashToken } from '@das/platform';
+import { BUS, CLOCK, CommonSettings, CredentialFile, createRandomKey, hashToken } from '@das/platform';
 import { apiLimits } from '../shared/config.js';
 
 /** Time for which a reading request waits for the store, if the node knows an earlier state of the session (ms). */
@@ -34,7 +34,7 @@ export class Sessions {
   readonly #known = new Map<string, { readonly tokenId: string; readonly until: number } | 'ended'>();
   /**
    * Without TLS, any user of the machine can open the port of a stopped node, and an open tab then sends its session there. So the hashes
-   * of a private cluster include a value that ends with this process.
+   * of a loopback cluster include a value that ends with this process.
    */
   readonly #salt: string;
 
@@ -42,8 +42,9 @@ export class Sessions {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     credential: CredentialFile,
+    common: CommonSettings,
   ) {
-    this.#salt = credential.current === undefined ? createSecret() : '';
+    this.#salt = credential.current === undefined || common.DAS_LOOPBACK === 'true' ? createSecret() : '';
   }
 
   /** Returns a ticket for the token with the hash `proof`. @throws Fault UNAUTHORIZED if the store does not accept the token. */

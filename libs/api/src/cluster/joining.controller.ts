@@ -71,6 +71,12 @@ export class JoiningController {
           hint: 'use --role control, or the NATS server that das up starts',
         },
       );
+    // Its nodes permit all folders of their user, and expect no other leader. Only a worker changes nothing about that.
+    if (role === 'control' && this.common.DAS_LOOPBACK === 'true')
+      throw new Fault('REQUEST_INVALID', 'a loopback cluster admits only workers', {
+        field: 'role',
+        hint: 'omit --role, or run das down, and das up --bind ADDR with an address that the machines reach',
+      });
     const caller = getCaller(http);
     const key = role === 'server' ? await this.#permitServerInvitation(caller, uses, expiresMs) : undefined;
     const expiresAt = Math.ceil(this.clock.now() + expiresMs);
@@ -165,8 +171,8 @@ export class JoiningController {
 
   #requireCredential() {
     if (this.credential.current) return this.credential.current;
-    throw new Fault('REQUEST_INVALID', 'this cluster is private, so machines cannot join it', {
-      hint: 'run das down, and das up --bind ADDR with an address that the machines reach; a loopback address also needs DAS_TLS=on',
+    throw new Fault('REQUEST_INVALID', 'this cluster has no authority, so machines cannot join it', {
+      hint: 'run das down, and das up --bind ADDR with an address that the machines reach',
     });
   }
 }

@@ -30,7 +30,10 @@ export interface Observations {
 /** Returns a view of each row of the list. Gossip adds only whether the node seems alive, and details for the display. */
 export function viewRows(rows: NodeRows, seen: Observations): NodeView[] {
   const members = new Map(seen.members.map((member) => [member.node, member]));
-  const nodes = [...rows.values()].map((row) => toKnownNode(row, members.get(row.name)));
+  // A loopback cluster can start with fewer nodes than before. The others are not missing.
+  const isFormer = ({ name, role, report }: NodeRow): boolean =>
+    role === 'authority' && !members.has(name) && plainLoopbackUrl.test(report?.restUrl ?? '');
+  const nodes = [...rows.values()].flatMap((row) => (isFormer(row) ? [] : toKnownNode(row, members.get(row.name))));
   return viewNodes(nodes, seen).map((view) => applyRow(view, rows.get(view.name)!));
 }
 
@@ -81,6 +84,7 @@ function applyRow(view: NodeView, row: NodeRow): NodeView {
   };
 }
 
+const plainLoopbackUrl = /^http:\/\/(127\.|localhost[:/]|\[::1\])/;
 const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
 /** The address `bus` names no machine, so such a member counts as a machine of its own. */
 const getGossipHost = ({ address, node }: KnownNode): string =>

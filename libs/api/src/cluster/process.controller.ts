@@ -47,8 +47,8 @@ export class ProcessController {
   getCa(): string {
     const { current } = this.credential;
     if (current !== undefined) return current.ca;
-    throw new Fault('NOT_FOUND', 'this cluster is private, so it has no CA', {
-      hint: 'start it with `das up --bind ADDRESS`, or with DAS_TLS=on',
+    throw new Fault('NOT_FOUND', 'this cluster has no authority, so it has no CA', {
+      hint: 'start it with `das up --bind ADDRESS`',
     });
   }
 

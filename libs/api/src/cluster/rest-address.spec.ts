@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import os from 'node:os';
 import type { HttpAdapterHost } from '@nestjs/core';
-import { CredentialFile } from '@das/platform';
+import { type CommonSettings, CredentialFile } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import { type ApiSettings, apiConfig } from '../shared/config.js';
 import { RestAddress } from './rest-address.js';
@@ -37,6 +37,7 @@ describe('the address of the API for other nodes', () => {
         log,
         describeNode,
         settings,
+        {} as CommonSettings,
         adapter,
       ).onApplicationBootstrap();
       server.emit('listening');

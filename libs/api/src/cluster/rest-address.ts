@@ -7,6 +7,7 @@ import { type Clock, formatAddress, toLocalHost } from '@das/kernel';
 import {
   type ServiceContext,
   CLOCK,
+  CommonSettings,
   CredentialFile,
   ENVIRONMENT,
   type Env,
@@ -34,12 +35,13 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(DESCRIBE_NODE) private readonly describe: ServiceContext['describe'],
     private readonly settings: ApiSettings,
+    private readonly common: CommonSettings,
     private readonly adapter: HttpAdapterHost,
   ) {}
 
   onApplicationBootstrap(): void {
     const server = this.getServer();
-    if (hasRestTls(this.env)) this.#front = this.startTls(server);
+    if (hasRestTls(this.env) || this.#isLoopback) this.#front = this.startTls(server);
     server.once('listening', () => this.announce(server.address()));
   }
 
@@ -58,7 +60,7 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
       throw new StartError('the credential of this node has no certificate, so it cannot serve the API', {
         hint: 'join with an invitation from `das node invite --role control`',
       });
-    const front = new TlsFront(server, this.clock, readOwnIdentity(this.settings, this.clock.now()));
+    const front = new TlsFront(server, this.clock, readOwnIdentity(this.settings, this.clock.now()), this.#isLoopback);
     const renew = (): void => {
       const { current } = this.credential;
       if (current?.tls !== undefined) front.renew({ cert: current.tls.certificate, key: current.tls.key }, current.ca);
@@ -68,13 +70,17 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
     return front;
   }
 
+  get #isLoopback(): boolean {
+    return this.common.DAS_LOOPBACK === 'true';
+  }
+
   private getServer(): Server {
     return this.adapter.httpAdapter.getHttpServer() as Server;
   }
 
   private announce(address: string | AddressInfo | null): void {
     if (address === null || typeof address === 'string') return;
-    const scheme = this.#front === undefined ? 'http' : 'https';
+    const scheme = hasRestTls(this.env) ? 'https' : 'http';
     const rest = this.settings.DAS_REST_URL ?? `${scheme}://${toHostAndPort(address, findOutwardAddress(address))}`;
     this.log.info({ rest }, `the API listens on ${rest}`);
     this.describe({ restUrl: (this.url = rest) });

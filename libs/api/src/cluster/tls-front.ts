@@ -40,19 +40,25 @@ export class TlsFront {
   readonly #ofStreams = createHttpServer(({ socket }) => socket.end(plainReply));
   /** Cancels the time limit of a connection without TLS. */
   readonly #opening = new WeakMap<Socket, Cancel>();
+  readonly #servePlain: ((socket: Socket) => void) | undefined;
   #mark = '';
 
-  /** With `own`, only clients that ask for the cluster's CA get its certificate. Call {@link renew} before the server listens. */
+  /**
+   * With `own`, only clients that ask for the cluster's CA get its certificate. Call {@link renew} before the server listens.
+   * With `acceptsPlain`, the server also gets the connections without TLS.
+   */
   constructor(
     server: Server,
     private readonly clock: Pick<Clock, 'callAfter'>,
     own: TlsIdentity | undefined,
+    acceptsPlain = false,
   ) {
     const listeners = server.listeners('connection') as ((socket: Socket) => void)[];
     // A handshake completes outside the asynchronous context of the service, which contains its tracer.
     const serve = AsyncResource.bind((socket: Socket) => {
       for (const listener of listeners) listener.call(server, socket);
     });
+    this.#servePlain = acceptsPlain ? serve : undefined;
     const create = (identity?: TlsIdentity): TlsServer =>
       createServer({ ...identity, handshakeTimeout: handshakeMs }, serve).on('tlsClientError', (_error, socket) =>
         socket.destroy(),
@@ -89,6 +95,12 @@ export class TlsFront {
     const read = (chunk: Buffer): void => {
       hello = Buffer.concat([hello, chunk]);
       const isTls = hello[0] === handshakeType;
+      if (!isTls && this.#servePlain) {
+        cancel();
+        socket.off('data', read).off('end', close).pause().unshift(hello);
+        this.#servePlain(socket);
+        return void socket.resume();
+      }
       if (!isTls && !streamStart.startsWith(hello.toString('latin1', 0, streamStart.length)))
         return void socket.off('data', read).end(plainReply);
       if (!isComplete(hello)) return;

@@ -1,13 +1,9 @@
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
-import {
-  type ConnectionOptions,
-  type NatsConnection,
-  type TlsOptions,
-  jwtAuthenticator,
-} from '@nats-io/transport-node';
+import type { ConnectionOptions, NatsConnection, TlsOptions } from '@nats-io/transport-node';
 import { busTlsName, formatInbox } from '@das/contracts';
 import type { BusLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';
+import { signText } from './key-pair.js';
 import { NatsMessageBus } from './nats-message-bus.js';
 import { connect } from './strict-transport.js';
 
@@ -19,6 +15,8 @@ export interface NatsOptions {
   readonly token?: string;
   /** Returns the current credential from the authority. If set, only the server with the certificate for the bus from this CA is accepted. */
   readonly getCredential?: () => { readonly natsJwt: string; readonly natsSeed: string; readonly ca: string };
+  /** The server belongs to a loopback cluster on this machine. The credential needs no TLS, and clients with the token get replies. */
+  readonly isLoopback?: boolean;
   /** Name of the connection in the monitoring of the NATS server: `<node>/<service>`. */
   readonly name: string;
   /** The node that uses the connection. `isVerified`: the server enforces the names of senders, so replies go only to their inboxes. */
@@ -66,11 +64,14 @@ function createIdentityCheck(urls: readonly string[]) {
 }
 
 /** The name of the server is fixed. So an address that an attacker announces before TLS begins leads to no other server. */
-function toCredentialSettings({ getCredential }: NatsOptions): ConnectionOptions {
+function toCredentialSettings({ getCredential, isLoopback }: NatsOptions): ConnectionOptions {
   if (getCredential === undefined) return {};
+  const authenticator = (nonce = '') => {
+    const { natsJwt, natsSeed } = getCredential();
+    return { jwt: natsJwt, sig: signText(natsSeed, nonce) };
+  };
   const tls = { ca: getCredential().ca, servername: busTlsName };
-  const getSeed = () => Buffer.from(getCredential().natsSeed);
-  return { tls, authenticator: jwtAuthenticator(() => getCredential().natsJwt, getSeed) };
+  return { tls: isLoopback ? null : tls, authenticator };
 }
 
 /**
@@ -100,7 +101,8 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     ...(tls === undefined ? {} : { tls: { ...tls, ...createIdentityCheck(given) } }),
     ...toCredentialSettings(options),
   };
-  const toBus = (connection: NatsConnection) => new NatsMessageBus(connection, options.log, options.sender?.isVerified);
+  const toBus = (connection: NatsConnection) =>
+    new NatsMessageBus(connection, options.log, options.sender?.isVerified, options.isLoopback);
   if (options.tunnelPort !== undefined) {
     const tunnel = { servers: `127.0.0.1:${options.tunnelPort}`, ignoreClusterUpdates: true };
     const name = !options.getCredential && tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };

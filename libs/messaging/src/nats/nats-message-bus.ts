@@ -24,7 +24,7 @@ import { matchesSubject } from '../core/subjects.js';
 import { type HeaderList, encodeHeaders, readHeaders, refuseTooLarge, encodeReplyHeaders } from '../headers.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
-import { mayReplyTo } from '../reply-rule.js';
+import { isTokenInbox, mayReplyTo } from '../reply-rule.js';
 import { createErrorReply } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
 
@@ -38,11 +38,15 @@ export class NatsMessageBus implements MessageBus {
   readonly #waiting = new Set<(error: Error) => void>();
   #closing: Promise<void> | undefined;
 
-  /** @param verifiesSenders whether the server permits only subjects that end in the name of the sender */
+  /**
+   * @param verifiesSenders whether the server permits only subjects that end in the name of the sender
+   * @param acceptsToken whether such a server also has clients with the cluster's token
+   */
   constructor(
     readonly connection: NatsConnection,
     private readonly log: BusLog = silentLog,
     private readonly verifiesSenders = false,
+    private readonly acceptsToken = false,
   ) {
     void this.#watch();
   }
@@ -136,7 +140,9 @@ export class NatsMessageBus implements MessageBus {
 
   /** Drops a message with a foreign reply subject. Also drops one that JetStream has delivered to a subscription for other subjects. */
   #accept({ subject, reply }: Msg, filter: string): boolean {
-    if (matchesSubject(filter, subject) && (!reply || mayReplyTo(subject, reply, this.verifiesSenders))) return true;
+    const mayReply =
+      !reply || mayReplyTo(subject, reply, this.verifiesSenders) || (this.acceptsToken && isTokenInbox(reply));
+    if (mayReply && matchesSubject(filter, subject)) return true;
     const fields = { audit: true, address: parseSender(subject), action: subject, object: reply, outcome: 'refused' };
     this.log.warn(fields, `dropped a message on ${subject}: its subject or its reply subject is not permitted`);
     return false;

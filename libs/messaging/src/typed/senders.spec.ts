@@ -2,7 +2,7 @@ import { type NodeRole, aboutSender, defineAnnouncement, defineOperation, nodeId
 import { parseNodeId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
-import { mayReplyTo } from '../reply-rule.js';
+import { isTokenInbox, mayReplyTo } from '../reply-rule.js';
 import { MemoryHub } from '../testing/memory/hub.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 
@@ -76,4 +76,9 @@ it.each([
   expect([true, false].map((isVerified) => mayReplyTo('das.v1.store.read-items.w1', replyTo, isVerified))).toEqual(
     expected,
   );
+});
+
+it('takes no inbox of a node or of a user for an inbox of the token', () => {
+  const subjects = ['_INBOX.abc.1', '_INBOX.node.w2.1', '_INBOX.client.c.1', 'das.v1.execution.w2.assign.c'];
+  expect(subjects.filter(isTokenInbox)).toEqual(['_INBOX.abc.1']);
 });

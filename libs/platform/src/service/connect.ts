@@ -36,7 +36,11 @@ export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Om
     sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined },
   };
   if (first?.natsJwt !== undefined)
-    return { ...common, getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }) };
+    return {
+      ...common,
+      isLoopback: config.DAS_LOOPBACK === 'true',
+      getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }),
+    };
   const caFile = config.DAS_BROKER_CA;
   if (caFile !== undefined) checkCaFile(caFile);
   return {

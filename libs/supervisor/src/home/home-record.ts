@@ -32,6 +32,9 @@ export type JoinedCluster = z.infer<typeof joinedClusterSchema>;
 /** The content of `<home>/home.json`: settings that the next cluster in this folder uses again. */
 const homeRecordSchema = z.object({
   natsPort: portSchema.optional(),
+  brokerPort: portSchema
+    .optional()
+    .describe('the port for credentials in a loopback cluster, whose natsPort is for the token'),
   restPorts: z.record(z.string(), portSchema).default({}).describe('REST port of each node, by name'),
   up: savedStartSchema.optional(),
   join: savedStartSchema.optional(),

@@ -1,14 +1,8 @@
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Authority } from '@das/authority';
 import { type Env, replaceFile } from '@das/platform/basics';
-
-/** The authority of a cluster that other machines can reach. */
-export interface SecuredHome {
-  /** Writes the identity of the NATS server to its folder. Returns the part of its configuration that enables accounts and TLS. */
-  readonly prepareNats: (folder: string) => Promise<string>;
-}
 
 /** Returns the path of the authority, which need not exist. */
 export const getAuthorityFile = (home: string, env: Env): string =>
@@ -24,24 +18,17 @@ export async function ensureAuthority(home: string, env: Env, now: number): Prom
 }
 
 /** Loads or creates the authority, and writes `<home>/ca.crt` for clients. @throws StartError. */
-export async function secureHome(home: string, env: Env, now: number): Promise<SecuredHome> {
-  const library = await import('@das/authority');
+export async function secureHome(home: string, env: Env, now: number): Promise<Authority> {
   const authority = await ensureAuthority(home, env, now);
-  await replaceFile(join(home, 'ca.crt'), authority.ca.certificate);
-  const prepareNats = async (folder: string): Promise<string> => {
-    const [keyFile, certificateFile] = [join(folder, 'bus.key'), join(folder, 'bus.crt')];
-    const { key, certificate } = await library.issueBusIdentity(authority, now);
-    await Promise.all([replaceFile(keyFile, key), replaceFile(certificateFile, certificate)]);
-    const paths = { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile };
-    return library.renderNatsAccess(authority, paths, await library.recoverRevokedKeys(authority, folder));
-  };
-  return { prepareNats };
+  const [file, { certificate }] = [join(home, 'ca.crt'), authority.ca];
+  if ((await readFile(file, 'utf8').catch(() => '')) !== certificate) await replaceFile(file, certificate);
+  return authority;
 }
 
 /** Replaces the authority, and removes the credentials of the old one from the home. */
 export async function replaceAuthority(home: string, env: Env, now: number): Promise<void> {
   const { createAuthority, saveAuthority } = await import('@das/authority');
   await saveAuthority(getAuthorityFile(home, env), await createAuthority(now));
-  for (const name of ['ca.crt', 'credentials', 'nats/accounts', 'nats/revoked'])
+  for (const name of ['ca.crt', 'credentials', 'nats/access.conf', 'nats/bus.key', 'nats/accounts', 'nats/revoked'])
     await rm(join(home, name), { recursive: true, force: true });
 }

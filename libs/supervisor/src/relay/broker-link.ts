@@ -15,6 +15,41 @@ const defaultPorts: Readonly<Record<string, number>> = { 'mqtt:': 1883, 'mqtts:'
 const natsPort = 4222;
 const httpsPort = 443;
 
+const toBrokerAddress = (url: string): Address => toAddress(url, defaultPorts[new URL(url).protocol] ?? natsPort);
+
+/** Connects to the first server of the target that accepts the connection. `opening` has the socket until then. Rejects if none does. */
+export async function openServer(
+  servers: Servers,
+  target: Target,
+  clock: Clock,
+  opening?: Set<Socket>,
+): Promise<Socket> {
+  // Without TLS, a relay would open an API that listens only on loopback to everyone, in clear text.
+  const listApis = () => servers.listApiUrls?.().filter((url) => url.startsWith('https:')) ?? [];
+  const addresses =
+    target === 'bus'
+      ? servers.listBrokerUrls().map(toBrokerAddress)
+      : listApis().map((url) => toAddress(url, httpsPort));
+  for (const address of addresses) {
+    const socket = await openSocket(address, clock, opening).catch(() => undefined);
+    if (socket) return socket;
+  }
+  throw new Error(`no ${target === 'bus' ? 'broker' : 'API'} accepts a connection`);
+}
+
+function openSocket(address: Address, clock: Clock, opening?: Set<Socket>): Promise<Socket> {
+  const socket = connect(address);
+  opening?.add(socket);
+  const cancel = clock.callAfter(relayLimits.openMs, () => socket.destroy());
+  return new Promise<Socket>((resolve, reject) => {
+    socket.on('connect', () => resolve(socket)).on('error', reject);
+    socket.on('close', () => reject(new Error('the server did not accept the connection')));
+  }).finally(() => {
+    cancel();
+    opening?.delete(socket);
+  });
+}
+
 /** The uplink of a relay without neighbours. After a failed connection it has no route, until a server of the broker accepts one. */
 export class BrokerLink implements Uplink {
   route: Route | null = null;
@@ -39,22 +74,13 @@ export class BrokerLink implements Uplink {
   }
 
   open(_via: Route, target: Target): Promise<Socket> {
-    return target === 'bus' ? this.#openBroker() : this.#openApi();
-  }
-
-  async #openApi(): Promise<Socket> {
-    // Without TLS, a relay would open an API that listens only on loopback to everyone, in clear text.
-    for (const url of this.servers.listApiUrls?.().filter((one) => one.startsWith('https:')) ?? []) {
-      const socket = await this.#connect(toAddress(url, httpsPort)).catch(() => undefined);
-      if (socket) return socket;
-    }
-    throw new Error('no API accepts a connection');
+    return target === 'bus' ? this.#openBroker() : openServer(this.servers, target, this.clock, this.#opening);
   }
 
   async #openBroker(): Promise<Socket> {
     const failures = this.#failures;
     try {
-      const socket = await this.#connect(this.#broker);
+      const socket = await openSocket(this.#broker, this.clock, this.#opening);
       this.route = [];
       return socket;
     } catch (error) {
@@ -76,20 +102,6 @@ export class BrokerLink implements Uplink {
 
   get #broker(): Address {
     const urls = this.servers.listBrokerUrls();
-    const url = urls[this.#failures % urls.length] ?? '';
-    return toAddress(url, defaultPorts[new URL(url).protocol] ?? natsPort);
-  }
-
-  #connect(address: Address): Promise<Socket> {
-    const socket = connect(address);
-    this.#opening.add(socket);
-    const cancel = this.clock.callAfter(relayLimits.openMs, () => socket.destroy());
-    return new Promise<Socket>((resolve, reject) => {
-      socket.on('connect', () => resolve(socket)).on('error', reject);
-      socket.on('close', () => reject(new Error('the server did not accept the connection')));
-    }).finally(() => {
-      cancel();
-      this.#opening.delete(socket);
-    });
+    return toBrokerAddress(urls[this.#failures % urls.length] ?? '');
   }
 }

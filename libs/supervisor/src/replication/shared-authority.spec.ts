@@ -3,10 +3,11 @@
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNatsKeys, listRevokedKeys, loadAuthority, revokeNatsKeys } from '@das/authority';
+import { createNatsKeys, listRevokedKeys, revokeNatsKeys } from '@das/authority';
 import { SystemClock } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 import { getAuthorityFile, secureHome } from '../home/secured-home.js';
+import { prepareNatsAccess } from '../nats/access.js';
 import { startNatsServer } from '../nats/nats.js';
 import { SharedAuthority } from './shared-authority.js';
 
@@ -19,10 +20,11 @@ it('checks only changed accounts, and revokes a key again if an account without 
   needs('nats');
   const [home, clock] = [await mkdtemp(join(tmpdir(), 'das-shared-')), new SystemClock()];
   const [authorityFile, accounts] = [getAuthorityFile(home, {}), join(home, 'nats', 'accounts')];
-  const { prepareNats } = await secureHome(home, {}, clock.now());
-  const server = await startNatsServer({ dir: join(home, 'nats'), renderAccess: prepareNats });
+  const authority = await secureHome(home, {}, clock.now());
+  const renderAccess = (dir: string) => prepareNatsAccess(authority, dir, clock.now());
+  const server = await startNatsServer({ dir: join(home, 'nats'), renderAccess });
   try {
-    const [authority, { natsKey }] = [await loadAuthority(authorityFile), createNatsKeys()];
+    const { natsKey } = createNatsKeys();
     const shared = new SharedAuthority({ home, authorityFile, natsUrl: server.url, clock });
     await revokeNatsKeys(authority, [natsKey], { url: server.url }, clock.now());
     await shared.restoreRevocations();

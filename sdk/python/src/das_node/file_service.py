@@ -71,7 +71,7 @@ class FileService:
             return self._process
 
     def _is_private_cluster(self) -> bool:
-        """No machine can join a cluster without a CA. But with another broker, it can have nodes of other machines."""
+        """`das` names no CA for a cluster that has no address for other machines. It can still list nodes of them."""
         connection, home = self._connection, self._connection.endpoint.home
         if home is None or connection.endpoint.ca is not None:
             return False

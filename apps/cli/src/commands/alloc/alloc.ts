@@ -14,7 +14,7 @@ import {
   runSlurm,
   saveAllocator,
 } from '@das/slurm';
-import { findSupervisor, readHomeRecord, waitUntil } from '@das/supervisor';
+import { findSupervisor, readHomeCa, readHomeRecord, waitUntil } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -84,10 +84,8 @@ async function connectToHome(context: Context, home: string): Promise<CliClient>
   if (up === undefined || (await findSupervisor(home)) === undefined)
     throw new UsageError(`allocators are part of \`das up\`, which does not run in ${home}`, { hint });
   const client = new CliClient(await resolveEndpoint({ home }, { cwd: io.cwd, env: {} }), clock);
-  if (!client.current.startsWith('https:'))
-    throw new UsageError('this cluster is private, so machines cannot join it', {
-      hint: `${hint}; a loopback address also needs DAS_TLS=on`,
-    });
+  if ((await readHomeCa(home)) === undefined)
+    throw new UsageError('this cluster has no authority, so machines cannot join it', { hint });
   if (!isReachable(up.options)) context.note(`only this machine can reach the cluster; ${hint}`);
   return client;
 }

@@ -1,7 +1,6 @@
-import { existsSync } from 'node:fs';
 import { savedOptionsSchema } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { type SavedStart, getAuthorityFile, readHomeRecord, updateHomeRecord } from '@das/supervisor';
+import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import {
@@ -12,6 +11,7 @@ import {
   listRecalled,
   selectSettings,
 } from '../../core/saved-start.js';
+import { isReachable } from '../../output/cluster/join-command.js';
 import { confirmLoss } from '../safety/confirm-loss.js';
 import type { StartOptions } from './up-options.js';
 
@@ -54,11 +54,11 @@ async function confirmReset(context: Context<StartOptions>, home: string): Promi
   if (loss !== undefined) await confirmLoss(context, loss);
 }
 
-/** Prints a note if other machines will no longer find the cluster. Without an authority, no machine has joined it. */
-export async function noteNewAddress({ options, io, note }: Context<StartOptions>, home: string): Promise<void> {
+/** Prints a note if other machines will no longer find the cluster. No machine can use the address of a loopback cluster. */
+export async function noteNewAddress({ options, note }: Context<StartOptions>, home: string): Promise<void> {
   const last = (await readHomeRecord(home).catch(() => undefined))?.up;
   const text = last && describeNewAddress(last.options.bind, options.bind);
-  if (text !== undefined && existsSync(getAuthorityFile(home, io.env))) note(text);
+  if (text !== undefined && isReachable(last!.options)) note(text);
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */

@@ -4,10 +4,13 @@ import process from 'node:process';
 import type { ClusterClient } from '@das/client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
+import { readHomeRecord } from '@das/supervisor';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../../client/cli-client.js';
+import { resolveHomes } from '../../client/endpoint.js';
 import { listOwnNodes } from '../../client/own-nodes.js';
 import type { Context } from '../../context.js';
+import { isLoopback, isReachable } from '../../output/cluster/join-command.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import type { ServedJob } from './served-job.js';
 import { takeServiceLock } from './service-lock.js';
@@ -68,15 +71,19 @@ export async function findOwnProof(proofs: ProofFolder, job: string, workspace: 
   return 'shares' in sharing && sharing.shares === 'machine' ? proof : undefined;
 }
 
-/** No machine can join a cluster without a CA. But with another broker, such a cluster can have nodes of other machines. */
+/** Returns whether no other machine can take part: the cluster has no address or relay for them, and lists only own nodes. */
 async function isPrivateCluster({ io, options }: Starter, client: ClusterClient): Promise<boolean> {
-  if (!(client instanceof CliClient) || client.endpoint.ca !== undefined) return false;
+  if (!(client instanceof CliClient) || !client.urls.every(isPlainLoopback)) return false;
   const own = await listOwnNodes(client.endpoint, options, io);
   if (own.length === 0) return false;
+  const { up } = await readHomeRecord(resolveHomes(options, io).up);
+  if (up !== undefined && isReachable(up.options)) return false;
   const asking = client.call(api.listNodes, {}, { signal: AbortSignal.timeout(askMs) });
   const { nodes } = await asking.catch(() => ({ nodes: [] }));
   return nodes.every(({ name }) => own.includes(name));
 }
+
+const isPlainLoopback = (url: string): boolean => url.startsWith('http:') && isLoopback(new URL(url).hostname);
 
 const formatStartFailure = (job: string, error: unknown): string =>
   `other machines get no files for job ${job}, because the file service did not start: ${getErrorMessage(error)}`;

@@ -22,7 +22,9 @@ export const isReachable = ({ bind, relayPort }: Omit<Reach, 'settings'>): boole
  */
 export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: string, invitation?: string): string {
   const host = toOutsideHost(bind ?? '0.0.0.0');
-  const url = bind === undefined ? rest : `https://${formatAddress(host, new URL(rest).port || 443)}`;
+  // The port of a loopback cluster also accepts TLS.
+  const url =
+    bind === undefined ? rest.replace(/^http:/, 'https:') : `https://${formatAddress(host, new URL(rest).port || 443)}`;
   const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
   const variables = ['DAS_MQTT_USER', 'DAS_BROKER_CA'].flatMap((name) =>
     settings[name] ? `${name}=${formatShellWords([settings[name]])} ` : [],
