@@ -2,7 +2,7 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '@das/bundles';
-import { createNodeKeys, toNodeCredential } from '@das/authority';
+import { createNodeKeys, toNatsKey, toNodeCredential } from '@das/authority';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
@@ -356,4 +356,77 @@ describe('a thief who also has the invitation of the worker', () => {
     expect(listReceived('job-ended')).not.toEqual([]);
     expect([token, hashToken(token), secret].flatMap(listReceived)).toEqual([]);
   });
+});
+
+describe('a running worker that is admitted again as reserved', () => {
+  const [host, home] = [parseNodeId('host'), getJoinHome(join(folder, 'host'))];
+  const secret = 'a-secret-of-an-unnamed-job';
+  const received: string[] = [];
+  let thief: Awaited<ReturnType<typeof connectAs>>;
+
+  async function post(path: string, body: object, status: number): Promise<unknown> {
+    const [token, { ca }] = [await readFile(join(first, 'token'), 'utf8'), await readCredential(home, host)];
+    const sent = request(invited.url).post(path).ca(ca).auth(token.trim(), { type: 'bearer' });
+    return (await sent.send(body).expect(status)).body;
+  }
+
+  async function admit(isReserved: boolean, role = 'worker', status = 201): Promise<void> {
+    const { invitation } = JSON.parse(await das('first', 'node', 'invite', '--role', role, '--json')) as typeof invited;
+    const name = role === 'worker' ? host : 'control';
+    const { certificateRequest, natsKey: newKey } = await createNodeKeys(name, []);
+    const natsKey = role === 'worker' ? toNatsKey((await readCredential(home, host)).natsSeed) : newKey;
+    const applicant = { name, natsKey, certificateRequest, version: contracts.softwareVersion, clock: Date.now() };
+    const permit = { slots: 1, labels: { zone: 'host' }, isReserved };
+    await post('/v1/nodes/join', { ...applicant, invitation: invitation.split('.')[0], permit }, status);
+  }
+
+  beforeAll(async () => {
+    const { invitation } = JSON.parse(await das('first', 'node', 'invite', '--json')) as typeof invited;
+    await das('host', 'join', invited.url, invitation, '--name', host, '--detach');
+    await until('the worker reports its sandbox', async () => (await findNode(host))?.sandbox);
+    await admit(true);
+    thief = await connectAs(home, host);
+    for (const subject of contracts.listPermissions('worker').subscribe)
+      thief.nats.subscribe(subject.replaceAll('{{name()}}', host), {
+        callback: (error, message) => void (error ?? received.push(`${message.subject} ${message.string()}`)),
+      });
+    await thief.nats.flush();
+    const script = `import das\ndef map(n):\n    with das.lock("${secret}"): return das.node\n`;
+    await writeFiles(folder, { 'unnamed.py': script, [`${secret}/x`]: '' });
+  });
+  afterAll(() => das('host', 'down'));
+
+  const runUnnamed = (...words: string[]) => das('first', 'run', 'unnamed.py', '--range', '0:8', ...words);
+
+  it('gets nothing of the jobs that do not name it', async () => {
+    expect(await das('first', 'nodes')).toMatch(/host +alive, reserved/);
+    expect(await runUnnamed('--env', `KEY=${secret}`)).toBe('"node-1"\n'.repeat(8));
+    const { id: job } = JSON.parse(await das('first', 'job', 'last', '--json')) as contracts.JobView;
+    await expect(thief.bus.request(contracts.getJob, { job })).rejects.toMatchObject({ code: 'NOT_YOUR_ATTEMPT' });
+    for (const label of ['zone=host', `id=${(await findNode(host))!.id}`])
+      await expect(runUnnamed('--label', label)).rejects.toThrow('host is reserved');
+    await expect(runUnnamed('--set', `venv=${join(folder, secret)}`)).rejects.toThrow('virtual environment');
+    await runUnnamed('--read', join(folder, secret)).catch(() => undefined);
+    expect(await das('first', 'exec', '--each', '--', 'echo', secret)).toBe(`node-1: ${secret}\n`);
+    await thief.nats.flush();
+    expect(received.filter((message) => message.includes('lock-released'))).not.toEqual([]);
+    expect(received.filter((message) => message.includes(secret) || message.includes(`.execution.${host}.`))).toEqual(
+      [],
+    );
+  });
+
+  it('runs a job that names it, and also the retry of this job', async () => {
+    const code = { language: 'python', filename: 'named.py', text: 'import das\ndef map(n): return das.node\n' };
+    await post('/v1/jobs', { code, input: { items: [1] }, hosts: { [victim]: 0, [host]: null } }, 202);
+    expect(await das('first', 'results', 'last', '--follow')).toBe('"host"\n');
+    expect(await das('first', 'retry', 'last', '--all')).toBe('"host"\n');
+    expect(await das('first', 'exec', '--node', host, '--', 'echo', 'hello')).toBe('hello\n');
+  });
+
+  it('serves all jobs after a further admission, without a restart', async () => {
+    await admit(false);
+    expect(await runUnnamed('--label', 'zone=host')).toBe('"host"\n'.repeat(8));
+  });
+
+  it('cannot be a control node', () => admit(true, 'control', 400));
 });

@@ -39,8 +39,10 @@ it.each<[string, keyof Traffic]>([
   expect((await site.listAttempts()).slice(1)).toMatchObject([{ state: 'committed' }]);
 });
 
-it('a node behind --via gets its files, also if the tunnel leads to another API node than the file service uses', async () => {
-  await site.addLab('lab-3', { uid: 2 }, `--via ${machines.firstAddress}:${relayPort}`);
+it('a node behind --via opens no port, and gets its files, also if the tunnel leads to another API node than the file service uses', async () => {
+  const listPorts = () => machines.second.run('ss', '-Hlntu').split('\n').sort();
+  const before = listPorts();
+  const { lab } = await site.addLab('lab-3', { uid: 2 }, `--via ${machines.firstAddress}:${relayPort}`);
   const apis = [await findApi('node-1'), await findApi('node-2')];
   await run('mkdir -p ~/via; cd ~/via; seq 300000 > in');
   for (const { origin } of apis) {
@@ -51,4 +53,12 @@ it('a node behind --via gets its files, also if the tunnel leads to another API 
     );
     expect(await site.hasCommitted('lab-3')).toBe(true);
   }
+  expect(listPorts()).toEqual(before);
+
+  // Even with the secret path, neither a sandbox nor a copy reaches the sockets that replace the ports.
+  const socket = (await lab.shell('echo das/*/tunnels/*/bus | sed "s|^|$HOME/|"')).stdout.trim();
+  const probe = `python3 -c 'import socket; print(socket.socket(socket.AF_UNIX).connect_ex("${socket}") == 0)'`;
+  expect((await lab.shell(probe)).stdout).toBe('True\n');
+  for (const mode of ['--sandbox --network', ''])
+    expect(await run(`cd ~/via; das exec --node lab-3 ${mode} -- ${probe}`)).toBe('False');
 });

@@ -23,7 +23,7 @@ let changes: Promise<unknown> = Promise.resolve();
 export function revokeNatsKeys(
   authority: Authority,
   keys: readonly string[],
-  server: Pick<NatsOptions, 'url' | 'fallbackUrl' | 'tunnelPort'>,
+  server: Pick<NatsOptions, 'url' | 'fallbackUrl' | 'tunnelPath'>,
   now: number,
   forMs?: number,
 ): Promise<void> {
@@ -39,14 +39,14 @@ export function revokeNatsKeys(
 }
 
 async function revoke(
-  ...[authority, keys, { url, fallbackUrl, tunnelPort }, now, forMs]: Parameters<typeof revokeNatsKeys>
+  ...[authority, keys, { url, fallbackUrl, tunnelPath }, now, forMs]: Parameters<typeof revokeNatsKeys>
 ): Promise<void> {
   // The supervisor also loads this library, and needs no NATS client.
   const { connectNats } = await import('@das/messaging');
   const natsSeed = createSeed('user');
   const natsJwt = await signSystemUser(authority, toNatsKey(natsSeed), now + systemUserMs);
   const getCredential = () => ({ natsJwt, natsSeed, ca: authority.ca.certificate });
-  const bus = await connectNats({ url, fallbackUrl, tunnelPort, name: 'authority', getCredential });
+  const bus = await connectNats({ url, fallbackUrl, tunnelPath, name: 'authority', getCredential });
   const ask = async (subject: string, text = ''): Promise<string> =>
     (await bus.connection.request(`$SYS.REQ.${subject}`, text, { timeout: 5_000 })).string();
   const until = forMs === undefined ? forever : Math.ceil((now + forMs) / 1_000);

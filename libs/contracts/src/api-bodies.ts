@@ -210,6 +210,7 @@ export const nodeViewSchema = z.object({
   role: nodeRoleSchema.optional().describe('omitted in a cluster without credentials'),
   invitation: z.string().optional().describe('ID of the invitation with which the node has joined'),
   isReserved: z.boolean().optional().describe('the node gets only the jobs that name it in `hosts` or `placement`'),
+  isUnlisted: z.boolean().optional().describe('the database has not replied, so role and reservation are unknown'),
   seenAt: z.number().optional().describe('last contact of an absent node, to within a minute (ms since 1970)'),
   leader: z.boolean(),
   ...nodeIdentity,

@@ -16,6 +16,7 @@ export { suggestInstall, suggestPostgresInstall } from './machine/install-hint.j
 export { type Program, programs } from './machine/programs.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
+export { getTunnelSocket } from './machine/tunnel-sockets.js';
 export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';

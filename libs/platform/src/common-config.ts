@@ -67,10 +67,9 @@ export const commonConfig = z.object({
   DAS_BROKER_CA: textSetting(
     'File with CA certificates (PEM) to verify your NATS servers or your MQTT broker. If set, TLS is required. Default: the certificates of Node.js.',
   ).meta({ topic: 'broker', isPath: true }),
-  DAS_TUNNEL_PORT: optionalIntegerSetting(
-    { min: 1, max: 65_535 },
-    'Loopback port that leads to the broker. Services connect to it, and TLS still verifies the host in the URL of the broker. `das join --via` sets it. Default: a direct connection.',
-  ),
+  DAS_TUNNEL_FOLDER: textSetting(
+    'Folder with the Unix sockets `bus` and `api`, which lead to the broker and to the API. TLS still verifies the host in the URL of the broker. The supervisor of a node behind a relay sets it. Default: direct connections.',
+  ).meta({ isSaved: false }),
   DAS_JOINED_URLS: textSetting(
     'Addresses at which this node reaches the API, separated by commas. The files of a copy travel through them if the node cannot reach the address that an API node announces. `das join` sets it.',
   ).meta({ isSaved: false }),

@@ -34,3 +34,4 @@ export { collectProgress } from './core/assigner/progress.js';
 export { countWantedSlots } from './core/assigner/capacity/wanted-slots.js';
 export { listWaiting } from './core/assigner/conditions/waiting.js';
 export type { Incident } from './core/assigner/checks/incidents.js';
+export type { AdmittedHeartbeat } from './core/assigner/nodes.js';

@@ -10,9 +10,9 @@ const timeoutMs = 2_000;
  */
 export async function findPageServer(
   bus: ServiceBus,
-  settings: { readonly DAS_TUNNEL_PORT?: number | undefined },
+  settings: { readonly DAS_TUNNEL_FOLDER?: string | undefined },
 ): Promise<PageAddress | undefined> {
-  if (settings.DAS_TUNNEL_PORT !== undefined) return undefined;
+  if (settings.DAS_TUNNEL_FOLDER !== undefined) return undefined;
   const { node, address } = (await bus.request(locatePages, {}, { timeoutMs, once: true })).body;
   return node === bus.node ? undefined : address;
 }

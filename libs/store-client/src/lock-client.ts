@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import { type Clock, toIsoString } from '@das/kernel';
 import { type ServiceBus, SharedSubscriptions, listen } from '@das/messaging';
-import { sleep } from '@das/platform/basics';
+import { hashToken, sleep } from '@das/platform/basics';
 import { isTransient, increasePause, retry, retryPauseMs } from './retry.js';
 
 /** Longest timeout of one request to the store (ms). */
@@ -31,8 +31,8 @@ type HeldReply = Extract<LockReply, { outcome: 'held' }>;
 export class LockClient {
   readonly #waiting = new Map<string, Set<() => void>>();
   /** A release notifies only one caller, because only one can get the lock, and many simultaneous requests would overload the store. */
-  readonly #subscriptions = new SharedSubscriptions((key: string) => [
-    listen(this.bus, lockReleased, ({ name }) => this.#waiting.get(name)?.values().next().value?.(), { key }),
+  readonly #subscriptions = new SharedSubscriptions((name: string) => [
+    listen(this.bus, lockReleased, () => this.#waiting.get(name)?.values().next().value?.(), { key: hashToken(name) }),
   ]);
   #releases = 0;
 

@@ -9,3 +9,4 @@ export { startClusterOnTestBus } from './test-bus.js';
 export { until } from './until.js';
 export { ReplicatedPostgres } from './replicated-postgres.js';
 export { createWheel } from './wheel.js';
+export { openTestTunnel } from './tunnel.js';

@@ -8,11 +8,11 @@ import { UsageError } from '../core/parse.js';
  * @throws UsageError, ProblemError, NoClusterError.
  */
 export async function checkCapacity(client: ClusterClient, options: JobOptions, signal: AbortSignal): Promise<void> {
-  const { limits, cpus, gpus, placement } = options;
+  const { limits, cpus, gpus } = options;
   if ((limits ?? cpus ?? gpus) === undefined) return;
   const { nodes } = await client.call(api.listNodes, {}, { signal });
   try {
-    checkPermittedLimits({ limits, cpus, gpus }, placement, nodes);
+    checkPermittedLimits(options, nodes);
   } catch (thrown) {
     if (!(thrown instanceof Fault)) throw thrown;
     const { field } = toCliError({ detail: thrown.message, field: thrown.details.field });

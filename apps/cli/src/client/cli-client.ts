@@ -58,7 +58,9 @@ export class CliClient extends ClusterClient {
 
 /** Returns how the requests of a client recognize the nodes. */
 export function getTrust(client: ClusterClient): Trust {
-  return client instanceof CliClient ? { ca: client.endpoint.ca, plainAgent: client.endpoint.plainAgent } : {};
+  if (!(client instanceof CliClient)) return {};
+  const { ca, plainAgent, tunnel } = client.endpoint;
+  return { ca, plainAgent, tunnel };
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/client';
-import { type NodeView, api, isPermitted, toLabelledNode } from '@das/contracts';
+import { type NodeView, api, mayRunOn } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../context.js';
@@ -118,8 +118,8 @@ function createFormat(
 /** Returns the nodes that match the job, and the default mode. Returns undefined if the job would start a cluster. */
 async function readCluster({ io, options }: DryContext) {
   const placement = parsePlacement(options);
-  const mayWork = ({ name, id, labels, state, drained, slots }: NodeView): boolean =>
-    state === 'alive' && drained !== true && slots > 0 && isPermitted(placement, toLabelledNode(name, id, labels));
+  const mayWork = (node: NodeView): boolean =>
+    node.state === 'alive' && node.drained !== true && node.slots > 0 && mayRunOn({ placement }, node);
   try {
     // The context of the command would start a cluster.
     const client = await createContext(io, options).createClient();

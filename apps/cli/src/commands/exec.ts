@@ -1,15 +1,7 @@
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import type { ClusterClient } from '@das/client';
-import {
-  type JobView,
-  type Placement,
-  api,
-  isPermitted,
-  listSkipped,
-  toHttpRequest,
-  toLabelledNode,
-} from '@das/contracts';
+import { type JobView, type Placement, api, isWithheld, listSkipped, mayRunOn, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { sendStream } from '../client/upload-object.js';
@@ -104,11 +96,15 @@ async function sendStdin({ options, io }: Context<ExecOptions>, client: ClusterC
 
 /** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
 async function execOnEach(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
-  const { nodes } = await client.call(api.listNodes, {});
-  const names = nodes
-    .filter(({ state }) => state === 'alive')
-    .filter(({ name, id, labels }) => isPermitted(spec.placement, toLabelledNode(name, id, labels)))
-    .map(({ name }) => name);
+  const { nodes: all } = await client.call(api.listNodes, {});
+  // Each command names its node, which would lift a reservation.
+  const withheld = all.filter(({ name, isReserved, isUnlisted }) =>
+    isWithheld(spec, { name, isReserved: isReserved ?? isUnlisted }),
+  );
+  for (const { name, isReserved } of withheld)
+    context.note(`skipped: ${name} ${isReserved ? 'is' : 'is possibly'} reserved; name it with --node`);
+  const nodes = all.filter((node) => !withheld.includes(node));
+  const names = nodes.filter((node) => node.state === 'alive' && mayRunOn(spec, node)).map(({ name }) => name);
   const skipped = listSkipped(spec.placement, nodes);
   for (const { message } of skipped) context.note(message);
   if (names.length === 0) throw createNoNodeError(context.options);

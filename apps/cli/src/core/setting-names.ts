@@ -84,7 +84,7 @@ export const settingNames: readonly string[] = [
   'DAS_TOKEN',
   'DAS_TOKEN_FILE',
   'DAS_TRACE_DETAILS',
-  'DAS_TUNNEL_PORT',
+  'DAS_TUNNEL_FOLDER',
   'DAS_URL',
 ];
 

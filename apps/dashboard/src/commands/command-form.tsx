@@ -22,6 +22,9 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
   const isLost = useLive('connection')?.state === 'lost';
   const known = useNodes() ?? [];
   const nodes = known.filter(({ state }) => state === 'alive').map(({ name }) => name);
+  // Each command names its node, which would lift a reservation.
+  const open = known.filter(({ isReserved, isUnlisted }) => isReserved !== true && isUnlisted !== true);
+  const each = open.filter(({ state }) => state === 'alive').map(({ name }) => name);
   const { mutate, isPending, error, data } = useMutation({
     mutationFn: startCommand,
     onSuccess: ({ id }) => {
@@ -32,8 +35,8 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
   const run = (event: SyntheticEvent): void => {
     event.preventDefault();
     recall.reset();
-    const chosen = place === eachNode ? nodes : [place === anyNode ? undefined : place];
-    const skipped = place === eachNode ? known.filter(({ state }) => state !== 'alive').map(({ name }) => name) : [];
+    const chosen = place === eachNode ? each : [place === anyNode ? undefined : place];
+    const skipped = place === eachNode ? open.filter(({ state }) => state !== 'alive').map(({ name }) => name) : [];
     if (text.trim() !== '') mutate({ text: text.trim(), nodes: chosen, skipped, network });
   };
   return (
@@ -45,8 +48,8 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
         onChange={({ target }) => setPlace(target.value)}
       >
         <option value={anyNode}>On any node</option>
-        <option value={eachNode} disabled={nodes.length > nodesMax}>
-          {nodes.length > nodesMax ? `On each node: das exec --each` : `On each node (${nodes.length})`}
+        <option value={eachNode} disabled={each.length > nodesMax}>
+          {each.length > nodesMax ? `On each node: das exec --each` : `On each node (${each.length})`}
         </option>
         {nodes.map((name) => (
           <option key={name} value={name}>

@@ -151,7 +151,7 @@ export class AttemptResources {
     cluster: string | undefined,
   ): Pick<AttemptContext, 'environments' | 'workspaces' | 'copies'> {
     const { node, clock, env, settings, logs, common } = this;
-    const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_PORT !== undefined);
+    const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
     const own = { node, limits, note: logs.note.bind(logs) };
     const sandboxes: Environments = new Sandboxes(variables, folders);
     const proofs = new ProofFolder(env);

@@ -123,9 +123,8 @@ describe('without a stream, a node', () => {
   });
 });
 
-it('tries the address of the relay, then the one of the invitation, and only the tunnel behind --via', () => {
-  const routes = new ApiRoutes(['https://joined'], false);
+it('tries the address of the relay, and then the one of the invitation', () => {
+  const routes = new ApiRoutes(['https://joined'], undefined);
   const tried = [1, 2, 3].map(() => [routes.choose('https://relay'), routes.reportFailure()][0]);
   expect(tried).toEqual(['https://relay', 'https://joined', 'https://relay']);
-  expect(new ApiRoutes(['https://tunnel'], true).choose('https://relay')).toBe('https://tunnel');
 });

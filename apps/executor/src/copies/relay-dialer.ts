@@ -1,8 +1,9 @@
+import { type Socket, connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type AttemptRef, type JobSpec, type ReplyOf, filesServed, openFileStream } from '@das/contracts';
 import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
-import { dialUpgrade } from '@das/platform/basics';
+import { dialUpgrade, getTunnelSocket } from '@das/platform/basics';
 import { StreamKey } from '@das/workspace';
 
 /** A relay that has lost its power never replies, but another one takes over (ms). */
@@ -19,17 +20,25 @@ export type Dialing =
 export class ApiRoutes {
   #failures = 0;
 
-  /** `joinedUrls` lead to any API node, which passes the connection on. With `isTunneled`, no other address is reachable. */
+  /** `joinedUrls` lead to any API node, which passes the connection on. With a `tunnelFolder`, only its socket is used. */
   constructor(
     private readonly joinedUrls: readonly string[],
-    private readonly isTunneled: boolean,
+    private readonly tunnelFolder: string | undefined,
   ) {}
 
   /** Returns the address to try for a relay. */
   choose(relayUrl: string): string {
-    const urls =
-      this.isTunneled && this.joinedUrls.length > 0 ? this.joinedUrls : [...new Set([relayUrl, ...this.joinedUrls])];
+    const urls = [...new Set([relayUrl, ...this.joinedUrls])];
     return urls[this.#failures % urls.length]!;
+  }
+
+  /** Opens a stream at an address of {@link choose}. @throws like `dialUpgrade`. */
+  dial(url: string): Promise<Socket> {
+    const folder = this.tunnelFolder;
+    if (folder === undefined) return dialUpgrade(url);
+    // A tunnel ends at an API node with TLS, whose name is not verified.
+    const target = `https://127.0.0.1${new URL(url).pathname}`;
+    return dialUpgrade(target, undefined, async () => connect(getTunnelSocket(folder, 'api')));
   }
 
   reportFailure(): void {
@@ -69,7 +78,7 @@ export class RelayDialer {
     const offer = await this.#ask(relay, attempt, key.publicKey);
     if (offer.outcome !== 'offered') return offer;
     const url = this.routes.choose(offer.url);
-    const socket = await dialUpgrade(`${url}${offer.target}`).catch(getErrorMessage);
+    const socket = await this.routes.dial(`${url}${offer.target}`).catch(getErrorMessage);
     if (typeof socket === 'string') {
       this.routes.reportFailure();
       return { outcome: 'failed', problem: `${this.bus.node} cannot reach ${url} (${socket})` };

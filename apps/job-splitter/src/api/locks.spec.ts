@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { type Caller, Locks, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
+import { hashToken } from '@das/platform';
 import { MemoryResultStore } from '@das/store/testing';
 import type { ServiceBus } from '@das/messaging';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
@@ -23,7 +24,7 @@ describe('locks by REST and NATS', () => {
     await api.bus.handle(renewLock, async (body) => (checkFault(), store.renewLock(body)));
     await api.bus.handle(releaseLock, async (body) => {
       const reply = await store.releaseLock(body);
-      api.bus.publish(lockReleased, { name: body.name });
+      api.bus.publish(lockReleased, { digest: hashToken(body.name) });
       return reply;
     });
   });

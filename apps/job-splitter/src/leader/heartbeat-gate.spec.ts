@@ -17,7 +17,7 @@ function createGate() {
     await flushPromises();
     return passed.pop();
   };
-  return { read, send };
+  return { gate, read, send };
 }
 
 it('passes the first heartbeat of a listed node, within its permit', async () => {
@@ -38,4 +38,24 @@ it('keeps its list during an outage, and follows a removal and a new admission',
   for (const _ of [1, 2]) expect(await send(6_000)).toBeDefined();
   expect(await send(1)).toBeUndefined();
   expect(await send(1_000)).toBeDefined();
+});
+
+describe('a reserved node', () => {
+  const reserved = new Map([[node, { ...listed.get(node)!, permit: { ...permit, isReserved: true } }]]);
+
+  it('is marked from its first heartbeat, and requests no nodes', async () => {
+    const { read, send } = createGate();
+    read.mockResolvedValue(reserved);
+    expect(await send(0, { isReserved: false, requestsNodes: true })).toEqual({ node, ...permit, isReserved: true });
+  });
+
+  it('never gets the earlier row of its name, not even from a read that has begun before its admission', async () => {
+    const { gate, read, send } = createGate();
+    await send(0);
+    read.mockImplementationOnce(async () => (gate.forget(node), listed));
+    expect(await send(6_000)).toBeUndefined();
+    read.mockRejectedValueOnce(new Error('no store')).mockResolvedValue(reserved);
+    expect(await send(300)).toBeUndefined();
+    expect(await send(300)).toMatchObject({ isReserved: true });
+  });
 });

@@ -9,6 +9,7 @@ import {
   listMembers,
   memberDead,
   memberLeft,
+  nodeAdmitted,
   rollCall,
   splitterHeartbeat,
   type BodyOf,
@@ -148,6 +149,10 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
       listen(bus, attemptFinished, (finished) => scheduler.handle({ kind: 'attemptFinished', finished })),
       // A private cluster has no roles and no list.
       listen(bus, executorHeartbeat, bus.role === undefined ? deliver : (heartbeat) => gate.receive(heartbeat)),
+      listen(bus, nodeAdmitted, ({ node, isReserved }) => {
+        gate.forget(node);
+        if (isReserved) scheduler.handle({ kind: 'nodeReserved', node });
+      }),
       listen(bus, jobChanged, (changed) => scheduler.handle(toJobChangedEvent(changed))),
       listen(bus, jobEnded, (ended) => scheduler.handle(toJobEndedEvent(ended))),
       clock.callEvery(tickMs, () => scheduler.handle({ kind: 'tick', at: clock.monotonic() })),

@@ -12,6 +12,7 @@ import {
   countFreeSlots,
   createJob,
   fitsAnySlot,
+  getHostSlots,
   limits,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
@@ -175,7 +176,7 @@ export class JobCreator {
 function canStartHere({ spec, items }: Create): boolean {
   const { input, options, retry, command, workspace, contact } = spec;
   if (options.placement !== undefined || retry !== undefined || command?.once === true) return false;
-  if (!fitsAnySlot(options)) return false;
+  if (!fitsAnySlot(options) || getHostSlots(options, contact) === 0) return false;
   // Another machine probably needs a copy. It could return the part before the leader knows the job, which costs seconds.
   if (workspace?.mayCopy === true && workspace.ownNodes?.includes(contact) !== true) return false;
   return input.kind === 'none' || (items === 1 && input.kind !== 'split');

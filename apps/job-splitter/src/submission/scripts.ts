@@ -57,7 +57,7 @@ export class Scripts {
    * @throws Fault SCRIPT_SYNTAX with line and text; SERVICE_UNAVAILABLE if no executor replies.
    */
   async inspect(submission: CheckedSubmission, pack?: StoredObject): Promise<Inspected> {
-    const { code, command, venv, placement } = submission;
+    const { code, command, venv, placement, hosts } = submission;
     const workspace = command === undefined ? submission.workspace : undefined;
     // In place, the version of the node's own Python does not matter.
     const python = workspace === undefined ? submission.python : undefined;
@@ -74,12 +74,12 @@ export class Scripts {
       };
     const about = bundle === undefined ? [filename, text] : [bundle, entry ?? ''];
     // The reply of a node must not affect a job that is placed on other nodes.
-    const where = JSON.stringify([venv, python, placement]);
+    const where = JSON.stringify([venv, python, placement, hosts]);
     const digest = sha256Hex([bundle === undefined ? 'text' : 'bundle', language ?? '', where, ...about].join('\n'));
     const known = this.#known.get(digest);
     if (known !== undefined && (workspace === undefined || isComplete(known, text))) return known;
     const source = { language, filename, codeText: text, bundle, pack: bundle === undefined ? undefined : pack, entry };
-    const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, placement);
+    const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts });
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)
@@ -97,9 +97,9 @@ export class Scripts {
   private async parseFor(
     workspace: string | undefined,
     request: RequestOf<typeof inspectScript>,
-    placement: Readers,
+    readers: Readers,
   ): Promise<{ reply: ReplyOf<typeof inspectScript>; isPrivate: boolean }> {
-    const first = this.parse(request, placement);
+    const first = this.parse(request, readers);
     if (
       workspace !== undefined &&
       !(await first.then(
@@ -107,7 +107,7 @@ export class Scripts {
         () => false,
       ))
     ) {
-      const reply = await this.parse({ ...request, workspace }, placement).catch((error: unknown) =>
+      const reply = await this.parse({ ...request, workspace }, readers).catch((error: unknown) =>
         this.log.warn({ error: getErrorMessage(error) }, 'no node could parse the script in its workspace'),
       );
       if (reply !== undefined) return { reply, isPrivate: true };
@@ -120,25 +120,25 @@ export class Scripts {
   }
 
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */
-  async parse(request: RequestOf<typeof inspectScript>, placement: Readers): Promise<ReplyOf<typeof inspectScript>> {
+  async parse(request: RequestOf<typeof inspectScript>, readers: Readers): Promise<ReplyOf<typeof inspectScript>> {
     try {
       return await this.askNode(this.node, request);
     } catch (error) {
       if (!(error instanceof Fault && (error.retryable || lacksInterpreter(error)))) throw error;
-      return this.askOthers(request, placement, error);
+      return this.askOthers(request, readers, error);
     }
   }
 
   private async askOthers(
     request: RequestOf<typeof inspectScript>,
-    placement: Readers,
+    readers: Readers,
     first: Fault,
   ): Promise<ReplyOf<typeof inspectScript>> {
     const endMs = this.clock.monotonic() + apiLimits.inspectOthersMs;
     const { inspectNodesMax, venvNodesMax, venvNodesAtOnce } = apiLimits;
     const fitsAnyNode = (request.venv ?? request.python ?? request.workspace) === undefined;
     const [max, atOnce] = fitsAnyNode ? [inspectNodesMax, 1] : [venvNodesMax, venvNodesAtOnce];
-    const others = (await this.nodes.listCodeReaders(placement)).filter((node) => node !== this.node);
+    const others = (await this.nodes.listCodeReaders(readers)).filter((node) => node !== this.node);
     const said = await findFirstSuccess(others.slice(0, max), atOnce, async (node) => {
       try {
         return await this.askNode(node, request, endMs);

@@ -5,7 +5,9 @@ import {
   type FieldUse,
   type JobRecord,
   type JobSpec,
+  type NodeChoice,
   clusterStatus,
+  getHostSlots,
   getJob,
   getMode,
   jobIdSchema,
@@ -100,7 +102,7 @@ export class Submitter {
       const parsed = withWorkspace(parseSubmission(value, options.archive !== undefined), options.workspace);
       checkMode(parsed);
       const submission = await permitSubmission(parsed, options.caller, this.owners);
-      const notes = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
+      const notes = await this.nodes.checkPlacement(submission, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
       await this.nodes.checkOptions(submission);
       if (getMode(submission) === 'sandbox') await this.nodes.checkFolders(submission);
@@ -133,7 +135,8 @@ export class Submitter {
     checkMode(known);
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
-    const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) || 4) : 1);
+    const buckets =
+      old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots(given)) || 4) : 1);
     const plan = planJob(known, defined, buckets, old);
     const fieldUses = selectFieldUses(inspected.fieldUses, submission.command);
     const keyed =
@@ -242,21 +245,25 @@ export class Submitter {
 
   private async explainJobs(submission: CheckedSubmission, { caller }: SubmitOptions): Promise<string[]> {
     if (submission.concurrency === undefined) return [];
-    return explainJobs(submission, ownsCluster(caller), (await this.listNodes()) ?? []);
+    const { nodes, awaitsHosts } = await this.listNodes(submission);
+    return awaitsHosts ? [] : explainJobs(submission, ownsCluster(caller), nodes);
   }
 
-  private async countSlots(): Promise<number | undefined> {
-    return (await this.listNodes())?.reduce((sum, { slots }) => sum + slots, 0);
+  private async countSlots(choice: NodeChoice): Promise<number> {
+    return (await this.listNodes(choice)).nodes.reduce((sum, { slots }) => sum + slots, 0);
   }
 
-  /** Returns undefined if the leader does not reply soon. */
-  private async listNodes(): Promise<{ readonly slots: number }[] | undefined> {
-    try {
-      const pages = await requestPages(this.bus, clusterStatus, { timeoutMs: 500 });
-      return pages.flatMap(({ nodes }) => nodes);
-    } catch {
-      return undefined;
-    }
+  /** Returns the slots that each node offers to the job. The list is empty if the leader does not reply soon. */
+  private async listNodes(choice: NodeChoice): Promise<{ nodes: { slots: number }[]; awaitsHosts: boolean }> {
+    const [pages, { withheld, awaitsHosts }] = await Promise.all([
+      requestPages(this.bus, clusterStatus, { timeoutMs: 500 }).catch(() => []),
+      this.nodes.readReservations(choice),
+    ]);
+    const offered = pages.flatMap(({ nodes }) => nodes).filter(({ node }) => !withheld.has(node));
+    return {
+      nodes: offered.map(({ node, slots }) => ({ slots: Math.min(slots, getHostSlots(choice, node)) })),
+      awaitsHosts,
+    };
   }
 }
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import {
+  Fault,
   type JoinRequest,
   type ReplyOf,
   type RequestOf,
@@ -8,6 +9,7 @@ import {
   forwardRenewal,
   invitedRoleSchema,
   issueCredential,
+  nodeAdmitted,
   renewCredential,
   revokeTokenKey,
 } from '@das/contracts';
@@ -70,6 +72,10 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     const { name, natsKey, permit, certificateRequest } = request;
     const admission = { name, natsKey, permit, hash: hashToken(request.invitation) };
     const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isTrial: true })).role);
+    if (permit.isReserved === true && role !== 'worker')
+      throw new Fault('REQUEST_INVALID', 'only a worker can be reserved, because a control node sees all jobs', {
+        field: 'permit.isReserved',
+      });
     checkFit(request, this.clock.now());
     const { issueNodeCredential, loadAuthority } = await import('@das/authority');
     const issued = await issueNodeCredential(
@@ -82,6 +88,7 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     if (keys.length > 0) await this.#revoke(path, keys, this.settings.DAS_CREDENTIAL_LIFETIME_MS);
     // Only a request that gets its credential uses up the invitation.
     await this.store.admitNode(admission);
+    this.bus.publish(nodeAdmitted, { node: name, isReserved: permit.isReserved === true });
     return { ...issued, role };
   }
 

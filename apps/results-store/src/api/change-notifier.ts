@@ -12,7 +12,7 @@ import {
 } from '@das/contracts';
 import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK } from '@das/platform';
+import { BUS, CLOCK, hashToken } from '@das/platform';
 import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
@@ -83,7 +83,7 @@ export class ChangeNotifier {
       case 'commandOutputStored':
         return this.bus.publish(commandOutputStored, announcement.body);
       case 'lockReleased':
-        return this.bus.publish(lockReleased, announcement.body);
+        return this.bus.publish(lockReleased, { digest: hashToken(announcement.body.name) });
       case 'eventsAdded':
         return this.bus.publish(eventsAdded, announcement.body);
       case 'tokensChanged':

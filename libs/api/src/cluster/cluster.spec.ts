@@ -121,8 +121,8 @@ describe('a secured cluster with forged gossip', () => {
 
   it('sends code only to listed nodes of the placement', async () => {
     const { nodes } = create();
-    expect(await nodes.listCodeReaders(undefined)).toEqual(['control', 'worker']);
-    expect(await nodes.listCodeReaders({ zone: ['a'] })).toEqual([]);
+    expect(await nodes.listCodeReaders({})).toEqual(['control', 'worker']);
+    expect(await nodes.listCodeReaders({ placement: { zone: ['a'] } })).toEqual([]);
     expect(await nodes.listCodeReaders('unknown')).toEqual(['control']);
   });
 
@@ -130,6 +130,6 @@ describe('a secured cluster with forged gossip', () => {
     const { cluster, nodes, stopStore } = create();
     stopStore();
     expect(JSON.stringify(await cluster.readNodes())).not.toMatch(/thief|authority/);
-    expect(await nodes.listCodeReaders(undefined)).toEqual([]);
+    expect(await nodes.listCodeReaders({})).toEqual([]);
   });
 });

@@ -99,7 +99,7 @@ export class Cluster {
     if (this.bus.role === undefined) return viewMembers(seen);
     if (this.#rows !== undefined) return viewRows(this.#rows, seen);
     // The database has not replied yet. Gossip can be forged, so it gives no node a role or an address.
-    return viewMembers(seen).map(({ role: _, restUrl: __, ...view }) => view);
+    return viewMembers(seen).map(({ role: _, restUrl: __, ...view }) => ({ ...view, isUnlisted: true }));
   }
 
   /**

@@ -8,7 +8,7 @@ const [oldWorker, newWorker] = [createNode('old', {}), createNode('new', { newOp
 const check =
   (...nodes: NodeView[]) =>
   () =>
-    checkKnownOptions(['colour'], undefined, [first, ...nodes]);
+    checkKnownOptions(['colour'], {}, [first, ...nodes]);
 
 it('counts an option or a limit as new if it is set, and the first release lacks it', () => {
   const options = { retries: 1, colour: 'red', shape: undefined, limits: { cpuMs: 1, watts: 2 } };
@@ -19,7 +19,9 @@ describe('a job with a new option', () => {
   it('needs one worker of its placement that knows the option', () => {
     expect(check(oldWorker, newWorker)).not.toThrow();
     expect(check(oldWorker)).toThrow('the option colour is too new for old (0.0.9)');
-    expect(() => checkKnownOptions(['colour'], { name: ['old'] }, [first, oldWorker, newWorker])).toThrow('too new');
+    expect(() =>
+      checkKnownOptions(['colour'], { placement: { name: ['old'] } }, [first, oldWorker, newWorker]),
+    ).toThrow('too new');
   });
 
   it('may wait for the nodes that the cluster requests', () => {

@@ -1,12 +1,11 @@
 import {
   Fault,
+  type NodeChoice,
   type NodeView,
-  type Placement,
   canGetNodes,
-  isPermitted,
   knowsOptions,
+  selectRunners,
   softwareVersion,
-  toLabelledNode,
 } from '@das/contracts';
 
 /** Maximum number of nodes that an error message lists. */
@@ -17,19 +16,13 @@ const listedMax = 10;
  * absent one, because it can return at any time. Of the nodes that run jobs, one is enough.
  * @throws Fault NODE_NONE_FITS with the nodes that need an upgrade.
  */
-export function checkKnownOptions(
-  used: readonly string[],
-  placement: Placement | undefined,
-  nodes: readonly NodeView[],
-): void {
+export function checkKnownOptions(used: readonly string[], choice: NodeChoice, nodes: readonly NodeView[]): void {
   // A node without an executor announces nothing.
   const isOld = (node: NodeView): boolean => node.version !== softwareVersion && !knowsOptions(node, used);
   // A cluster without credentials has no roles, and cannot remove a node that has left.
   const controls = nodes.filter(({ role, state }) => (role === undefined ? state !== 'left' : role !== 'worker'));
-  const placed = nodes.filter(
-    ({ name, id, labels, slots }) => slots > 0 && isPermitted(placement, toLabelledNode(name, id, labels)),
-  );
-  const hasNoRunner = placed.every(isOld) && !canGetNodes(placement, nodes);
+  const placed = selectRunners(choice, nodes).filter(({ slots }) => slots > 0);
+  const hasNoRunner = placed.every(isOld) && !canGetNodes(choice, nodes);
   const old = [...new Set([...controls.filter(isOld), ...(hasNoRunner ? placed : [])])];
   if (old.length === 0) return;
   const names = old.slice(0, listedMax).map(({ name, version }) => `${name} (${version})`);

@@ -78,7 +78,7 @@ function applyRow(view: NodeView, row: NodeRow): NodeView {
     id: row.id,
     ...limitOffer(view, row),
     invitation: row.invitation,
-    ...(row.permit?.isReserved === true && { isReserved: true }),
+    ...(row.permit?.isReserved === true && { isReserved: true, requestsNodes: undefined }),
     ...(!isAvailable(view) && { seenAt: row.seenAt }),
     ...(excess.length > 0 && { warning: view.warning ?? warning }),
   };

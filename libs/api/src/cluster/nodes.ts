@@ -3,8 +3,8 @@ import {
   type DrainedNode,
   Fault,
   type JobOptions,
+  type NodeChoice,
   type NodeView,
-  type Placement,
   type ServiceLogLine,
   canGetNodes,
   checkFolders,
@@ -12,7 +12,11 @@ import {
   drainNode,
   getDrained,
   explainNoneFits,
-  isPermitted,
+  awaitsHosts,
+  formatList,
+  getHostSlots,
+  isWithheld,
+  mayRunOn,
   listSkipped,
   toLabelledNode,
   checkPermittedLimits,
@@ -70,17 +74,23 @@ export class Nodes {
   }
 
   /**
-   * Returns the live executors that may see the code of a job with this placement. Code whose placement is still `unknown` stays on control
+   * Returns the live executors that may see the code of a job with this choice of nodes. Code whose choice is still `unknown` stays on control
    * nodes. @throws Fault if the membership service does not reply.
    */
-  async listCodeReaders(placement: Placement | undefined | 'unknown'): Promise<NodeView['name'][]> {
-    const isPlaced = ({ name, id, labels, role }: NodeView): boolean =>
-      placement === 'unknown' ? role !== 'worker' : isPermitted(placement, toLabelledNode(name, id, labels));
-    const isListed = ({ role }: NodeView): boolean => this.bus.role === undefined || role !== undefined;
+  async listCodeReaders(choice: NodeChoice | 'unknown'): Promise<NodeView['name'][]> {
+    const isPlaced = (node: NodeView): boolean =>
+      choice === 'unknown' ? node.role !== 'worker' : mayRunOn(choice, node);
     const hasExecutor = ({ state, slots, id }: NodeView): boolean =>
       state === 'alive' && (slots > 0 || id !== undefined);
     const { nodes } = await this.cluster.readNodes();
     return nodes.filter((node) => isListed(node) && isPlaced(node) && hasExecutor(node)).map(({ name }) => name);
+  }
+
+  /** Returns the names of the reserved nodes that a job does not name, and whether one of its hosts is still missing. Never throws. */
+  async readReservations(choice: NodeChoice): Promise<{ withheld: Set<string>; awaitsHosts: boolean }> {
+    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
+    const withheld = nodes.filter((node) => isWithheld(choice, node)).map(({ name }) => name);
+    return { withheld: new Set(withheld), awaitsHosts: awaitsHosts(choice, nodes) };
   }
 
   /** @throws Fault NODE_NOT_FOUND. */
@@ -113,28 +123,26 @@ export class Nodes {
    * Returns notes about the parts of the placement that get no work now. A command that runs `once` also runs on a drained node.
    * @throws Fault NODE_NONE_FITS with the reason.
    */
-  async checkPlacement(placement: Placement | undefined, once: boolean): Promise<string[]> {
-    if (placement === undefined) return [];
+  async checkPlacement(choice: NodeChoice, once: boolean): Promise<string[]> {
+    if ((choice.placement ?? choice.hosts) === undefined) return [];
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    if (nodes.length === 0 || canGetNodes(placement, nodes)) return [];
-    const known = nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels));
-    const states = nodes.map((node) => (node.drained === true && !once ? { ...node, state: 'drained' } : node));
-    if (known.some((node) => isPermitted(placement, node)))
-      return listSkipped(placement, states).map(({ message }) => message);
-    throw new Fault('NODE_NONE_FITS', explainNoneFits(placement, known), {
-      field: 'placement',
-      expected: 'labels of a node, as `das nodes` lists them',
-    });
+    if (nodes.length === 0 || canGetNodes(choice, nodes)) return [];
+    if (!nodes.some((node) => mayRunOn(choice, node))) throw createNoneFitsFault(choice, nodes);
+    const states = nodes
+      .filter((node) => !isWithheld(choice, node))
+      .map((node) => (node.drained === true && !once ? { ...node, state: 'drained' } : node));
+    return choice.placement === undefined ? [] : listSkipped(choice.placement, states).map(({ message }) => message);
   }
 
   /** @throws Fault NODE_NONE_FITS if all available nodes of the placement refuse the folders. */
-  async checkFolders({ placement, read, write }: JobOptions): Promise<void> {
+  async checkFolders(options: JobOptions): Promise<void> {
+    const { read, write } = options;
     if ((read ?? write) === undefined) return;
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    if (canGetNodes(placement, nodes)) return;
+    if (canGetNodes(options, nodes)) return;
     const names = nodes
       .filter((node) => isAvailable(node) && node.slots > 0)
-      .filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)))
+      .filter((node) => isListed(node) && mayRunOn(options, node))
       .map(({ name }) => name);
     await checkPermittedFolders(names, async (node) => {
       const { body } = await this.bus.request(checkFolders, { read, write }, { node, timeoutMs: checkFoldersMs });
@@ -146,14 +154,14 @@ export class Nodes {
   async checkOptions(options: JobOptions): Promise<void> {
     // A submission has further fields, which are no options.
     const used = knownNewOptions.filter((name) => listNewOptions(options).includes(name));
-    if (used.length > 0) checkKnownOptions(used, options.placement, (await this.cluster.readNodes()).nodes);
+    if (used.length > 0) checkKnownOptions(used, options, (await this.cluster.readNodes()).nodes);
   }
 
   /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */
-  async checkLimits({ placement, limits, cpus, gpus }: JobOptions): Promise<void> {
-    if ((limits ?? cpus ?? gpus) === undefined) return;
+  async checkLimits(options: JobOptions): Promise<void> {
+    if ((options.limits ?? options.cpus ?? options.gpus) === undefined) return;
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    checkPermittedLimits({ limits, cpus, gpus }, placement, nodes);
+    checkPermittedLimits(options, nodes);
   }
 }
 
@@ -162,5 +170,29 @@ function createUnknownNodeFault(word: string, nodes: readonly NodeView[]): Fault
   const more = nodes.length > listedMax ? ` and ${nodes.length - listedMax} others` : '';
   return new Fault('NODE_NOT_FOUND', `there is no node ${JSON.stringify(word.slice(0, 64))}`, {
     expected: `one of ${names.join(', ')}${more}`,
+  });
+}
+
+const isListed = ({ isUnlisted }: NodeView): boolean => isUnlisted !== true;
+
+function createNoneFitsFault({ placement, hosts }: NodeChoice, nodes: readonly NodeView[]): Fault {
+  const fitting = nodes.filter((node) => mayRunOn({ placement }, { ...node, isReserved: false }));
+  if (fitting.length === 0)
+    return new Fault(
+      'NODE_NONE_FITS',
+      explainNoneFits(
+        placement ?? {},
+        nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels)),
+      ),
+      {
+        field: 'placement',
+        expected: 'labels of a node, as `das nodes` lists them',
+      },
+    );
+  const reasons = fitting.map(({ name }) =>
+    getHostSlots({ hosts }, name) === 0 ? `it has 0 slots on ${name}` : `${name} is reserved for jobs that name it`,
+  );
+  return new Fault('NODE_NONE_FITS', `no node may run this job: ${formatList(reasons)}`, {
+    hint: 'name a node with -S or --node, and give it at least one slot',
   });
 }

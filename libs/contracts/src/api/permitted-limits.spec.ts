@@ -12,9 +12,17 @@ const [small, large] = [createNode('small', 10), createNode('large', 100)];
 const wanted = { limits: { processes: 50 } };
 
 describe('checkPermittedLimits', () => {
+  it('counts a reserved node only for a job that names it, and accepts a job whose host is still missing', () => {
+    const nodes = [small, { ...large, isReserved: true }];
+    const check = (more: object) => () => checkPermittedLimits({ ...wanted, ...more }, nodes);
+    for (const hosts of [undefined, { large: 0 }, { small: null, late: 0 }]) expect(check({ hosts })).toThrow('small');
+    for (const hosts of [{ large: null }, { late: 1 }]) expect(check({ hosts })).not.toThrow();
+    expect(check({ hosts: { large: 1, small: 1 }, cpus: 2 })).toThrow('--cpus');
+  });
+
   it('considers only the nodes of the placement', () => {
-    expect(() => checkPermittedLimits(wanted, undefined, [small, large])).not.toThrow();
-    expect(() => checkPermittedLimits(wanted, { name: ['small'] }, [small, large])).toThrow(
+    expect(() => checkPermittedLimits(wanted, [small, large])).not.toThrow();
+    expect(() => checkPermittedLimits({ ...wanted, placement: { name: ['small'] } }, [small, large])).toThrow(
       'no node can run this job: the job needs --limit processes=50, but small permits at most --limit processes=10',
     );
   });
@@ -29,11 +37,11 @@ describe('checkPermittedLimits', () => {
       { ...large, gpus: 2 },
     ];
     const details = { field, hint: expect.stringContaining(`use ${largest},`) };
-    expect(() => checkPermittedLimits(needs, undefined, nodes)).toThrow(expect.objectContaining({ details }));
+    expect(() => checkPermittedLimits(needs, nodes)).toThrow(expect.objectContaining({ details }));
   });
 
   it('accepts a job while a new node has not reported its limits, but does not wait for a node that has left', () => {
-    expect(() => checkPermittedLimits(wanted, undefined, [small, createNode('new')])).not.toThrow();
-    expect(() => checkPermittedLimits(wanted, undefined, [small, createNode('old', undefined, 'left')])).toThrow();
+    expect(() => checkPermittedLimits(wanted, [small, createNode('new')])).not.toThrow();
+    expect(() => checkPermittedLimits(wanted, [small, createNode('old', undefined, 'left')])).toThrow();
   });
 });

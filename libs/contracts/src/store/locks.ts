@@ -119,8 +119,8 @@ export const releaseLock = defineOperation(
 /** Notifies waiting clients that a lock was released. The message may be lost, so they also retry every second. */
 export const lockReleased = defineKeyedAnnouncement(
   'store.lock-released',
-  z.object({ name: lockNameSchema }),
-  ({ name }) => name,
+  z.object({ digest: z.string().max(100).describe('SHA-256 of the name, because every worker can read this message') }),
+  ({ digest }) => digest,
   {
     from: 'authority',
     to: 'worker',

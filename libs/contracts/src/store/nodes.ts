@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { aboutSender } from '../access/senders.js';
-import { defineOperation } from '../operation.js';
+import { defineAnnouncement, defineOperation } from '../operation.js';
 import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
 import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
-import { nodePermitSchema } from '../values/node-permit.js';
+import { nodePermitSchema } from '../values/permits/node-permit.js';
 import { afterField, nextField } from '../values/pages.js';
 
 /* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 75). */
@@ -110,5 +110,12 @@ export const removeNode = defineOperation(
     revokedKeys: z.array(natsKeySchema).describe('keys of all nodes that an admin has removed'),
     wasRemoved: z.literal(true).optional().describe('an admin has removed the node before'),
   }),
+  { from: 'authority' },
+);
+
+/** A node has a new row or a new permit. The leader otherwise learns this within seconds, when it reads the list again. */
+export const nodeAdmitted = defineAnnouncement(
+  'store.node-admitted',
+  z.object({ node: nodeIdSchema, isReserved: z.boolean() }),
   { from: 'authority' },
 );

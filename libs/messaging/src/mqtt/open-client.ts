@@ -15,8 +15,8 @@ export interface MqttOptions {
   readonly name: string;
   /** For `mqtts://`: the CA certificates (PEM). Default: the certificates of Node.js. */
   readonly ca?: string;
-  /** Loopback port that leads to the broker. The client connects only to it, and TLS verifies the host of the URL. */
-  readonly tunnelPort?: number;
+  /** Unix socket that leads to the broker. The client connects only to it, and TLS verifies the host of the URL. */
+  readonly tunnelPath?: string | undefined;
   readonly clock: Clock;
   /** Returns a text that is unique in the cluster and valid in a topic. */
   readonly createId: () => string;
@@ -88,11 +88,11 @@ export async function openClient(options: MqttOptions): Promise<OpenClient> {
   }
 }
 
-function openSocket({ url, ca, tunnelPort }: MqttOptions): Socket {
+function openSocket({ url, ca, tunnelPath }: MqttOptions): Socket {
   const { protocol, hostname, port } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, '');
   const isPlain = protocol === 'mqtt:';
-  const socket = tunnelPort ? connect(tunnelPort, '127.0.0.1') : connect(Number(port || (isPlain ? 1883 : 8883)), host);
+  const socket = tunnelPath ? connect(tunnelPath) : connect(Number(port || (isPlain ? 1883 : 8883)), host);
   // Without this option, a request waits 40 ms for the acknowledgement of the previous packet.
   socket.setNoDelay();
   return isPlain ? socket : connectTls({ socket, host, ca, ...(isIP(host) === 0 && { servername: host }) });

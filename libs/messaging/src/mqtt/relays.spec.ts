@@ -1,13 +1,15 @@
+import { join } from 'node:path';
 import { SystemClock, createId } from '@das/platform/basics';
 import { Relay } from '@das/supervisor';
 import { mosquittoServer, until } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
 import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectMqtt } from './mqtt-message-bus.js';
 
 describe('relays', () => {
   const [broker, clock] = [mosquittoServer(), new SystemClock()];
   const relays: Relay[] = [];
-  let url: string;
+  const [url, tunnelPath] = ['mqtt://unreachable.invalid', join(createTestFolder(), 'bus')];
 
   beforeAll(async () => {
     const servers = { listBrokerUrls: () => [broker().url] };
@@ -18,14 +20,15 @@ describe('relays', () => {
       relay = new Relay({ name, clock, upstream: [{ host: '127.0.0.1', port }] });
       relays.push(relay);
     }
-    url = `mqtt://127.0.0.1:${await relay.listenForServices()}`;
+    await relay.listenForServices(tunnelPath);
   });
   afterAll(() => relays.forEach((relay) => relay.close()));
 
   messageBusContract('mqtt through four relays', async () => {
     await until(() => relays.at(-1)?.route?.length === 4);
     return {
-      connect: () => connectMqtt({ url, user: 'das', password: broker().token, name: 'test', clock, createId }),
+      connect: () =>
+        connectMqtt({ url, tunnelPath, user: 'das', password: broker().token, name: 'test', clock, createId }),
       stopServer: () => broker().kill(),
       startServer: () => broker().restart(),
     };

@@ -23,8 +23,8 @@ export interface NatsOptions {
   readonly sender?: { readonly node: string; readonly isVerified: boolean };
   /** Certificates. If set, TLS is required with any URL. */
   readonly tls?: TlsOptions;
-  /** Loopback port that leads to the server. The client connects only to it, and TLS verifies the host of the first URL. */
-  readonly tunnelPort?: number | undefined;
+  /** Unix socket that leads to the server. The client connects only to it, and TLS verifies the host of the first URL. */
+  readonly tunnelPath?: string | undefined;
   /** Time limit for one try to connect (default: 2,000 ms). */
   readonly timeoutMs?: number;
   readonly log?: BusLog;
@@ -103,8 +103,9 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
   };
   const toBus = (connection: NatsConnection) =>
     new NatsMessageBus(connection, options.log, options.sender?.isVerified, options.isLoopback);
-  if (options.tunnelPort !== undefined) {
-    const tunnel = { servers: `127.0.0.1:${options.tunnelPort}`, ignoreClusterUpdates: true };
+  if (options.tunnelPath !== undefined) {
+    // The library needs an address, but the transport never dials it.
+    const tunnel = { servers: '127.0.0.1:1', path: options.tunnelPath, ignoreClusterUpdates: true };
     const name = !options.getCredential && tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };
     return toBus(await connect({ ...settings, ...pings.single, ...tunnel, ...name }));
   }

@@ -1,12 +1,14 @@
+import { join } from 'node:path';
 import { SystemClock } from '@das/platform';
 import { Relay } from '@das/supervisor';
 import { natsServer, until } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
 import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectNats } from './connect.js';
 
 const server = natsServer();
 const relays: Relay[] = [];
-let tunnelPort: number;
+const tunnelPath = join(createTestFolder(), 'bus');
 
 beforeAll(async () => {
   const clock = new SystemClock();
@@ -18,14 +20,14 @@ beforeAll(async () => {
     relay = new Relay({ name, clock, upstream: [{ host: '127.0.0.1', port }] });
     relays.push(relay);
   }
-  tunnelPort = await relay.listenForServices();
+  await relay.listenForServices(tunnelPath);
 });
 afterAll(() => relays.forEach((relay) => relay.close()));
 
 messageBusContract('nats through four relays', async () => {
   await until(() => relays.at(-1)?.route?.length === 4);
   return {
-    connect: () => connectNats({ url: 'nats://unreachable.invalid', token: server().token, name: 'test', tunnelPort }),
+    connect: () => connectNats({ url: 'nats://unreachable.invalid', token: server().token, name: 'test', tunnelPath }),
     stopServer: () => server().kill(),
     startServer: () => server().restart(),
   };

@@ -9,7 +9,7 @@ describe('a subscription', () => {
   let buses: TypedServiceBus[];
   let heard: string[];
   const release = async (sender: number, ...names: string[]): Promise<void> => {
-    for (const name of names) buses[sender]?.publish(lockReleased, { name });
+    for (const name of names) buses[sender]?.publish(lockReleased, { digest: name });
     await flushPromises();
   };
   beforeEach(() => {
@@ -21,7 +21,7 @@ describe('a subscription', () => {
   });
 
   it('can be limited to one sender', async () => {
-    listen(buses[0]!, lockReleased, ({ name }) => heard.push(name), { from: parseNodeId('b') });
+    listen(buses[0]!, lockReleased, ({ digest: name }) => heard.push(name), { from: parseNodeId('b') });
     await release(0, 'of-a');
     await release(1, 'of-b');
     expect(heard).toEqual(['of-b']);
@@ -29,7 +29,7 @@ describe('a subscription', () => {
 
   it('to a key is shared, and lasts until its last user has left', async () => {
     const shared = new SharedSubscriptions((key: string) => [
-      listen(buses[0]!, lockReleased, ({ name }) => heard.push(name), { key }),
+      listen(buses[0]!, lockReleased, ({ digest: name }) => heard.push(name), { key }),
     ]);
     const [first, second] = [shared.use('with.dot'), shared.use('with.dot')];
     await release(1, 'with.dot', 'other');
@@ -43,7 +43,7 @@ describe('a subscription', () => {
 
   it('on a closed bus is no error', async () => {
     await buses[0]?.close();
-    listen(buses[0]!, lockReleased, ({ name }) => heard.push(name))();
+    listen(buses[0]!, lockReleased, ({ digest: name }) => heard.push(name))();
     await release(1, 'lock');
     expect(heard).toEqual([]);
   });

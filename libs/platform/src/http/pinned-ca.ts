@@ -1,6 +1,6 @@
 import { X509Certificate, createHash } from 'node:crypto';
 import { DasError, tryOr } from '@das/kernel';
-import { requestHttp } from './request-http.js';
+import { type Trust, requestHttp } from './request-http.js';
 
 /** The certificate of a CA has less than 1 KB. The server is not verified yet, so it gets little memory and time. */
 const caBytesMax = 16 * 1024;
@@ -22,8 +22,12 @@ export function splitPin(text: string): { readonly token: string; readonly pin: 
  * Returns the certificate (PEM) of the CA of the node at `url`, if its public key has this pin. Sends no secret.
  * @throws PinMismatchError; the system's error if the connection fails.
  */
-export async function fetchPinnedCa(url: string, pin: string): Promise<string> {
-  const response = await requestHttp(`${url}/v1/ca`, { isUnverified: true, signal: AbortSignal.timeout(fetchMs) });
+export async function fetchPinnedCa(url: string, pin: string, tunnel?: Trust['tunnel']): Promise<string> {
+  const response = await requestHttp(`${url}/v1/ca`, {
+    isUnverified: true,
+    tunnel,
+    signal: AbortSignal.timeout(fetchMs),
+  });
   let text = '';
   for await (const chunk of response.body) if ((text += String(chunk)).length > caBytesMax) break;
   const ca = parseCertificate(text);

@@ -1,6 +1,8 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
-import { PassThrough, type Readable, pipeline } from 'node:stream';
+import type { Socket } from 'node:net';
+import { type Duplex, PassThrough, type Readable, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { ConnectionOptions } from 'node:tls';
 import { getCaMark } from './ca-mark.js';
 
 /** Maximum time for which a server may send nothing (ms). `fetch` has the same limit. */
@@ -14,6 +16,8 @@ export interface Trust {
   readonly isUnverified?: boolean;
   /** Opens the connections for `http:`. */
   readonly plainAgent?: Agent | undefined;
+  /** Opens a stream that replaces the connection to the host of the URL. TLS still verifies this host. */
+  readonly tunnel?: (() => Promise<Duplex>) | undefined;
 }
 
 interface HttpOptions extends Trust {
@@ -39,13 +43,33 @@ interface HttpResponse {
 /** Starts a request, and keeps its connection alive for the next one. Loads TLS only for `https:`. */
 export function startHttpRequest(address: string, options: RequestOptions, trust: Trust = {}): ClientRequest {
   const url = new URL(address);
-  const { ca, isUnverified, plainAgent } = trust;
-  if (url.protocol !== 'https:')
-    return process.getBuiltinModule('node:http').request(url, { ...options, agent: plainAgent });
+  const { ca, isUnverified, plainAgent, tunnel } = trust;
+  if (url.protocol !== 'https:') {
+    const way = tunnel ? useTunnel(tunnel, options) : { agent: plainAgent };
+    return process.getBuiltinModule('node:http').request(url, { ...options, ...way });
+  }
   const verification = ca === undefined ? {} : { ca, ALPNProtocols: [getCaMark(ca), 'http/1.1'] };
   // The agent has separate connections and sessions for each CA, and for unverified requests.
   const tls = { ...verification, rejectUnauthorized: isUnverified !== true };
-  return process.getBuiltinModule('node:https').request(url, { ...options, ...tls });
+  const way = tunnel && useTunnel(tunnel, options, { ...tls, host: url.hostname });
+  return process.getBuiltinModule('node:https').request(url, { ...options, ...tls, ...way });
+}
+
+/** Returns the options of a request that has its own tunnel. Without `tls`, the tunnel must be a socket. */
+function useTunnel(
+  open: () => Promise<Duplex>,
+  { timeout = 0 }: RequestOptions,
+  tls?: ConnectionOptions,
+): RequestOptions {
+  const secure = (socket: Duplex): Socket =>
+    tls ? process.getBuiltinModule('node:tls').connect({ ...tls, socket }) : (socket as Socket);
+  return {
+    createConnection: (_, done) =>
+      void open().then(
+        (stream) => done(null, secure(stream).setTimeout(timeout)),
+        (error: Error) => done(error, undefined as never),
+      ),
+  };
 }
 
 /**

@@ -1,7 +1,7 @@
 /* Turns an HTTP connection into a stream of bytes (RFC 9110, section 7.8). */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { startHttpRequest } from './request-http.js';
+import { type Trust, startHttpRequest } from './request-http.js';
 
 const protocol = 'das-files';
 /** Time without any progress after which a try is given up (ms). A firewall may drop packets without a reply. */
@@ -17,20 +17,20 @@ export function acceptUpgrade(socket: Duplex): void {
  * So an `https:` address gets a plain request first, which only a proxy refuses.
  * @throws the error of the system, or an Error with the status of the response.
  */
-export async function dialUpgrade(url: string, signal?: AbortSignal): Promise<Socket> {
+export async function dialUpgrade(url: string, signal?: AbortSignal, tunnel?: Trust['tunnel']): Promise<Socket> {
   const { protocol: scheme, hostname, port, pathname, search } = new URL(url);
-  if (scheme !== 'https:') return requestUpgrade(url, signal);
+  if (scheme !== 'https:') return requestUpgrade(url, signal, tunnel);
   try {
-    return await requestUpgrade(`http://${hostname}:${port || 443}${pathname}${search}`, signal);
+    return await requestUpgrade(`http://${hostname}:${port || 443}${pathname}${search}`, signal, tunnel);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === 'connect') throw error;
-    return requestUpgrade(url, signal);
+    return requestUpgrade(url, signal, tunnel);
   }
 }
 
-function requestUpgrade(url: string, signal: AbortSignal | undefined): Promise<Socket> {
+function requestUpgrade(url: string, signal: AbortSignal | undefined, tunnel: Trust['tunnel']): Promise<Socket> {
   const options = { headers: { connection: 'upgrade', upgrade: protocol }, timeout: silenceMs, signal };
-  const request = startHttpRequest(url, options, { isUnverified: true });
+  const request = startHttpRequest(url, options, { isUnverified: true, tunnel });
   return new Promise((resolve, reject) => {
     request.on('error', reject).on('timeout', () => {
       const syscall = request.socket?.connecting === true ? 'connect' : 'read';

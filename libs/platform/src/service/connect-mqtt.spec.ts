@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { findStablePort } from '@das/supervisor';
-import { type Mosquitto, startMosquitto } from '@das/testing';
+import { type Mosquitto, openTestTunnel, startMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SystemClock } from '../clock.js';
@@ -52,7 +52,8 @@ describe('the connection to an MQTT broker', () => {
   });
 
   it('verifies the host of the URL through a tunnel', async () => {
-    const tunnel = { DAS_BROKER_CA: cert, DAS_TUNNEL_PORT: String(tlsPort) };
+    using _tunnel = await openTestTunnel(dir, tlsPort);
+    const tunnel = { DAS_BROKER_CA: cert, DAS_TUNNEL_FOLDER: dir };
     expect(await connect('mqtts://far.example:1', tunnel)).toBe('connected');
     expect(await connect('mqtts://10.1.2.3:1', tunnel)).toMatch(/not trusted.*10\.1\.2\.3/);
   });

@@ -6,6 +6,7 @@ import { ConfigError } from '../config.js';
 import { createId } from '../ids.js';
 import { sleep } from '../sleep.js';
 import { StartError } from '../start-error.js';
+import { getTunnelSocket } from '../machine/tunnel-sockets.js';
 
 /** The settings of a node that uses an MQTT broker. */
 export type MqttConfig = CommonConfig & { readonly DAS_MQTT_URL: string };
@@ -45,9 +46,10 @@ export async function connectToMqtt(
 }
 
 function readMqttOptions(config: MqttConfig): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
-  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_BROKER_CA: caFile, DAS_TUNNEL_PORT: tunnelPort } = config;
+  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_BROKER_CA: caFile, DAS_TUNNEL_FOLDER: folder } = config;
+  const tunnelPath = folder && getTunnelSocket(folder, 'bus');
   const password = config.DAS_MQTT_PASSWORD ?? loadTokens(config).rest;
-  return { url, user, tunnelPort, password, ca: caFile && readCertificates(caFile) };
+  return { url, user, tunnelPath, password, ca: caFile && readCertificates(caFile) };
 }
 
 function readCertificates(file: string): string {

@@ -8,6 +8,7 @@ import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
 import { CredentialError, StartError, findClusterHint } from '../start-error.js';
+import { getTunnelSocket } from '../machine/tunnel-sockets.js';
 
 /** Pause before the service tries again to connect to NATS (ms). */
 const connectAgainMs = 250;
@@ -32,7 +33,7 @@ export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Om
   const common = {
     url: config.DAS_NATS_URL,
     fallbackUrl: config.DAS_NATS_FALLBACK_URL,
-    tunnelPort: config.DAS_TUNNEL_PORT,
+    tunnelPath: config.DAS_TUNNEL_FOLDER && getTunnelSocket(config.DAS_TUNNEL_FOLDER, 'bus'),
     sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined },
   };
   if (first?.natsJwt !== undefined)

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { openTestTunnel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { type NatsServer, findNatsServer, startNatsServer } from '@das/supervisor';
@@ -75,7 +76,8 @@ describe('the connection to NATS', () => {
   });
 
   it('verifies the host of the URL, and not the loopback address, through a tunnel', async () => {
-    const env = { DAS_BROKER_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
+    using _tunnel = await openTestTunnel(file(''), secure.port);
+    const env = { DAS_BROKER_CA: file('cert.pem'), DAS_TUNNEL_FOLDER: file('') };
     const connectTo = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
     for (const host of ['broker.invalid', '192.0.2.7']) expect(await connectTo(host)).toBe(true);
     for (const host of ['other.invalid', '192.0.2.8']) await expect(connectTo(host)).rejects.toThrow(/altnames/);

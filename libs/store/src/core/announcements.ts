@@ -17,7 +17,7 @@ export type Announcement =
       readonly rows?: contracts.OutputRow[];
     }
   | { readonly kind: 'commandOutputStored'; readonly body: BodyOf<typeof contracts.commandOutputStored> }
-  | { readonly kind: 'lockReleased'; readonly body: BodyOf<typeof contracts.lockReleased> }
+  | { readonly kind: 'lockReleased'; readonly body: { readonly name: string } }
   | { readonly kind: 'eventsAdded'; readonly body: BodyOf<typeof contracts.eventsAdded> }
   | { readonly kind: 'tokensChanged' }
   /** The last commit of `split` was rejected. The service must read the job and call {@link listSplitAnnouncements}. */

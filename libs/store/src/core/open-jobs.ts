@@ -49,7 +49,8 @@ export function mayStartBlock(
   { from, to }: BlockHead,
 ): boolean {
   const { paused, cancelling, options } = job.spec;
-  if (paused === true || cancelling !== undefined) return false;
+  // Only the leader follows a limit of 0 slots on a node.
+  if (paused === true || cancelling !== undefined || Object.values(options.hosts ?? {}).includes(0)) return false;
   return to === from + 1 && job.cut === from && !job.hasOpenPart && fitsAnySlot(options);
 }
 

@@ -1,6 +1,6 @@
 import { type NodeCredential, api, problemSchema, toHttpRequest } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { CredentialError, StartError, findClusterHint, requestHttp } from '@das/platform/basics';
+import { CredentialError, StartError, type Trust, findClusterHint, requestHttp } from '@das/platform/basics';
 import { type ClusterOptions, isMqttUrl } from '../cluster-options.js';
 import { withApiTunnel } from '../relay/cluster-relay.js';
 
@@ -37,10 +37,10 @@ export async function requestRenewal(
   const signal = AbortSignal.any([done.signal, ...(access.signal ? [access.signal] : [])]);
   const { createRenewal } = await import('@das/authority');
   const { request, open } = createRenewal(current, access.clock.now(), certificateRequest);
-  const ask = async (url: string): Promise<Renewed> => {
+  const ask = async (url: string, tunnel?: Trust['tunnel']): Promise<Renewed> => {
     const { method, target } = toHttpRequest(api.renewNode.http, {});
     const message = { method, body: JSON.stringify(request), headers: { 'content-type': 'application/json' } };
-    const response = await requestHttp(`${url}${target}`, { ...message, ca: current.ca, signal });
+    const response = await requestHttp(`${url}${target}`, { ...message, ca: current.ca, tunnel, signal });
     const body: unknown = JSON.parse(await response.text());
     if (!response.ok) throw toRefusal(body);
     const reply = api.renewNode.reply.parse(body);
@@ -51,7 +51,7 @@ export async function requestRenewal(
       });
     return { ...reply, credential: open(reply.credential) };
   };
-  const tries = via ? [withApiTunnel({ ...access, name: current.name, via }, ask)] : urls.map(ask);
+  const tries = via ? [withApiTunnel({ ...access, name: current.name, via }, ask)] : urls.map((url) => ask(url));
   try {
     return await Promise.any(tries);
   } catch (thrown) {

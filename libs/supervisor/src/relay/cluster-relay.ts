@@ -1,7 +1,7 @@
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { StartError, replaceFile, sleep } from '@das/platform/basics';
+import { StartError, type Trust, createRandomKey, getTunnelSocket, replaceFile, sleep } from '@das/platform/basics';
 import type { Route } from '../core/routes.js';
 import type { Servers } from './broker-link.js';
 import { Relay } from './relay.js';
@@ -34,12 +34,15 @@ export class ClusterRelay {
   nodeEnv: Readonly<Record<string, string>> = {};
   readonly #relay: Relay;
   readonly #file: string;
+  readonly #sockets: string;
+  #listening: Promise<void> | undefined;
   #saved: Promise<void> = Promise.resolve();
   #isStopped = false;
 
   constructor(private readonly options: Options) {
     const { name, via, servers, clock, home } = options;
     this.#file = join(home, 'route.json');
+    this.#sockets = resolve(home, 'tunnels');
     this.#relay = new Relay({ name, clock, upstream: via ?? servers, onRoute: (route) => this.#report(route) });
   }
 
@@ -48,22 +51,33 @@ export class ClusterRelay {
     const { via, relayPort, bind } = this.options;
     if (relayPort !== undefined) await this.#relay.listenForNeighbours(relayPort, bind);
     if (via === undefined || this.#isStopped) return;
-    const port = await this.#relay.listenForServices();
-    const api = `https://127.0.0.1:${await this.#relay.listenForServices('api')}`;
-    this.nodeEnv = {
-      DAS_TUNNEL_PORT: String(port),
-      DAS_JOINED_URLS: api,
-      DAS_ROUTE_FILE: this.#file,
-      DAS_GOSSIP_NETWORK: 'bus',
-    };
+    // Landlock cannot forbid a connection to a socket. But it keeps an item from listing folders, so the item cannot find this name.
+    const folder = join(this.#sockets, Buffer.from(createRandomKey(16)).toString('base64url'));
+    this.nodeEnv = { DAS_TUNNEL_FOLDER: folder, DAS_ROUTE_FILE: this.#file, DAS_GOSSIP_NETWORK: 'bus' };
+    await (this.#listening = this.#listenIn(folder));
     await waitForRoute(this.#relay, this.options, () => this.#isStopped);
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    await this.#listening?.catch(() => undefined);
     this.#relay.close();
     await this.#saved;
     await rm(this.#file, { force: true });
+    if (this.#listening !== undefined) await rm(this.#sockets, { recursive: true, force: true });
+  }
+
+  async #listenIn(folder: string): Promise<void> {
+    try {
+      await rm(this.#sockets, { recursive: true, force: true });
+      await mkdir(folder, { recursive: true, mode: 0o700 });
+      for (const target of ['bus', 'api'] as const)
+        await this.#relay.listenForServices(getTunnelSocket(folder, target), target);
+    } catch (thrown) {
+      throw new StartError(`the relay cannot create its sockets in ${this.#sockets}: ${getErrorMessage(thrown)}`, {
+        hint: 'set DAS_HOME to a folder on a file system that supports Unix sockets',
+      });
+    }
   }
 
   #report(route: Route | null): void {
@@ -99,15 +113,15 @@ async function waitForRoute(
   }
 }
 
-/** Calls `use` with a URL on this machine that leads through the neighbours to the API. @throws StartError if there is no route. */
+/** Calls `use` with a URL of the API, and with the tunnel that each request to it needs. Opens no port. @throws StartError if there is no route. */
 export async function withApiTunnel<T>(
   options: Pick<Options, 'name' | 'clock' | 'env'> & { readonly via: Via },
-  use: (url: string) => Promise<T>,
+  use: (url: string, tunnel: Trust['tunnel']) => Promise<T>,
 ): Promise<T> {
   const relay = new Relay({ name: options.name, clock: options.clock, upstream: options.via });
   try {
     await waitForRoute(relay, options);
-    return await use(`https://127.0.0.1:${await relay.listenForServices('api')}`);
+    return await use('https://127.0.0.1', () => relay.open('api'));
   } finally {
     relay.close();
   }

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { getTunnelSocket } from '@das/platform/basics';
 import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { freePort } from '../nats/probe.js';
@@ -56,8 +57,8 @@ async function startRoot(tunnelsMax?: number, greeting = 'API') {
   return root;
 }
 
-function send(port: number, text: string) {
-  const socket = connect(port, host).on('error', () => undefined);
+function send(to: number | string, text: string) {
+  const socket = (typeof to === 'number' ? connect(to, host) : connect(to)).on('error', () => undefined);
   cleanUps.push(() => socket.destroy());
   let received = '';
   socket.on('data', (data) => (received += String(data))).write(text);
@@ -215,7 +216,8 @@ describe('a hostile neighbour', () => {
 
 describe('the relay of a cluster', () => {
   function start(ports: number[]) {
-    const [home, clock] = [createTestFolder(), new FakeClock()];
+    const [home, clock] = [join(createTestFolder(), 'long'.repeat(30)), new FakeClock()];
+    mkdirSync(home);
     const servers = { listBrokerUrls: () => [] };
     const via = ports.map((port) => ({ host, port }));
     const env = { DAS_CONNECT_TIMEOUT_MS: '300' };
@@ -241,14 +243,20 @@ describe('the relay of a cluster', () => {
     );
   });
 
-  it('gives the nodes a tunnel and the route', async () => {
+  it('gives the nodes the route, and private sockets, also in a long home', async () => {
     const { relay, home, clock } = start([(await startRoot()).port]);
     void relay.start().catch(() => undefined);
     await until(async () => {
+      if (!readdirSync(relay.nodeEnv['DAS_TUNNEL_FOLDER']!).includes('api')) return false;
       await clock.advanceAsync(50);
       return readFileSync(join(home, 'route.json'), 'utf8') === '["root"]\n';
     });
     expect(relay.nodeEnv).toMatchObject({ DAS_GOSSIP_NETWORK: 'bus', DAS_ROUTE_FILE: join(home, 'route.json') });
-    await send(Number(relay.nodeEnv['DAS_TUNNEL_PORT']), 'hello').receive('INFO hello');
+    const folder = relay.nodeEnv['DAS_TUNNEL_FOLDER']!;
+    await send(getTunnelSocket(folder, 'bus'), 'hello').receive('INFO hello');
+    await send(getTunnelSocket(folder, 'api'), '').receive('API');
+    expect(statSync(join(folder, '..')).mode & 0o777).toBe(0o700);
+    await relay.stop();
+    expect(readdirSync(home)).toEqual([]);
   });
 });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type IncomingMessage, STATUS_CODES, type ServerResponse, createServer as createHttpServer } from 'node:http';
-import { type AddressInfo, type Server, type Socket, createServer } from 'node:net';
+import { type AddressInfo, type ListenOptions, type Server, type Socket, createServer } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from '../core/routes.js';
@@ -26,7 +27,7 @@ export interface RelayOptions {
 export class Relay {
   readonly #uplinks: readonly Uplink[];
   readonly #servers: Server[] = [];
-  readonly #sockets = new Set<Socket>();
+  readonly #sockets = new Set<Duplex>();
   readonly #followers = new Set<ServerResponse>();
   readonly #newcomers: Newcomers;
   readonly #cancelBeats: Cancel;
@@ -57,7 +58,7 @@ export class Relay {
   }
 
   /** Accepts neighbours, on all addresses if `host` is omitted. Returns the port. @throws StartError if the port cannot be used. */
-  listenForNeighbours(port: number, host?: string): Promise<number> {
+  async listenForNeighbours(port: number, host?: string): Promise<number> {
     const { lineBytes, openMs, tunnels } = relayLimits;
     const limits = { maxHeaderSize: lineBytes, requestTimeout: openMs, connectionsCheckingInterval: openMs };
     const server = createHttpServer(limits, (request, response) => this.#sendRoutes(request, response));
@@ -65,13 +66,28 @@ export class Relay {
     server.on('connect', (request, socket, head) => this.#acceptTunnel(request, socket as Socket, head));
     // A neighbour needs one connection for the route, and at least one tunnel.
     server.maxConnections = 2 * tunnels;
-    return this.#listen(server, port, host);
+    await this.#listen(server, { port, host }).catch((thrown: unknown) => {
+      throw new StartError(`the relay cannot listen on port ${port}: ${getErrorMessage(thrown)}`, {
+        hint: 'choose another port with --relay-port',
+      });
+    });
+    return (server.address() as AddressInfo).port;
   }
 
-  /** Opens a loopback port that leads to the target, for the services of this machine. Returns the port. */
-  listenForServices(target: Target = 'bus'): Promise<number> {
+  /** Opens a Unix socket that leads to the target, for the services of this machine. Its folder must be private. @throws the system's error. */
+  listenForServices(path: string, target: Target = 'bus'): Promise<void> {
     const server = createServer((socket) => void this.#carry(socket, target, [], () => undefined));
-    return this.#listen(server, 0, '127.0.0.1');
+    return this.#listen(server, { path });
+  }
+
+  /** Opens a tunnel for this process. @throws Error if there is no route, or the tunnel is refused. */
+  async open(target: Target): Promise<Duplex> {
+    const { name } = this.options;
+    const uplink = this.#isClosed ? undefined : chooseNeighbour(name, this.#uplinks);
+    if (uplink === undefined) throw new Error(`no route: ${this.listReasons().join('; ')}`);
+    const tunnel = await uplink.open([name], target);
+    this.#track(tunnel);
+    return tunnel;
   }
 
   /** Closes the ports and all tunnels. */
@@ -84,20 +100,18 @@ export class Relay {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  async #listen(server: Server, port: number, host: string | undefined): Promise<number> {
+  #track(stream: Duplex): void {
+    this.#sockets.add(stream);
+    stream.on('error', () => stream.destroy()).once('close', () => this.#sockets.delete(stream));
+    if (this.#isClosed) stream.destroy();
+  }
+
+  async #listen(server: Server, address: ListenOptions): Promise<void> {
     this.#servers.push(server);
-    server.on('connection', (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.on('error', () => socket.destroy()).once('close', () => this.#sockets.delete(socket));
-    });
-    await once(server.listen(port, host), 'listening').catch((thrown: unknown) => {
-      throw new StartError(`the relay cannot listen on port ${port}: ${getErrorMessage(thrown)}`, {
-        hint: 'choose another port with --relay-port',
-      });
-    });
+    server.on('connection', (socket: Socket) => this.#track(socket));
+    await once(server.listen(address), 'listening');
     // A connection that cannot be accepted, for example for lack of file descriptors, must not end the supervisor.
     server.on('error', () => undefined);
-    return (server.address() as AddressInfo).port;
   }
 
   #beat(): void {
@@ -158,7 +172,8 @@ export class Relay {
     const uplink = isFull ? undefined : chooseNeighbour(name, this.#uplinks);
     this.#tunnels += 1;
     const tunnel = await uplink?.open([...via, name], target).catch(() => undefined);
-    if (tunnel === undefined || socket.destroyed) {
+    if (tunnel !== undefined) this.#track(tunnel);
+    if (tunnel === undefined || tunnel.destroyed || socket.destroyed) {
       this.#tunnels -= 1;
       tunnel?.destroy();
       reply(isFull ? 503 : 502);

@@ -18,6 +18,7 @@ class Node(_Node, total=False):
     restUrl: str
     python: str
     drained: bool
+    isReserved: bool
 
 
 class _Failure(TypedDict):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from difflib import get_close_matches
 from typing import Any
 
@@ -83,9 +83,10 @@ def explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:
     return NoPython(f'this is Python {version}, the nodes have {theirs or "none"}', hint=hint)
 
 
-def count_slots(nodes: Sequence[Node]) -> int:
-    """Returns the slots of the nodes that accept work."""
-    return sum(node['slots'] for node in nodes if not node.get('drained'))
+def count_slots(nodes: Sequence[Node], named: Container[str] = ()) -> int:
+    """Returns the slots of the nodes that accept work. A reserved node counts only if it is `named`."""
+    offered = (node for node in nodes if not node.get('isReserved') or node['name'] in named)
+    return sum(node['slots'] for node in offered if not node.get('drained'))
 
 
 def _to_camel_case(name: str) -> str:

@@ -1,7 +1,7 @@
 import { ProblemError } from '@das/client';
 import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { PinMismatchError, StartError, fetchPinnedCa } from '@das/platform/basics';
+import { PinMismatchError, StartError, type Trust, fetchPinnedCa } from '@das/platform/basics';
 import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
@@ -23,8 +23,8 @@ export function requestCredential(
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
   permit: NodePermit,
 ): Promise<JoinReply> {
-  const send = async (url: string): Promise<JoinReply> => {
-    const client = await openCluster(url, invitation, clock);
+  const send = async (url: string, tunnel?: Trust['tunnel']): Promise<JoinReply> => {
+    const client = await openCluster(url, invitation, clock, tunnel);
     return client.call(api.joinNode, {
       ...describeApplicant(invitation, { name, natsKey }, clock),
       certificateRequest,
@@ -36,8 +36,13 @@ export function requestCredential(
 }
 
 /** Returns a client for a cluster that has the CA of the invitation. @throws PinMismatchError, StartError. */
-export const openCluster = async (url: string, invitation: Invitation, clock: Clock): Promise<CliClient> =>
-  new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);
+export const openCluster = async (
+  url: string,
+  invitation: Invitation,
+  clock: Clock,
+  tunnel?: Trust['tunnel'],
+): Promise<CliClient> =>
+  new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation, tunnel), tunnel }, clock);
 
 /** Returns the fields that every request to join has. */
 export function describeApplicant(
@@ -48,9 +53,9 @@ export function describeApplicant(
   return { invitation: token, name, natsKey, version: softwareVersion, clock: clock.now() };
 }
 
-async function fetchCa(url: string, invitation: Invitation): Promise<string> {
+async function fetchCa(url: string, invitation: Invitation, tunnel: Trust['tunnel']): Promise<string> {
   try {
-    return await fetchPinnedCa(url, invitation.pin);
+    return await fetchPinnedCa(url, invitation.pin, tunnel);
   } catch (thrown) {
     if (thrown instanceof PinMismatchError)
       throw new PinMismatchError(`the CA at ${invitation.url} is not the one of the invitation; no secret was sent`, {

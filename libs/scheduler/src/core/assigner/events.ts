@@ -1,5 +1,5 @@
-import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
-import { type JobId, type PartId, assertNever } from '@das/kernel';
+import type { AttemptFinished, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
+import { type JobId, type NodeId, type PartId, assertNever } from '@das/kernel';
 import {
   type AssignerState,
   TrackedJob,
@@ -10,7 +10,14 @@ import {
   toAttemptKey,
 } from './state.js';
 import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
-import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
+import {
+  type AdmittedHeartbeat,
+  type LossReport,
+  applyHeartbeat,
+  applyLossReport,
+  expireSilentNodes,
+  setReserved,
+} from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { calculatePace } from './copies/pace.js';
@@ -59,7 +66,9 @@ export type AssignerEvent =
   /** The job ended or was deleted. `succeeded` means that all parts are committed, so no node has an attempt to stop. */
   | { readonly kind: 'jobRemoved'; readonly job: JobId; readonly succeeded?: boolean }
   | { readonly kind: 'attemptFinished'; readonly finished: AttemptFinished }
-  | { readonly kind: 'heartbeat'; readonly heartbeat: ExecutorHeartbeat }
+  | { readonly kind: 'heartbeat'; readonly heartbeat: AdmittedHeartbeat }
+  /** A reserved node was admitted. It need not send a heartbeat to get the parts for an earlier node of its name. */
+  | { readonly kind: 'nodeReserved'; readonly node: NodeId }
   | ({ readonly kind: 'nodeLost' } & LossReport)
   | ({ readonly kind: 'attemptsRefused' } & RefusedAttempts)
   /**
@@ -113,6 +122,8 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
       return onAttemptFinished(state, event.finished, now);
     case 'heartbeat':
       return applyHeartbeat(state, event.heartbeat, now);
+    case 'nodeReserved':
+      return setReserved(state, event.node, true);
     case 'nodeLost':
       return applyLossReport(state, event, now);
     case 'attemptsRefused':

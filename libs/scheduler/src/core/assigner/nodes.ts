@@ -22,6 +22,9 @@ const unknownHeartbeatsMax = 3;
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
 const heardMs = 1_500;
 
+/** A heartbeat within the permit of its node. Only the list of nodes sets `isReserved`, which no message contains. */
+export type AdmittedHeartbeat = ExecutorHeartbeat & { readonly isReserved?: boolean };
+
 /**
  * Compares the attempts that a node reports with the attempts that the leader expects on the node.
  * - If the node does not report an expected attempt, the assignment is sent again. If the next heartbeat also lacks the attempt, the
@@ -29,7 +32,7 @@ const heardMs = 1_500;
  * - If several heartbeats report an attempt that the leader does not know, the node must stop that attempt. An attempt whose
  *   commit may still count is not stopped.
  */
-export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
+export function applyHeartbeat(state: AssignerState, heartbeat: AdmittedHeartbeat, now: number): void {
   // A lost node can return with running attempts. Until it lists all of them, it must not get their parts a second time.
   if (heartbeat.ended !== undefined && state.lost.has(heartbeat.node) && !state.nodes.has(heartbeat.node)) return;
   state.lost.delete(heartbeat.node);
@@ -43,12 +46,21 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   const isListKnown = updateReported(node, heartbeat);
   const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
   setCapacity(state, node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
+  setReserved(state, heartbeat.node, heartbeat.isReserved === true);
   node.newOptions = heartbeat.newOptions;
   node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;
   node.reportedLost = undefined;
   if (isListKnown) compareAttempts(state, node, heartbeat.ended === undefined, now);
+}
+
+/** Changes the reservation of a node, if it is known. Its live attempts continue. */
+export function setReserved(state: AssignerState, name: NodeId, isReserved: boolean): void {
+  const node = state.nodes.get(name);
+  if (node === undefined || node.isReserved === isReserved) return;
+  setCapacity(state, node, { isReserved });
+  reviewRestrictedJobs(state);
 }
 
 /** Updates the list of the attempts that the node reports. Returns false if the list is unknown, because a heartbeat was missed. */

@@ -1,5 +1,6 @@
 import { type JobEvent, type Waiting, calculateStartGapMs } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
+import { countJobSlots } from './slots.js';
 import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
 import { countQueued } from './copies/next-parts.js';
 import { countLostSlots, listNodesInPlace } from './conditions/outlook.js';
@@ -42,7 +43,7 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
 function countEffectiveSlots(state: AssignerState, job: TrackedJob): number {
   const slots = countUsableSlots(state, job);
   if (job.fits.limited.size === 0 || !job.fits.hasNodeInPlace) return slots;
-  const inPlace = listNodesInPlace(state, job).reduce((sum, node) => sum + node.slots, 0);
+  const inPlace = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
   return Math.max(Math.min(slots, inPlace), slots - countLostSlots(state, job));
 }
 

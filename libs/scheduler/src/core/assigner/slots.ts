@@ -1,13 +1,30 @@
-import { countNeededSlots, fitsAnySlot, limits } from '@das/contracts';
-import type { TrackedJob, TrackedNode, TrackedPart } from './state.js';
+import { countNeededSlots, fitsAnySlot, getHostSlots, isWithheld, limits } from '@das/contracts';
+import { type AssignerState, type TrackedJob, type TrackedNode, type TrackedPart, countOnce } from './state.js';
 
 /** Fractions of a slot are multiples of this one. It is a power of two, so that their sums are exact. */
 const slotStep = 2 ** -12;
 
+/** Returns the slots of the node, as far as the option `hosts` and a reservation leave them to the job. */
+export const countJobSlots = (
+  { record: { spec } }: TrackedJob,
+  { node: name, slots, isReserved }: TrackedNode,
+): number =>
+  isReserved && isWithheld(spec.options, { name, isReserved }) ? 0 : Math.min(slots, getHostSlots(spec.options, name));
+
+/** The key of the sum for all jobs that name no node. */
+const unnamed = {};
+
+/** Returns the size of the cluster as the job sees it: the sum of {@link countJobSlots}. */
+export function countOfferedSlots(state: AssignerState, job: TrackedJob): number {
+  const { hosts, placement } = job.record.spec.options;
+  return countOnce(state, hosts ?? placement ?? unnamed, (node) => countJobSlots(job, node));
+}
+
 /**
  * Returns how many attempts of the job its `concurrency` permits on the node. Returns undefined if only the slots of the node limit them.
  */
-export function findWorkersMax({ record: { spec }, crowding }: TrackedJob, { slots }: TrackedNode): number | undefined {
+export function findWorkersMax(job: TrackedJob, node: TrackedNode): number | undefined {
+  const [{ spec }, { crowding }, slots] = [job.record, job, countJobSlots(job, node)];
   const { concurrency } = spec.options;
   if (typeof concurrency !== 'string' && crowding === 1) return undefined;
   const wanted = typeof concurrency === 'string' ? countPerNode(concurrency, slots) : slots * crowding;
@@ -31,9 +48,10 @@ export const mayShareSlots = ({ mayExceedSlots, options }: TrackedJob['record'][
 export function countAttemptSlots(job: TrackedJob, node: TrackedNode, part?: TrackedPart): number {
   const { options } = job.record.spec;
   const workers = (part?.kind ?? 'map') === 'map' && part?.needsMemory !== true ? (findWorkersMax(job, node) ?? 0) : 0;
-  if (node.slots > 0 && workers > node.slots) return Math.floor(node.slots / workers / slotStep) * slotStep;
+  const all = countJobSlots(job, node);
+  if (all > 0 && workers > all) return Math.floor(all / workers / slotStep) * slotStep;
   const slots = countNeededSlots(options, node);
-  if (part?.needsMemory !== true || slots >= node.slots) return slots;
-  const factor = Math.max(2, (node.slots / slots) ** (1 / options.retries));
-  return Math.min(node.slots, Math.round(slots * factor ** part.tries));
+  if (part?.needsMemory !== true || slots >= all) return slots;
+  const factor = Math.max(2, (all / slots) ** (1 / options.retries));
+  return Math.min(all, Math.round(slots * factor ** part.tries));
 }

@@ -255,6 +255,7 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       newOptions: undefined,
       draining: false,
       drained: false,
+      isReserved: false,
       isConfined: false,
       labelled: toLabelledNode(node, undefined),
       lastHeartbeat: now,
@@ -312,7 +313,10 @@ export function countOnce(state: AssignerState, key: object, count: (node: Track
 export const countSlots = (state: AssignerState): number => countOnce(state, state, ({ slots }) => slots);
 
 /** The properties of a node that decide which attempts it can run. */
-type Capacity = Pick<TrackedNode, 'epoch' | 'slots' | 'gpus' | 'workerMemoryBytes' | 'draining' | 'drained'>;
+type Capacity = Pick<
+  TrackedNode,
+  'epoch' | 'slots' | 'gpus' | 'workerMemoryBytes' | 'draining' | 'drained' | 'isReserved'
+>;
 
 /** Changes the capacity of a node, and discards everything that was computed from it. */
 export function setCapacity(state: AssignerState, node: TrackedNode, capacity: Partial<Capacity>): void {

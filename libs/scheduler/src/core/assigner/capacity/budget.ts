@@ -1,5 +1,6 @@
 import { getOpenInput } from '@das/contracts';
 import type { CutConfig } from '../part-size.js';
+import { countOfferedSlots } from '../slots.js';
 import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 
 /*
@@ -22,8 +23,9 @@ export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.liveAttempts, job.liveAttempts * state.jobs.size));
 
 /** A client with seconds of waiting work does not wait for a single result. So a part may take half of the backlog of a slot. */
-function getOpenTargetMs(state: AssignerState, { record, msPerItem = 0 }: TrackedJob): number {
-  const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countSlots(state));
+function getOpenTargetMs(state: AssignerState, job: TrackedJob): number {
+  const { record, msPerItem = 0 } = job;
+  const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
   return Math.max(openTargetMs, backlogMs / 2);
 }
 

@@ -38,7 +38,8 @@ function findLender(state: AssignerState, job: TrackedJob, now: number): Tracked
   const borrowers = nodes.map((node) => listBorrowers(state, parent, node));
   if (borrowers.flat().includes(job)) return undefined;
   const mayLend = (node: TrackedNode, at: number): boolean =>
-    (borrowers[at]?.length ?? 0) < parent.attempts.countOn(node.node);
+    // A new leader does not know the reservation of a node before its first heartbeat.
+    node.epoch !== '' && (borrowers[at]?.length ?? 0) < parent.attempts.countOn(node.node);
   return nodes.find((node, at) => mayLend(node, at) && canAssign(job, node, now) && !hasAllWorkers(job, node));
 }
 

@@ -1,5 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import type { Outlook } from '../fit/job-fits.js';
+import { countJobSlots } from '../slots.js';
 import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /* Decides whether a copy would make a job end sooner (ADR 110). */
@@ -46,7 +47,7 @@ export function assessOutlook(state: AssignerState, job: TrackedJob, now: number
   const { record, fits, msPerItem } = job;
   const stallMs = now - Math.max(fits.waitingSince ?? now, fits.placedAt);
   const itemMs = msPerItem ?? (stallMs < ageMsMin ? 0 : stallMs / (record.spec.options.itemsPerSlot ?? 1));
-  const slots = listNodesInPlace(state, job).reduce((sum, node) => sum + node.slots, 0) || 1;
+  const slots = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0) || 1;
   const rounds = countWaitingItems(job) / slots;
   const backlogMs = Math.max(rounds * itemMs, stallMs);
   const wasteMsMax = wasteShare * Math.max(record.items * itemMs, stallMs);
@@ -78,7 +79,8 @@ export function countLostSlots(state: AssignerState, job: TrackedJob): number {
     ['needsCopy', 'coldCopy', 'warmCopy'].includes(fits.get(node).kind),
   );
   return usable.reduce(
-    (sum, { node, slots }) => sum + slots * (fits.isFetching(node) ? 1 : 1 - (fits.scores.getPace(node) ?? 1)),
+    (sum, copy) =>
+      sum + countJobSlots(job, copy) * (fits.isFetching(copy.node) ? 1 : 1 - (fits.scores.getPace(copy.node) ?? 1)),
     0,
   );
 }

@@ -1,12 +1,12 @@
 import { countFree } from '../queues/tracked-node.js';
-import { countAttemptSlots, findWorkersMax } from '../slots.js';
+import { countAttemptSlots, countJobSlots, findWorkersMax } from '../slots.js';
 import type { LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /**
  * - `fits`: the attempt can start at once.
  * - `full`: too few slots are free. The attempt fits if the node gets no other work for some time.
  * - `blocked`: the attempt needs GPUs that are in use, or the slots of an attempt that is at least as wide. It gets them all at once when
- *   such an attempt ends, so other jobs can use the free slots. Or the job has all workers that it may have on the node.
+ *   such an attempt ends, so other jobs can use the free slots. Or the job has all workers or slots that it may have on the node.
  */
 export type Room = 'fits' | 'full' | 'blocked';
 
@@ -15,7 +15,7 @@ export function findRoom(node: TrackedNode, job: TrackedJob, part: TrackedPart |
   const { gpus = 0 } = job.record.spec.options;
   const slots = countAttemptSlots(job, node, part);
   if (gpus > 0 && gpus > countFreeGpus(node)) return 'blocked';
-  if (hasAllWorkers(job, node)) return 'blocked';
+  if (hasAllWorkers(job, node) || slots > countHostRoom(job, node)) return 'blocked';
   if (countFree(node) >= slots) return 'fits';
   const wideSlots = slots <= 1 ? 0 : sumRunning(node, (live) => (live.slots >= slots ? live.slots : 0));
   return wideSlots + slots > node.slots ? 'blocked' : 'full';
@@ -23,6 +23,13 @@ export function findRoom(node: TrackedNode, job: TrackedJob, part: TrackedPart |
 
 export const hasAllWorkers = (job: TrackedJob, node: TrackedNode): boolean =>
   job.attempts.countOn(node.node) >= (findWorkersMax(job, node) ?? Number.POSITIVE_INFINITY);
+
+/** Returns how many further slots the option `hosts` leaves to the job on the node. It is Infinity if only the node limits them. */
+export function countHostRoom(job: TrackedJob, node: TrackedNode): number {
+  const { job: id, options } = job.record.spec;
+  if (options.hosts === undefined || countJobSlots(job, node) === node.slots) return Number.POSITIVE_INFINITY;
+  return countJobSlots(job, node) - sumRunning(node, ({ ref, slots }) => (ref.job === id ? slots : 0));
+}
 
 export const countFreeGpus = (node: TrackedNode): number => node.gpus - sumRunning(node, ({ gpus }) => gpus);
 

@@ -1,8 +1,8 @@
 import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
 import { isSelective, isSuitable } from '../fit/admission.js';
 import { isExcluded } from '../fit/transitions.js';
-import { findWorkersMax, mayShareSlots } from '../slots.js';
-import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
+import { countJobSlots, countOfferedSlots, findWorkersMax, mayShareSlots } from '../slots.js';
+import { type AssignerState, type TrackedJob, type TrackedNode, countOnce } from '../state.js';
 
 /**
  * Returns how many attempts of the job could run at the same time if the cluster had no other jobs. A wide attempt counts once. The sizes
@@ -54,11 +54,12 @@ function countRoom(state: AssignerState, job: TrackedJob): number {
   const countOn = (node: TrackedNode | undefined): number => {
     if (node === undefined || node.draining || node.drained || !isSuitable(job, node)) return 0;
     const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
-    const workers = isPerNode ? (findWorkersMax(job, node) ?? 0) : node.slots;
-    const forSlots = workers > node.slots ? workers : node.slots / countNeededSlots(options, node);
-    return node.slots && Math.floor(Math.min(workers, forSlots, forGpus));
+    const slots = countJobSlots(job, node);
+    const workers = isPerNode ? (findWorkersMax(job, node) ?? 0) : slots;
+    const forSlots = workers > slots ? workers : slots / countNeededSlots(options, node);
+    return slots && Math.floor(Math.min(workers, forSlots, forGpus));
   };
-  let room = isSelective(job) || isPerNode ? countOnce(state, options, countOn) : countSlots(state);
+  let room = isSelective(job) || isPerNode ? countOnce(state, options, countOn) : countOfferedSlots(state, job);
   for (const [name, fit] of job.fits.limited) if (isExcluded(fit)) room -= countOn(state.nodes.get(name));
   return room;
 }

@@ -1,14 +1,15 @@
-import { type Waiting, calculateStartGapMs, explainPause, waitingJobsMax } from '@das/contracts';
+import { type Waiting, calculateStartGapMs, explainPause, formatList, waitingJobsMax } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import { explainFetching } from './fetch-notice.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
 import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
-import { type Room, findRoom, hasAllWorkers } from './room.js';
+import { type Room, countHostRoom, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
-import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
+import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
+import { type AssignerState, type TrackedJob, type TrackedNode, countOnce } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
 
@@ -24,7 +25,6 @@ export interface WaitingContext {
   readonly now: number;
   /** Current Unix time (ms). */
   readonly epochMs: number;
-  readonly slots: number;
   /** Sum of the priorities of all jobs that use a slot or could use one. */
   readonly priorities: number;
 }
@@ -33,7 +33,7 @@ export function createWaitingContext(state: AssignerState, now: number, epochMs:
   let priorities = 0;
   for (const job of state.jobs.values())
     if (job.liveAttempts > 0 || hasWork(job, now)) priorities += job.record.spec.options.priority;
-  return { now, epochMs, slots: countSlots(state), priorities };
+  return { now, epochMs, priorities };
 }
 
 /** Returns all waiting jobs, each with the reason. */
@@ -66,7 +66,9 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
-  const open = state.rooms.listBest((node) => getRoom(node) === 'fits');
+  // A node on which the job has all slots of its `hosts` counts as busy.
+  const isOpen = (node: TrackedNode): boolean => countHostRoom(job, node) >= countAttemptSlots(job, node);
+  const open = state.rooms.listBest((node) => getRoom(node) === 'fits').filter(isOpen);
   const rooms = open.map(getRoom);
   if (rooms.includes('fits')) return undefined;
   if (isAtRate(job)) return explainLimit(job);
@@ -116,7 +118,8 @@ function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | un
 }
 
 /** Explains that all slots that may take a part are busy. The share is omitted if other nodes exist, because it refers to all nodes. */
-function explainSlots(state: AssignerState, job: TrackedJob, { slots, priorities, now }: WaitingContext): Waiting {
+function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }: WaitingContext): Waiting {
+  const slots = countOfferedSlots(state, job);
   const { record, liveSlots, fits } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
@@ -126,8 +129,8 @@ function explainSlots(state: AssignerState, job: TrackedJob, { slots, priorities
     ];
     return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn([own]);
   }
-  const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? node.slots : 0));
-  const suitable = withheld.reduce((rest, node) => rest - node.slots, placed);
+  const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
+  const suitable = withheld.reduce((rest, node) => rest - countJobSlots(job, node), placed);
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const [where, priority] =
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
@@ -171,6 +174,10 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const refusal = [...limited.values()].find((fit) => 'reason' in fit);
   const delay = state.requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
   if (verdict?.kind === 'awaitReturn') return describeReturn(verdict.away);
+  if (verdict?.kind === 'awaitHosts') {
+    const text = `It waits for the connection to ${formatList(verdict.away)}.`.slice(0, 300);
+    return { code: 'placement', text, until: epochMs + verdict.until! - now };
+  }
   if (verdict?.kind === 'awaitHeartbeats')
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
   if (verdict?.kind === 'awaitNewNodes' || (refusal === undefined && awaitsNewNodes(state, job, now)))

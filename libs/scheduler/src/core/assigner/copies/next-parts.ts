@@ -1,5 +1,6 @@
 import { fitsAnySlot } from '@das/contracts';
 import { hasWork } from '../conditions/ready-jobs.js';
+import { countHostRoom } from '../conditions/room.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import { canAssign } from '../fit/admission.js';
 import { countFree } from '../queues/tracked-node.js';
@@ -33,6 +34,7 @@ export function planNextParts(
   for (const node of listCopies(state, job)) {
     const pace = job.fits.get(node.node).kind === 'warmCopy' ? job.fits.scores.getPace(node.node) : undefined;
     if (pace === undefined || node.draining || countFree(node) !== 0 || !canAssign(job, node, now)) continue;
+    if (countHostRoom(job, node) <= 0) continue;
     const hasEnoughItems = countWaitingItems(job) * pace >= roundsMin * countUsableSlots(state, job) * countItems(node);
     if (hasEnoughItems && hasWork(job, now) && listAttemptsOn(node, job).length === node.live.size) queue(node);
   }

@@ -1,5 +1,6 @@
 import { type CopyProgress, type NodeAttempt, spareReasons } from '@das/contracts';
 import { canCut, mayStartAttempt } from '../conditions/ready-jobs.js';
+import { countHostRoom } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
 import { endAttempt } from '../parts.js';
 import { countFree } from '../queues/tracked-node.js';
@@ -61,7 +62,10 @@ function estimateWorkMs({ parts, msPerItem = 0 }: TrackedJob, { ref }: LiveAttem
 function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): LiveAttempt[] {
   if (job.pending.size > 0 || canCut(job)) return [];
   const places = listNodesInPlace(state, job).filter((node) => canAssign(job, node, now));
-  const idle = places.reduce((sum, node) => sum + Math.max(0, Math.floor(countFree(node))), 0);
+  const idle = places.reduce(
+    (sum, node) => sum + Math.max(0, Math.floor(Math.min(countFree(node), countHostRoom(job, node)))),
+    0,
+  );
   if (idle === 0) return [];
   const [queued, slow]: [LiveAttempt[], LiveAttempt[]] = [[], []];
   for (const node of listCopies(state, job))

@@ -1,4 +1,14 @@
-import { fitsAnySlot, isLargeEnough, isPermitted, knowsOptions, listNewOptions, namesNodes } from '@das/contracts';
+import {
+  countNeededSlots,
+  fitsAnySlot,
+  getHostSlots,
+  isLargeEnough,
+  isPermitted,
+  isWithheld,
+  knowsOptions,
+  listNewOptions,
+  namesNodes,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
 import { type Fit, isExcluded, isHeld } from './transitions.js';
@@ -8,11 +18,17 @@ import { type Fit, isExcluded, isHeld } from './transitions.js';
 /** Returns the nodes on the machine of the submitter. */
 export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
 
-/** Returns whether the placement of the job permits the node, and the node knows its options and is large enough for an attempt. */
-export const isSuitable = ({ record: { spec } }: TrackedJob, node: TrackedNode): boolean =>
-  isPermitted(spec.options.placement, node.labelled) &&
-  isLargeEnough(spec.options, node) &&
-  knowsOptions(node, listNewOptions(spec.options));
+/** Returns whether the node is reserved for other jobs, or has 0 slots in the option `hosts`. */
+export const isOffLimits = ({ record: { spec } }: TrackedJob, { node: name, isReserved }: TrackedNode): boolean =>
+  (isReserved && isWithheld(spec.options, { name, isReserved })) || getHostSlots(spec.options, name) === 0;
+
+/** Returns whether the options of the job permit the node, and the node knows them and is large enough for an attempt. */
+export function isSuitable(job: TrackedJob, node: TrackedNode): boolean {
+  const { options } = job.record.spec;
+  if (isOffLimits(job, node) || !isPermitted(options.placement, node.labelled)) return false;
+  const fitsHost = countNeededSlots(options, node) <= getHostSlots(options, node.node);
+  return fitsHost && isLargeEnough(options, node) && knowsOptions(node, listNewOptions(options));
+}
 
 /** A drained node runs only a command whose placement names the node. Operators need such commands for maintenance. */
 function isPlacedOn(job: TrackedJob, node: TrackedNode): boolean {
@@ -25,7 +41,9 @@ export const takesWork = (job: TrackedJob, node: TrackedNode): boolean =>
 
 /** Returns whether the options of the job can exclude nodes. */
 export const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
-  spec.options.placement !== undefined || !fitsAnySlot(spec.options) || listNewOptions(spec.options).length > 0;
+  (spec.options.placement ?? spec.options.hosts) !== undefined ||
+  !fitsAnySlot(spec.options) ||
+  listNewOptions(spec.options).length > 0;
 
 export const isRestricted = (job: TrackedJob): boolean => job.fits.limited.size > 0 || isSelective(job);
 
@@ -70,8 +88,9 @@ export function toPlacementKey(state: AssignerState, job: TrackedJob, now: numbe
   const { command, options, job: id } = job.record.spec;
   // The workers that such a job has on a node decide whether it has room.
   if (typeof options.concurrency === 'string' || job.crowding > 1) return id;
+  if (Object.values(options.hosts ?? {}).some(Boolean)) return id;
   const withheld = listWithheld(state, job, now).map(({ node }) => node);
   if (withheld.length === 0 && !isSelective(job)) return '';
   const needs = [options.cpus, options.gpus, options.limits?.memoryBytes, ...listNewOptions(options)];
-  return JSON.stringify([options.placement, command?.once === true, withheld.sort(), ...needs]);
+  return JSON.stringify([options.placement, options.hosts, command?.once === true, withheld.sort(), ...needs]);
 }

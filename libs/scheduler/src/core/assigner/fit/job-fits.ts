@@ -11,6 +11,7 @@ export interface Verdict {
   readonly kind:
     | 'awaitNewNodes'
     | 'awaitHeartbeats'
+    | 'awaitHosts'
     | 'awaitReturn'
     | 'awaitSuitable'
     | 'failUnsuitable'

@@ -16,7 +16,7 @@ import {
 import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
 import type { AssignerState, TrackedJob } from '../state.js';
-import { listOwnNodes } from './admission.js';
+import { isOffLimits, listOwnNodes } from './admission.js';
 import { repeatsMax } from './copy-scores.js';
 import type { Refusal, Verdict } from './job-fits.js';
 import { type Fit, isHeld, returnsMax } from './transitions.js';
@@ -70,11 +70,13 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
 }
 
 /** Explains why none of the available nodes is suitable for the job. */
-export function explainNoneSuitable({ nodes }: AssignerState, { record }: TrackedJob): string {
+export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): string {
+  const { record } = job;
   const { placement } = record.spec.options;
-  const all = [...nodes.values()].map(({ labelled }) => labelled);
+  const offered = [...nodes.values()].filter((node) => !isOffLimits(job, node));
+  const all = offered.map(({ labelled }) => labelled);
   const used = listNewOptions(record.spec.options);
-  const placed = [...nodes.values()].filter(({ labelled }) => isPermitted(placement, labelled));
+  const placed = offered.filter(({ labelled }) => isPermitted(placement, labelled));
   if (placed.length > 0 && !placed.some((node) => knowsOptions(node, used)))
     return `the available nodes need an upgrade for its option ${used.join(', ')}`;
   if (placed.length > 0 && !fitsAnySlot(record.spec.options))

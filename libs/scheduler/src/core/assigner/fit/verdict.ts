@@ -1,4 +1,4 @@
-import { getMode, isPermitted, namesNodes, toLabelledNode } from '@das/contracts';
+import { getMode, isPermitted, listWantedHosts, namesNodes, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
 import { type AssignerState, type TrackedJob, failJob, notify } from '../state.js';
@@ -47,9 +47,25 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
   // Most nodes never get the environment of a submitter. So a job in place waits for certain nodes without a limit, or fails at once.
   const awaited = isInPlace ? findAwaited(state, job, now) : undefined;
   if (awaited !== undefined) return { away: [], ...awaited, refusals };
+  const forHosts = awaitHosts(state, job, refusals, now);
+  if (forHosts !== undefined) return forHosts;
   if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals, away: [] };
   if (isDrained || (refusals.length === 0 && !isSelective(job))) return undefined;
   return now < state.graceUntil ? fits.verdict : limitWait(state, job, refusals, now);
+}
+
+/** The hosts of a job usually connect after its submission, and one after the other. So the refusal of the first must not end the job. */
+function awaitHosts(
+  state: AssignerState,
+  job: TrackedJob,
+  refusals: readonly Refusal[],
+  now: number,
+): Verdict | undefined {
+  const wanted = listWantedHosts(job.record.spec.options) as NodeId[];
+  const away = wanted.filter((node) => isDown(state, node, now) && !isExcluded(job.fits.get(node)));
+  const since = job.fits.verdict?.since ?? now;
+  const until = since + awayMs;
+  return away.length > 0 && now < until ? { kind: 'awaitHosts', refusals, away, since, until } : undefined;
 }
 
 /** Returns whether the job has reason to count on the node: it is the submitter's, or has had work. */

@@ -55,6 +55,8 @@ export interface TrackedNode {
   draining: boolean;
   /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
   drained: boolean;
+  /** The node runs only the jobs that name it. */
+  isReserved: boolean;
   /** The sandbox of the node lets a job write only to the folders that the job requests. */
   isConfined: boolean;
   /** The labels of the node, for the placement of jobs. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { limits } from './limits.js';
-import { type Labels, labelsBytesMax, labelsSchema } from './placement.js';
+import { limits } from '../limits.js';
+import { type Labels, labelsBytesMax, labelsSchema } from '../placement.js';
 
 export const nodePermitSchema = z
   .object({

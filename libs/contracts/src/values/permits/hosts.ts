@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { limits } from './limits.js';
-import { type Labels, type Placement, isPermitted, toLabelledNode } from './placement.js';
+import { limits } from '../limits.js';
+import { type Labels, type Placement, isPermitted, toLabelledNode } from '../placement.js';
 
 /** Maximum number of entries in `hosts`. Every assignment of the job contains them. */
 const hostsMax = 1_000;

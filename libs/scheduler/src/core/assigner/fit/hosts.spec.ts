@@ -1,0 +1,108 @@
+import type { JobSpec } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { Scenario, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
+import { countUsableSlots } from '../conditions/usable-slots.js';
+import { listWaiting } from '../conditions/waiting.js';
+import { awayMs } from '../config.js';
+import type { Plan } from '../plan.js';
+
+type Options = Partial<JobSpec['options']>;
+
+const defaults = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
+const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+
+let cluster: Scenario;
+beforeEach(() => (cluster = new Scenario().wait(5_000)));
+
+function report(name: string, slots: number, isReserved = name !== 'own'): Plan {
+  const node = parseNodeId(name);
+  const heartbeat = { ...createHeartbeat(node, slots, cluster.listAttempts(node)), newOptions: ['hosts'], isReserved };
+  return cluster.do({ kind: 'heartbeat', heartbeat });
+}
+const submit = (options: Options, spec: Partial<JobSpec> = {}, id = 'j'): Plan =>
+  cluster.load(createJobRecord(id, 1_000, { spec: { options: { ...defaults, ...options }, ...spec } }));
+const countOn = (...names: string[]): number[] => names.map((name) => cluster.listAttempts(parseNodeId(name)).length);
+const findFailure = () => cluster.plans.flatMap(({ advances }) => advances)[0]?.failure;
+const explain = () => listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text;
+function refuse(name: string, code: string): Plan {
+  const attempt = cluster.plans.flatMap(({ attempts }) => attempts).findLast(({ node }) => node === name)!;
+  return cluster.finish(attempt, { outcome: 'abandoned', unstarted: true, incompatible: { code, message: 'no' } });
+}
+
+describe('an own node with 4 slots and a reserved host with 8', () => {
+  beforeEach(() => void [report('own', 4), report('host', 8)]);
+
+  it.each<[Options, number[]]>([
+    [{}, [4, 0]],
+    [{ hosts: { other: null } }, [4, 0]],
+    [{ placement: { name: [] } }, [4, 0]],
+    [{ placement: { name: ['host'] } }, [0, 8]],
+    [{ hosts: { host: null } }, [4, 8]],
+    [{ hosts: { own: 2, host: 100 } }, [2, 8]],
+    [{ hosts: { own: 0, host: 3 } }, [0, 3]],
+    [{ hosts: { own: 1, host: 5 }, cpus: 2 }, [0, 2]],
+    [{ hosts: { own: 2, host: 4 }, concurrency: '50%' }, [1, 2]],
+    [{ hosts: { own: 1, host: 2 }, concurrency: 6 }, [2, 4]],
+  ])('give a job with %j the workers %j, and size its parts for them', (options, expected) => {
+    submit(options, { mayExceedSlots: true });
+    expect(countOn('own', 'host')).toEqual(expected);
+    expect(countUsableSlots(cluster.state, [...cluster.state.jobs.values()][0]!)).toBe(expected[0]! + expected[1]!);
+  });
+
+  it.each<[Options, string]>([
+    [{}, 'It runs in all 4 slots.'],
+    [{ hosts: { own: 1, host: 2 } }, 'It runs in all 3 slots.'],
+  ])('count only the slots of a job with %j in its reason', (options, text) => {
+    submit(options);
+    expect(explain()).toBe(text);
+  });
+
+  it('serve a job that waits behind another one with other hosts', () => {
+    submit({ hosts: { other: null } });
+    submit({ hosts: { host: 2 } }, {}, 'second');
+    submit({ hosts: { host: 2 } }, {}, 'third');
+    submit({ hosts: { host: null } }, {}, 'fourth');
+    expect(countOn('own', 'host')).toEqual([4, 8]);
+  });
+
+  it('follow a new permit, and a reservation even without a heartbeat', () => {
+    submit({});
+    const { attempts } = report('host', 8, false);
+    expect(attempts).toHaveLength(8);
+    cluster.do({ kind: 'nodeReserved', node: parseNodeId('host') });
+    expect(cluster.finish(attempts[0]!).attempts).toEqual([]);
+  });
+});
+
+describe('a job in place without a slot on its own node', () => {
+  it('waits for each of its hosts, and gives it work with its first heartbeat', () => {
+    report('own', 1);
+    submit({ hosts: { own: 0, a: null, b: null } }, { workspace });
+    expect(explain()).toBe('It waits for the connection to a and b.');
+    expect(report('a', 1).attempts).toHaveLength(1);
+    refuse('a', 'WORKSPACE_UNAVAILABLE');
+    expect([findFailure(), explain()]).toEqual([undefined, 'It waits for the connection to b.']);
+    expect(report('b', 1).attempts).toHaveLength(1);
+  });
+
+  it('fails if its host never connects', () => {
+    report('own', 1);
+    submit({ hosts: { own: 0, a: null } }, { workspace });
+    cluster.wait(awayMs);
+    report('own', 1);
+    expect(findFailure()?.code).toBe('NODE_NONE_FITS');
+  });
+
+  it('treats an item that must go home as a node without slots does', () => {
+    const run = (slots: number, hosts: Options['hosts']) => {
+      cluster = new Scenario().wait(5_000);
+      report('own', slots);
+      report('host', 1);
+      submit({ hosts }, { workspace });
+      for (const code of ['COPY_NEEDED', 'COPY_REFUSED', 'WORKSPACE_UNAVAILABLE']) refuse('host', code);
+      return cluster.plans.map(({ attempts, notes, advances }) => ({ attempts, notes, advances }));
+    };
+    expect(run(4, { own: 0, host: null })).toEqual(run(0, { host: null }));
+    expect(findFailure()?.code).toBe('WORKSPACE_UNAVAILABLE');
+  });
+});
