@@ -61,6 +61,7 @@ export const table = {
     paths: ['/usr/share/gocode/src/github.com/hashicorp/memberlist'],
     apt: ['golang-go', 'golang-github-hashicorp-memberlist-dev'],
   },
+  apparmor: { programs: ['apparmor_parser'], apt: ['apparmor'] },
   nftables: { programs: ['nft'], apt: ['nftables'] },
   iproute: { programs: ['ip'], apt: ['iproute2'] },
   ext4: { paths: ['/sbin/mkfs.ext4'], apt: ['e2fsprogs'] },

@@ -15,6 +15,8 @@ export interface LabOptions {
   readonly hasFuse?: boolean;
   /** @default 1 */
   readonly slots?: number;
+  /** Folders of the test that the machine sees, by their paths there. */
+  readonly folders?: Readonly<Record<string, string>>;
   /** The timeouts after which the cluster considers a node lost. @default patient ones */
   readonly detectors?: NodeJS.ProcessEnv | undefined;
 }
@@ -45,7 +47,7 @@ export class Lab {
 
   constructor(
     readonly name: string,
-    { network, uid = 1, hasFuse = true, slots = 1, detectors = patientDetectors }: LabOptions,
+    { network, uid = 1, hasFuse = true, slots = 1, folders = {}, detectors = patientDetectors }: LabOptions,
   ) {
     this.#env = { ...detectors, DAS_SLOTS: String(slots) };
     const devices = join(this.#root, 'devices');
@@ -57,6 +59,7 @@ export class Lab {
       ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--perms', '1777', '--tmpfs', '/dev/shm'],
       ...(hasFuse ? ['--dev-bind', join(devices, 'fuse'), '/dev/fuse'] : []),
       ...hiddenPaths.flatMap(hide),
+      ...Object.entries(folders).flatMap(([path, folder]) => ['--ro-bind', folder, path]),
       ...['--ro-bind', repository, '/opt/das', '--ro-bind', process.execPath, '/opt/node'],
       ...['--bind', this.home, '/home/lab', '--chdir', '/home/lab'],
       ...['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'],

@@ -43,3 +43,4 @@ export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';
 export { type ToolSandbox, runTool } from './launch/run-tool.js';
 export { spawnProcess } from './launch/spawn-process.js';
+export { formatLauncherInstall, withNamespaceLauncher } from './launch/namespace-launcher.js';

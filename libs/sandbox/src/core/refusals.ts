@@ -28,10 +28,10 @@ const inContainer = 'in a container, use `seccomp=infra/das-seccomp.json`';
  * docs/reference/security.md.
  */
 const advices: ReadonlyArray<readonly [RegExp, string]> = [
-  [/ENOENT/u, 'install bubblewrap (`das doctor` prints the command)'],
+  [/ENOENT|env: .*bwrap.*No such file/u, 'install bubblewrap (`das doctor` prints the command)'],
   [
     /RTM_NEWADDR|uid map/u,
-    `root in a container needs the capabilities SYS_ADMIN and NET_ADMIN in addition to that seccomp profile; if AppArmor blocks user namespaces, allow them for bwrap`,
+    `root in a container needs the capabilities SYS_ADMIN and NET_ADMIN in addition to that seccomp profile; if AppArmor blocks user namespaces, run the command that \`das doctor\` prints, and restart the node`,
   ],
   [
     /namespace/iu,

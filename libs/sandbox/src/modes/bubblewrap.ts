@@ -4,6 +4,7 @@ import { type SharedFolders, createBwrapArgs, listChosenPaths } from '../core/bw
 import { listOutermost } from '../core/job-folders.js';
 import { NotStartedError } from '../launch/errors.js';
 import type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
+import { withNamespaceLauncher } from '../launch/namespace-launcher.js';
 import type { ForkServerSandbox } from '../fork-server/fork-server.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
 import { listSystemFolders } from './system-folders.js';
@@ -98,13 +99,14 @@ export class BubblewrapSandbox implements Launcher {
 
   #createSandbox(network: boolean, mounts: readonly string[], access: JobAccess): ForkServerSandbox {
     const { folders, gpus, shared = this.options.shared } = access;
-    const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes } = this.options;
+    const { bwrap, users, proc, root: scratchRoot, codeRoot, prefixes } = this.options;
     const shown = listSystemFolders([...prefixes, ...mounts]);
     const settings = listSystemSettings(network);
     const plan = { network, users, proc, shown, settings, shared, folders, gpus, scratchRoot, codeRoot };
     // The scratch folder of a worker must not hide these paths. An interpreter can also be in /tmp.
     const chosen = listOutermost([...shown, ...listChosenPaths(plan)].map(({ path }) => path));
     const opened = folders?.shown.map(({ path }) => path);
-    return { file, args: createBwrapArgs(plan), opened, codeRoot, network, users, proc, shared: chosen };
+    const [file, ...args] = withNamespaceLauncher([bwrap, ...createBwrapArgs(plan)]);
+    return { file, args, opened, codeRoot, network, users, proc, shared: chosen };
   }
 }

@@ -1,3 +1,4 @@
+import { formatLauncherInstall } from '@das/sandbox';
 import type { StartFailure } from './messages.js';
 
 /** Why a machine cannot mount a view. `reason` completes "lab-2 cannot run this job: …". `remedy` is what to do on that machine. */
@@ -6,21 +7,38 @@ export interface ViewObstacle {
   readonly remedy: string;
 }
 
-/** The settings of the kernel with which distributions forbid user namespaces. */
+/** The settings of the kernel with which distributions forbid user namespaces. AppArmor stays on, and gets a profile. */
 export const namespaceSettings = [
   { name: 'user.max_user_namespaces', forbidding: '0', permitting: '15000' },
   { name: 'kernel.unprivileged_userns_clone', forbidding: '0', permitting: '1' },
-  { name: 'kernel.apparmor_restrict_unprivileged_userns', forbidding: '1', permitting: '0' },
+  { name: 'kernel.apparmor_restrict_unprivileged_userns', forbidding: '1', permitting: undefined },
 ] as const;
 
 const inContainer =
   'in a container, add --security-opt seccomp=infra/das-seccomp.json --security-opt apparmor=unconfined';
 const withDevice = '(in a container, add --device /dev/fuse)';
 
+/** The user of the node. `group` is the name of the group `gid`. */
+export interface NodeUser {
+  readonly uid: number;
+  readonly gid: number;
+  readonly group: string;
+}
+
+/** Returns how to lift the setting that forbids user namespaces to this user, or undefined if none does. A command ends the text. */
+function findRemedy(kernel: Readonly<Record<string, string>>, { uid, gid, group }: NodeUser): string | undefined {
+  const setting = namespaceSettings.find(({ name, forbidding }) => kernel[name] === forbidding);
+  if (setting?.permitting !== undefined) return `run: sudo sysctl ${setting.name}=${setting.permitting}`;
+  // AppArmor does not restrict root, except in a container.
+  if (setting === undefined || uid === 0) return undefined;
+  return `install a launcher with an AppArmor profile, through which all members of the group ${group} gain user namespaces: ${formatLauncherInstall(gid)}`;
+}
+
 /** Explains a failed start. `kernel` has the values of {@link namespaceSettings}. */
 export function explainFailure(
   { step, code, message }: StartFailure,
   kernel: Readonly<Record<string, string>>,
+  user: NodeUser,
 ): ViewObstacle {
   if (step === 'device')
     return code === 'EACCES' || code === 'EPERM'
@@ -34,10 +52,9 @@ export function explainFailure(
       reason: `it cannot check the connections of items: ${message}`,
       remedy: 'use Linux 5.5 or newer, outside containers that intercept system calls',
     };
-  const setting = namespaceSettings.find(({ name, forbidding }) => kernel[name] === forbidding);
-  const remedy = setting === undefined ? inContainer : `run: sudo sysctl ${setting.name}=${setting.permitting}`;
+  const remedy = findRemedy(kernel, user);
   // AppArmor lets a process create a user namespace, and then denies its mounts.
-  if (step === 'namespaces' || (step === 'mount' && setting !== undefined))
-    return { reason: 'it permits no user namespaces', remedy };
+  if (step === 'namespaces' || (step === 'mount' && remedy !== undefined))
+    return { reason: 'it permits no user namespaces', remedy: remedy ?? inContainer };
   return { reason: `it cannot mount a view: ${message}`, remedy: `use Linux 5.5 or newer; ${inContainer}` };
 }

@@ -8,7 +8,7 @@ import type { CopySettings } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type NodeLimits, createLibraryEnvironment, reaperPath, removeFolder } from '@das/sandbox';
 import { ViewStartError } from './errors.js';
-import { type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
+import { type NodeUser, type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
 import type { ViewSource } from './ports.js';
 import { ViewLauncher } from './view-launcher.js';
 
@@ -52,7 +52,7 @@ export async function probeView(python: string): Promise<ViewObstacle | undefine
       return { reason: `it cannot start a view: ${getErrorMessage(error)}`, remedy: 'check DAS_PYTHON and TMPDIR' };
     // The search for the program is the last step, and the view has answered it.
     if (error.failure.step === 'program' && error.failure.code === 'ENOENT') return undefined;
-    return explainFailure(error.failure, await readKernelSettings());
+    return explainFailure(error.failure, await readKernelSettings(), await readUser());
   }
 }
 
@@ -85,4 +85,10 @@ async function readKernelSettings(): Promise<Record<string, string>> {
     (await readFile(`/proc/sys/${name.replace('.', '/')}`, 'utf8').catch(() => '')).trim(),
   ];
   return Object.fromEntries(await Promise.all(namespaceSettings.map(read)));
+}
+
+async function readUser(): Promise<NodeUser> {
+  const [uid, gid] = [process.getuid!(), process.getgid!()];
+  const { stdout } = await promisify(execFile)('id', ['-gn']).catch(() => ({ stdout: String(gid) }));
+  return { uid, gid, group: stdout.trim() };
 }

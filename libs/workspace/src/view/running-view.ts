@@ -14,6 +14,7 @@ import {
   reaperPath,
   removeFolder,
   spawnProcess,
+  withNamespaceLauncher,
 } from '@das/sandbox';
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
@@ -54,7 +55,8 @@ export async function spawnView(
   source: ViewSource,
   worker?: WorkerPlace,
 ): Promise<RunningView> {
-  const child = await spawnProcess(python, ['-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)], {
+  const [file, ...args] = withNamespaceLauncher([python, '-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)]);
+  const child = await spawnProcess(file, args, {
     cwd: '/',
     env: createLibraryEnvironment(),
     // Ctrl-C in the terminal of the node must reach only the executor.
