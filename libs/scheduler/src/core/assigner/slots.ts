@@ -24,9 +24,11 @@ export function countOfferedSlots(state: AssignerState, job: TrackedJob): number
  * Returns how many attempts of the job its `concurrency` permits on the node. Returns undefined if only the slots of the node limit them.
  */
 export function findWorkersMax(job: TrackedJob, node: TrackedNode): number | undefined {
-  const [{ spec }, { crowding }, slots] = [job.record, job, countJobSlots(job, node)];
+  const { crowding } = job;
+  const { spec } = job.record;
   const { concurrency } = spec.options;
   if (typeof concurrency !== 'string' && crowding === 1) return undefined;
+  const slots = countJobSlots(job, node);
   const wanted = typeof concurrency === 'string' ? countPerNode(concurrency, slots) : slots * crowding;
   const most = mayShareSlots(spec) ? Math.max(slots, limits.workersPerNodeMax) : slots;
   return Math.max(1, Math.min(most, Math.ceil(wanted)));
