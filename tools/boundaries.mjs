@@ -72,7 +72,11 @@ export const projects = {
     node: true,
   },
   'libs/slurm': { das: ['kernel', 'contracts', 'client', 'platform'], npm: ['zod'], node: true },
-  'libs/programs': { das: ['kernel', 'platform'], npm: ['zod'], node: true },
+  'libs/programs': {
+    das: ['kernel', 'platform', 'durable'],
+    npm: ['undici', 'tar', 'yauzl', 'zstddec', 'xz-decompress'],
+    node: true,
+  },
   'libs/ssh': {
     das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'programs'],
     npm: ['zod', 'p-limit'],
@@ -209,6 +213,7 @@ export const folders = {
   },
   'libs/scheduler': { core: [] },
   'libs/slurm': { core: [] },
+  'libs/programs': { core: [] },
   'libs/store': { core: [], ports: ['core'], database: [], backup: ['database'] },
   'libs/memberlist': {
     core: [],

@@ -26,6 +26,7 @@ const files = [
   'apps/job-splitter/proto/*.proto',
   'libs/{sandbox,workers,workspace}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',
+  'libs/programs/lock.json',
   'tools/unpack-servers.sh',
 ];
 /** Libraries that cannot be bundled, because they are read as files. The package contains them, so its installation needs no registry. */

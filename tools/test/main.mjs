@@ -36,6 +36,7 @@ await Promise.all([
   prepareBuild(),
   missing.length > 0 && execute(process.execPath, ['tools/test/install.mjs', ...missing]),
 ]);
+if (findMissing(missing).length > 0) await execute(process.execPath, ['tools/test/download.mjs', ...missing]);
 
 const scratch = new Scratch();
 const env = { ...scratch.env, ...options.counts };

@@ -1,7 +1,7 @@
 // The programs and abilities that tests need: how to find each one, and where to get it. As a program, this file prints those that are
 // missing. Nx uses that output as an input, so it repeats a test that was skipped as soon as its program is installed.
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,6 +26,8 @@ export const programEnv = {
   PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin')])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
+  DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
+  DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
@@ -42,9 +44,17 @@ const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb'
 const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);
 const fromConda = (packages, prefix = condaFolder) => ({ prefix, packages });
 
+const pins = JSON.parse(readFileSync(join(root, 'libs/programs/lock.json'), 'utf8'))[process.arch] ?? {};
+/** The programs that the mirror of the tests serves. */
+const mirrored = ['node', 'python', 'bubblewrap', 'nats-server', 'postgres-17', 'postgres-18'];
+export const mirroredArchives = mirrored.flatMap((name) => pins[name]?.archives ?? []);
+const isMirrorFilled = () =>
+  mirrored.every((name) => name in pins) &&
+  mirroredArchives.every(({ sha256 }) => existsSync(join(programEnv.DAS_TEST_DOWNLOADS, sha256)));
+
 /**
  * A need is met if all its `programs` and `paths` exist and `isMet` agrees. `apt`, `conda` and `command` install it. A need with `ability`
- * is a property of the machine, which nothing installs.
+ * is a property of the machine, which nothing installs. download.mjs provides the others.
  */
 export const table = {
   nats: { programs: ['nats-server'], apt: ['nats-server'] },
@@ -150,6 +160,12 @@ export const table = {
   patroni: {
     paths: [join(programEnv.DAS_SERVER_BIN, 'patroni')],
     command: ['sh', join(root, 'tools/unpack-servers.sh'), chooseFolder('servers')],
+  },
+  mirror: { isMet: isMirrorFilled },
+  'bare-debian': {
+    paths: [programEnv.DAS_TEST_BARE_DEBIAN],
+    apt: ['debootstrap'],
+    command: ['sh', join(root, 'tools/test/bare-debian.sh'), programEnv.DAS_TEST_BARE_DEBIAN],
   },
   root: { ability: true, isMet: () => isRoot },
   // Root in a container usually may not mount.

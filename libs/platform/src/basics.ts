@@ -14,6 +14,7 @@ export { countCores } from './machine/cores.js';
 export { findProgram, findShellProgram, listPostgresFolders, listProgramFolders } from './machine/find-program.js';
 export { suggestInstall, suggestPostgresInstall } from './machine/install-hint.js';
 export { type Program, programs } from './machine/programs.js';
+export { getInstallFolder } from './machine/install-folder.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { getTunnelSocket } from './machine/tunnel-sockets.js';
