@@ -1,10 +1,10 @@
-// The `das` command of a clone, after the launcher has checked the build. Unlike the package, a clone installs missing programs.
+// The `das` command of a clone, after the launcher has checked the build. Unlike the package, a clone does not ask before a download.
 const { createProcessIo, runCli } = require('../dist/cli.js');
 
 const io = {
   ...createProcessIo({ ...process.env }),
   program: require.resolve('../dist/das.js'),
-  installPackages: (names) => require('./install-with-apt.cjs').installWithApt(names),
+  isClone: true,
 };
 // If the command never finishes, the process must not report a success.
 process.exitCode = 1;

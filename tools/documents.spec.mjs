@@ -1,3 +1,4 @@
+// @needs git
 // Checks the paths and the links to sections in documents and comments. Each path and each section must exist.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @needs git
 // Checks that the imports of the repository have no cycle between files, folders or projects. Imports of types count too,
 // and in Python those inside functions.
 import assert from 'node:assert/strict';

@@ -1,3 +1,4 @@
+// @needs git
 // Checks the flags, variables and files that documents name, also in prose. e2e/src/pages/parse.spec.ts parses their `das` commands.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -20,7 +20,6 @@ import { createServer } from 'node:net';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { installWithApt } from './install-with-apt.cjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const nodeMin = [20, 19];
@@ -126,7 +125,9 @@ const importBuilt = (path) => import(pathToFileURL(join(root, path)).href);
 /** Installs the programs of a cluster in the same way as `./das up`. */
 async function installPrograms() {
   const { prepareMachine } = await importBuilt('apps/cli/dist/commands/up/prepare-machine.js');
-  await prepareMachine({ env: process.env, installPackages: installWithApt }, 'up').catch(({ message, hint }) =>
+  const { createContext } = await importBuilt('apps/cli/dist/context.js');
+  const { createProcessIo } = await importBuilt('apps/cli/dist/process-io.js');
+  await prepareMachine(createContext({ ...createProcessIo(process.env), isClone: true }, {}), 'up').catch(({ message, hint }) =>
     fail(`error: ${message}`, `hint: ${hint}`),
   );
 }

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { installWithApt } from './install-with-apt.cjs';
+import { installWithApt } from './test/install-with-apt.mjs';
 import { runAlone, runStep } from './prepare.mjs';
 import { needs } from './test/needs.mjs';
 

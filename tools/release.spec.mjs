@@ -1,4 +1,5 @@
 // @tier always
+// @needs git
 // Tests the release in a temporary repository that has the manifests of this one, and lints the workflows.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { findProgram } from '../../libs/platform/dist/basics.js';
 import { freePort } from '../../libs/supervisor/dist/index.js';
-import { installWithApt } from '../../tools/install-with-apt.cjs';
+import { installWithApt } from '../../tools/test/install-with-apt.mjs';
 import { measuredEnv } from '../lib/processes.mjs';
 
 const run = promisify(execFile);

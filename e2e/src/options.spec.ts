@@ -1,4 +1,5 @@
 // @tier slice
+// @needs system-python
 // @also split
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, utimesSync } from 'node:fs';

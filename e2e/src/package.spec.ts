@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';

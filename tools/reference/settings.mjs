@@ -17,8 +17,11 @@ const clientConfig = z.object({
     "File with the certificate of the cluster's CA, such as a copy of `ca.crt` from its home. Clients then trust only this CA. The pin of a token takes precedence.",
   ).meta({ topic: 'client' }),
   DAS_PG_BIN: textSetting(
-    'Folder with `initdb` and `postgres` for `das up`, which converts a home of another major version. Default: the version of the home, or else the newest version, in `/usr/lib/postgresql`, then `PATH`, then the folders of conda and Homebrew.',
+    'Folder with `initdb` and `postgres` for `das up`, which converts a home of another major version. Default: the version of the home, or else the newest version, in `/usr/lib/postgresql`, then `PATH`, then the downloads of `das` and Homebrew.',
   ).meta({ topic: 'storage', isPath: true }),
+  DAS_PROGRAMS_DIR: textSetting('Folder for the programs that `das` downloads.').meta({ isPath: true }),
+  DAS_CONDA_MIRROR: textSetting('URL of a mirror of conda-forge.').meta({ isSaved: false }),
+  DAS_DEBIAN_MIRROR: textSetting('URL of a mirror of Debian.').meta({ isSaved: false }),
   DAS_SERVER_BIN: textSetting('Folder with the programs of a server machine.').meta({ isPath: true }),
 });
 

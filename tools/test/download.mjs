@@ -1,6 +1,7 @@
 // `node tools/test/download.mjs NEED…` provides needs with the downloads of `das`, which work without root. It needs the build.
+import { findPin, installPrograms } from '../../libs/programs/dist/index.js';
 import { readCached } from '../programs/cache.mjs';
-import { findMissing, mirroredArchives, programEnv } from './needs.mjs';
+import { downloads, findMissing, installFolder, mirroredArchives, programEnv } from './needs.mjs';
 
 async function fillMirror() {
   console.error('downloading the packages for the mirror of the tests …');
@@ -8,4 +9,10 @@ async function fillMirror() {
 }
 
 const missing = findMissing(process.argv.slice(2));
+const pins = missing.flatMap((name) => (name in downloads && findPin(downloads[name][0])) || []);
+if (pins.length > 0) {
+  console.error(`downloading ${pins.map(({ id }) => id).join(', ')} …`);
+  const env = { ...process.env, DAS_PROGRAMS_DIR: installFolder };
+  await installPrograms(pins, { env }).catch(({ message }) => console.error(message));
+}
 if (missing.includes('mirror')) await fillMirror().catch(({ message }) => console.error(message));

@@ -46,8 +46,8 @@ export async function runNodeTest([{ name, file }], { args, timeout }) {
 }
 
 /** Runs a file with `unittest` of Python. */
-export async function runUnittest([{ name, file, needs }], { timeout }) {
-  const missing = findMissing(['python', ...needs]);
+export async function runUnittest([{ name, file }], { timeout }) {
+  const missing = findMissing(['python']);
   if (missing.length > 0) return report({ name, passed: 0, failures: [], skips: [formatReason(missing)] });
   const stop = startMeter();
   const env = { ...process.env, PYTHONPATH: join(root, 'sdk/python/src') };

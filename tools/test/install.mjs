@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { installWithApt } from '../install-with-apt.cjs';
+import { installWithApt } from './install-with-apt.mjs';
 import { findMissing, table } from './needs.mjs';
 
 /** Maximum duration of one command (ms). Without it, a slow mirror could block the run. */
@@ -36,7 +36,8 @@ function install(names) {
   for (const [file, ...args] of listOtherCommands(names)) {
     console.error(`installing: ${file} ${args.join(' ')} …`);
     const { status, error, stdout, stderr } = spawnSync(file, args, { encoding: 'utf8', timeout: commandMsMax });
-    if (status !== 0) console.error(error?.message ?? stdout + stderr);
+    if (error?.message.includes('ENOENT')) console.error(`${file} is missing, so the tests that need these programs are skipped`);
+    else if (status !== 0) console.error(error?.message ?? stdout + stderr);
   }
 }
 

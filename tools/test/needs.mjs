@@ -18,12 +18,26 @@ const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(ch
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
 
+const pins = JSON.parse(readFileSync(join(root, 'libs/programs/lock.json'), 'utf8'))[process.arch] ?? {};
+/** The needs that `das` can download, each with its name in the lock file and a file that the system would have. */
+export const downloads = {
+  nats: ['nats-server', '/usr/sbin/nats-server'],
+  postgres: ['postgres-17', '/usr/lib/postgresql'],
+  bubblewrap: ['bubblewrap', '/usr/bin/bwrap'],
+  python: ['python', '/usr/bin/python3'],
+};
+export const installFolder = isRoot ? '/opt/das-programs' : join(homedir(), '.local/share/das/programs');
+/** Many tests have their own HOME, so they find the downloads through PATH. */
+const downloadFolders = Object.values(downloads).flatMap(([name, path]) =>
+  name in pins && !existsSync(path) ? [join(installFolder, pins[name].id, 'bin')] : [],
+);
+
 /**
  * The variables through which the tests find the installed programs. Other versions of Python and NATS are not on PATH, so that the other
  * tests keep those of the system.
  */
 export const programEnv = {
-  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin')])].join(delimiter),
+  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin'), ...downloadFolders])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
@@ -37,16 +51,15 @@ const folders = [
   ...programEnv.PATH.split(delimiter),
   '/usr/local/sbin',
   '/usr/sbin',
-  join(homedir(), '.local/share/das/programs/bin'),
+  join(installFolder, 'bin'),
 ];
 const hasProgram = (name) => folders.some((folder) => existsSync(join(folder, name)));
 const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb') || existsSync('/usr/lib/postgresql');
 const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);
 const fromConda = (packages, prefix = condaFolder) => ({ prefix, packages });
 
-const pins = JSON.parse(readFileSync(join(root, 'libs/programs/lock.json'), 'utf8'))[process.arch] ?? {};
 /** The programs that the mirror of the tests serves. */
-const mirrored = ['node', 'python', 'bubblewrap', 'nats-server', 'postgres-17', 'postgres-18'];
+const mirrored = ['node', 'python', 'bubblewrap', 'nats-server', 'postgres-17', `postgres-${otherPostgresVersion}`];
 export const mirroredArchives = mirrored.flatMap((name) => pins[name]?.archives ?? []);
 const isMirrorFilled = () =>
   mirrored.every((name) => name in pins) &&
@@ -61,6 +74,8 @@ export const table = {
   postgres: { isMet: hasPostgres, apt: ['postgresql'] },
   bubblewrap: { programs: ['bwrap'], apt: ['bubblewrap'] },
   python: { programs: ['python3'], apt: ['python3'] },
+  'system-python': { paths: ['/usr/bin/python3'], apt: ['python3'] },
+  procps: { programs: ['ps', 'pgrep'], apt: ['procps'] },
   venv: { paths: ['/usr/share/doc/python3-venv'], apt: ['python3-venv'] },
   mosquitto: { programs: ['mosquitto', 'mosquitto_sub'], apt: ['mosquitto', 'mosquitto-clients'] },
   chromium: { programs: ['chromium'], apt: ['chromium'] },

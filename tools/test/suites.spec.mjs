@@ -1,3 +1,4 @@
+// @needs git
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { readCosts, startMeter } from './costs.mjs';
 import { formatFailure } from './failures.mjs';
 import { runJest, runNodeTest, runUnittest } from './frameworks.mjs';
-import { programEnv, root } from './needs.mjs';
+import { findMissing, formatReason, programEnv, root } from './needs.mjs';
 import { groupBy, weigh } from './plan.mjs';
 import { readResults, writeResult } from './results.mjs';
 import { listSuites, matchSuites } from './suites.mjs';
@@ -61,7 +61,13 @@ Object.assign(process.env, programEnv, { DAS_TEST_RESULTS: resultsFile });
 process.env.DAS_NODE_PROGRAM ??= join(root, 'dist/node.js');
 
 const stop = startMeter();
-const groups = groupBy(suites, ({ file, project, variant }) => (file.endsWith('.ts') ? `${project}@${variant}` : file));
+// A file with `// @needs` may fail already when it is loaded.
+const runnable = suites.filter(({ name, needs }) => {
+  const missing = findMissing(needs);
+  if (missing.length > 0) writeResult({ name, skips: [formatReason(missing)] });
+  return missing.length === 0;
+});
+const groups = groupBy(runnable, ({ file, project, variant }) => (file.endsWith('.ts') ? `${project}@${variant}` : file));
 for (const group of groups.values()) await runGroup(group, argv.slice(wordCount));
 // The seconds outside the suites, for example to load them.
 const rest = stop().cpu - readResults(resultsFile).reduce((sum, { cpu }) => sum + cpu, 0);

@@ -52,6 +52,7 @@ export function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('doctor')
     .description('check this machine and the cluster for problems')
+    .option('--install', 'only download the programs that this machine lacks; needs no root')
     .action(bound(async () => (await import('./commands/doctor/doctor.js')).runDoctor));
 }
 

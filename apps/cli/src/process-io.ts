@@ -19,8 +19,8 @@ export interface ProcessIo {
   readonly cwd: string;
   /** The script of the command line, with which a command starts a cluster in the background. */
   readonly program?: string | undefined;
-  /** Installs Debian packages, and returns true if that succeeded. Only the command of a clone has this function. */
-  readonly installPackages?: (names: readonly string[]) => boolean;
+  /** True for the command of a clone, which downloads missing programs without a question. */
+  readonly isClone?: boolean;
   readonly stdin: NodeJS.ReadableStream;
   /** True if standard input is a pipe or a file, so that it may contain items. */
   readonly piped: boolean;

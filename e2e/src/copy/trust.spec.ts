@@ -1,4 +1,5 @@
 // @tier slice
+// @needs procps
 import { spawnSync } from 'node:child_process';
 import { createId } from '@das/platform/basics';
 import { spell } from '../access/submitter.js';

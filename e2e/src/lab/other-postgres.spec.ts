@@ -1,17 +1,19 @@
 // @tier slice
 // A home between two real major versions of Postgres: the system's version, and an older one from conda-forge.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { findPostgres } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
+import { startMirror } from '../bare/mirror.js';
 import { Disk } from '../faults/network/disk.js';
 import { Gate } from '../gate.js';
 import { dasProgram, needsCluster, parseLines, until, writeFiles } from '../harness.js';
 import { createHomeRunner } from './home-runner.js';
 
 needsCluster();
-needs('postgres-other', 'mount', 'loop', 'ext4');
+needs('postgres-other', 'mirror', 'mount', 'loop', 'ext4');
 
 const folder = createTestFolder();
 const gate = new Gate();
@@ -22,6 +24,8 @@ const oldBin = process.env['DAS_TEST_OTHER_PG_BIN'] ?? '';
 /** Without the saved DAS_PG_BIN, the old programs are out of reach, as after an upgrade of the system. */
 const upWithoutOld = ['up', '--detach', '--reset'];
 const readVersion = (data = 'data'): string => readFileSync(locate(`${data}/PG_VERSION`), 'utf8').trim();
+const downloads = { DAS_PROGRAMS_DIR: join(folder, 'programs') };
+const toNew = { ...downloads, DAS_PG_BIN: '' };
 const jobs: string[] = [];
 let oldVersion: string;
 
@@ -34,6 +38,7 @@ async function expectResults(): Promise<void> {
 }
 
 beforeAll(async () => {
+  toNew.DAS_PG_BIN = await findPostgres({ path: process.env['PATH'] });
   disk = await Disk.create(home);
   await writeFiles(folder, {
     'job.py': `import os, time\ndef map(item):\n    if item >= 2:\n        ${gate.wait}\n    return item * 3\n`,
@@ -51,35 +56,30 @@ afterAll(async () => {
   await disk.close();
 });
 
-it('names one line that gets the programs of the home, with which a backup works without a conversion', async () => {
-  const { code, stderr } = await attempt(upWithoutOld);
-  expect([code, stderr]).toEqual([1, expect.stringContaining(`needs Postgres ${oldVersion}, which is not installed`)]);
-  const [, prefix = '', version] = / create -y -p ~\/(\S+) .* conda-forge postgresql=(\d+)/.exec(stderr) ?? [];
-  expect(version).toBe(oldVersion);
-  expect((await attempt(['doctor'], { DAS_PG_BIN: '' })).stdout).toMatch(/^fault +postgres: .*postgresql=/m);
-  // The test runner has installed this package already.
-  mkdirSync(dirname(join(folder, prefix)), { recursive: true });
-  symlinkSync(dirname(oldBin), join(folder, prefix));
-  await run(['cluster', 'backup', 'old.tar.gz'], { DAS_PG_BIN: '' });
+it('names one line that downloads the version of the home, which then runs without a conversion', async () => {
+  const { code, stderr } = await attempt(upWithoutOld, downloads);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(`lacks Postgres ${oldVersion};[^]*das doctor --install`)]);
+  await run(['doctor', '--install'], { ...downloads, ...(await startMirror()), DAS_PG_BIN: '' });
+  await run(['cluster', 'backup', 'old.tar.gz'], { ...downloads, DAS_PG_BIN: '' });
   expect(readVersion()).toBe(oldVersion);
 });
 
 it('keeps the data if the disk becomes full during the conversion', async () => {
   const { bavail, bsize } = statfsSync(locate(''));
   execFileSync('fallocate', ['--length', String(bavail * bsize - 20 * 2 ** 20), locate('filler')]);
-  const { stderr } = await attempt(upWithoutOld);
+  const { stderr } = await attempt(upWithoutOld, toNew);
   rmSync(locate('filler'));
   expect(stderr).toMatch(/the data is unchanged[^]*No space left[^]*set DAS_PG_BIN=/);
   expect([readVersion(), existsSync(locate('converting'))]).toEqual([oldVersion, false]);
 });
 
 it('converts the home after a killed conversion, and completes its unfinished job', async () => {
-  const killed = start(upWithoutOld);
+  const killed = start(upWithoutOld, toNew);
   await until('the second server has data', async () => ['converting/data', 'data.old'].map(locate).some(existsSync));
   killed.child.kill('SIGKILL');
   await killed.ended;
   await until('the old server has stopped', async () => !existsSync(locate('data/postmaster.pid')));
-  await run(upWithoutOld);
+  await run(upWithoutOld, toNew);
   expect(readVersion()).not.toBe(oldVersion);
   expect(readVersion('data.old')).toBe(oldVersion);
   expect(existsSync(locate('converting'))).toBe(false);

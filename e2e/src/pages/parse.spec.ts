@@ -1,4 +1,5 @@
 // @tier always
+// @needs git
 import { execFileSync } from 'node:child_process';
 import { prepareArguments } from '../../../apps/cli/src/input/command/first-word.js';
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';

@@ -1,4 +1,5 @@
 // @tier always
+// @needs procps
 // The result of a command is its bytes and its exit code. Outputs go to files, because the comparison reads these as bytes.
 import { needs } from '@das/testing/run';
 import fc from 'fast-check';

@@ -1,4 +1,5 @@
 // @tier always
+// @needs procps
 import { needs } from '@das/testing/run';
 import { type Terminal, machineForTests } from '../pages/machine.js';
 import { runOnFreshCopy, saveHome } from './differential.js';

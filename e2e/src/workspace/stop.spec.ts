@@ -1,4 +1,5 @@
 // @tier always
+// @needs procps
 import { type Terminal, machineForTests } from '../pages/machine.js';
 
 /*

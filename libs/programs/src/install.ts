@@ -72,7 +72,9 @@ async function publish({ id, main, append = {} }: Pin, draft: string, folder: st
   if (process.getuid?.() === 0) await openToAll(draft);
   await promisify(execFile)(join(draft, main), ['--version'], { env: {} }).catch((thrown: unknown) => {
     throw new StartError(`the downloaded ${id} does not run here: ${getErrorMessage(thrown).trim()}`, {
-      hint: `it needs glibc 2.28 or newer, and a folder without noexec (DAS_PROGRAMS_DIR); or install it with your system's package manager`,
+      hint: id.startsWith('nats-server')
+        ? `this build needs glibc 2.34; copy nats-server from https://github.com/nats-io/nats-server/releases into ${join(folder, 'bin')}`
+        : 'it needs glibc 2.28, and a folder without noexec (DAS_PROGRAMS_DIR); or use the package manager of your system',
     });
   });
   await flushTree(draft);

@@ -28,7 +28,7 @@ export { waitUntil } from './wait-until.js';
 export { ServerReaper, type ReapedServer } from './server-reaper.js';
 export { readLastLine, openLog } from './processes/log-file.js';
 export { findServerPrograms } from './replication/programs.js';
-export { findPostgres } from './postgres/binaries.js';
+export { PostgresMissingError, findPostgres } from './postgres/binaries.js';
 export { type NodeHandle } from './node-process.js';
 export { identify, isAlive, signalProcess } from './processes/process-identity.js';
 export { type Server } from './server-watch.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Env, StartError } from '@das/platform/basics';
+import { type Env, StartError, listProgramFolders } from '@das/platform/basics';
 import { holdHome, usePostgres } from './home-database.js';
-import { findInstalledVersion, findPostgres, findPostgresOfVersion, readProgramVersion } from './postgres/binaries.js';
+import { findPostgres, findPostgresOfVersion, readProgramVersion } from './postgres/binaries.js';
 import { listDataFolders, readDataVersion, settleConversion, switchToConverted } from './postgres/data-folder.js';
 import { readServerRecord } from './server-record.js';
 
@@ -26,18 +26,16 @@ export async function findHomePostgres(home: string | undefined, env: Env): Prom
   return version ? findPostgresOfVersion(version, search) : findPostgres(search);
 }
 
-const createSearch = (env: Env) => ({ bin: env['DAS_PG_BIN'], path: env['PATH'] });
+const createSearch = (env: Env) => ({ bin: env['DAS_PG_BIN'], path: env['PATH'], further: listProgramFolders(env) });
 
 /**
- * Returns the conversion that the data of a home needs, if any. It needs one if DAS_PG_BIN has another major version, or if that variable
- * is not set and the version of the data is not installed.
+ * Returns the conversion that the data of a home needs, if any. It needs one if DAS_PG_BIN has another major version.
  * @throws StartError with a command that installs the programs that can read the data.
  */
 export async function planPostgresConversion(home: string, env: Env): Promise<PostgresConversion | undefined> {
   const version = await readDataVersion(join(home, 'postgres'));
-  if (version === undefined) return undefined;
+  if (version === undefined || !env['DAS_PG_BIN']) return undefined;
   const search = createSearch(env);
-  if (!search.bin && (await findInstalledVersion(version, search))) return undefined;
   const bin = await findPostgres(search);
   const to = { bin, version: await readProgramVersion(bin) };
   if (to.version === version) return undefined;

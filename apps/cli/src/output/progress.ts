@@ -70,8 +70,11 @@ class BarView implements ProgressView {
   }
 }
 
+/** Returns a bar for a share between 0 and 1. */
+export const drawBar = (share: number): string => '█'.repeat(Math.round(share * barColumns)).padEnd(barColumns, '░');
+
 function formatBar(progress: JobProgress): string {
   // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.
   const share = progress.final ? (progress.done + progress.failed) / Math.max(progress.total, 1) : 0;
-  return ` ${'█'.repeat(Math.round(share * barColumns)).padEnd(barColumns, '░')}  ${formatProgress(progress)}`;
+  return ` ${drawBar(share)}  ${formatProgress(progress)}`;
 }

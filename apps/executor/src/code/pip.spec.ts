@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,36 +1,39 @@
-import { accessSync, constants, lstatSync, statSync } from 'node:fs';
+import { accessSync, constants, lstatSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 import { tryOr } from '@das/kernel';
 import type { Env } from '../config.js';
-import { getUserFolder } from './private-places.js';
-import { condaPrefix, getPostgresPrefix, programs } from './programs.js';
+import { getInstallFolder } from './install-folder.js';
 
 /** Debian installs servers in `sbin` folders, which are not on the PATH of ordinary users. */
 const systemFolders = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/sbin'];
 
-/** Returns the folders in which package managers put programs, and which the PATH often lacks. */
+/** Returns the folders in which `das` and package managers put programs, and which the PATH often lacks. */
 export function listProgramFolders(env: Env = process.env): string[] {
-  return [...systemFolders, ...listCondaFolders(env, condaPrefix), ...listBrewFolders(env)];
+  return [...systemFolders, ...listInstalledFolders(env), ...listBrewFolders(env)];
 }
 
 /** Returns the folders of Homebrew. The usual prefix counts only for its owner, who could otherwise run programs as every other user. */
 export function listBrewFolders(env: Env, usual = '/home/linuxbrew/.linuxbrew', uid = process.getuid?.()): string[] {
   const prefix = env['HOMEBREW_PREFIX'] || (isOwnedBy(usual, uid) ? usual : undefined);
   // Homebrew does not link a formula with a version into `bin`.
-  return prefix === undefined ? [] : [join(prefix, 'bin'), join(prefix, 'opt', programs.Postgres.brew, 'bin')];
+  return prefix === undefined ? [] : [join(prefix, 'bin'), join(prefix, 'opt/postgresql@17/bin')];
 }
 
 function isOwnedBy(path: string, uid: number | undefined): boolean {
   return tryOr(() => lstatSync(path).uid === uid, false);
 }
 
-/** Returns the folder in which the command of `suggestPostgresInstall` puts the programs, unless the user has no home folder. */
-export const listPostgresFolders = (version: number, env: Env = process.env): string[] =>
-  listCondaFolders(env, getPostgresPrefix(version));
-
-function listCondaFolders(env: Env, prefix: string): string[] {
+/** Returns `bin`, which is for the user's own copies, and the folders of the downloaded programs with the newest version first. */
+function listInstalledFolders(env: Env): string[] {
   // The user of a container may have no home folder.
-  return tryOr(() => [join(getUserFolder(env), prefix, 'bin')], []);
+  return tryOr(() => {
+    const folder = getInstallFolder(env);
+    // Machines of different architectures can share a home folder.
+    const ids = readdirSync(folder).filter((name) => name.includes(`-${process.arch}-`));
+    const toKey = (id: string): string => id.replace(/\d+/g, (digits) => digits.padStart(8, '0'));
+    ids.sort((one, other) => (toKey(one) < toKey(other) ? 1 : -1));
+    return ['', ...ids].map((id) => join(folder, id, 'bin'));
+  }, []);
 }
 
 /**

@@ -7,3 +7,6 @@ export function getInstallFolder(env: Env): string {
   if (env['DAS_PROGRAMS_DIR']) return resolve(env['DAS_PROGRAMS_DIR']);
   return process.getuid?.() === 0 ? '/opt/das-programs' : join(getUserFolder(env), '.local/share/das/programs');
 }
+
+/** The command that downloads the programs that this machine lacks. */
+export const installCommand = 'das doctor --install';

@@ -1,3 +1,4 @@
+// @needs system-python
 import { execFile } from 'node:child_process';
 import { accessSync, constants, mkdirSync, readFileSync } from 'node:fs';
 import { chown } from 'node:fs/promises';

@@ -1,3 +1,4 @@
+// @needs system-python
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';

@@ -1,3 +1,4 @@
+// @needs system-python
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -33,7 +33,8 @@ describe('findPostgres', () => {
       findPostgresOfVersion(version, { bin, installed: dir, path, further: [further!] });
     expect(await Promise.all([7, 9, 5, 4].map(find))).toEqual([bin, debian, path, further]);
     await expect(find(8)).rejects.toMatchObject({
-      hint: expect.stringMatching(/ create .*postgres-8 .* postgresql=8/),
+      version: 8,
+      hint: 'das doctor --install',
     });
   });
 
@@ -54,7 +55,7 @@ describe('findPostgres', () => {
   });
 
   it('explains how to install Postgres if it is missing', async () => {
-    const hint = expect.stringMatching(/(install|create) .*postgresql/);
+    const hint = 'das doctor --install';
     await expect(findPostgres({ installed: dir, path: dir, further: [] })).rejects.toMatchObject({ hint });
     await expect(findPostgres({ bin: dir })).rejects.toThrow(/initdb or postgres is missing/);
   });

@@ -2,13 +2,19 @@ import { execFile } from 'node:child_process';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import {
-  StartError,
-  listPostgresFolders,
-  listProgramFolders,
-  suggestInstall,
-  suggestPostgresInstall,
-} from '@das/platform/basics';
+import { StartError, installCommand, listProgramFolders } from '@das/platform/basics';
+
+/** No suitable Postgres is installed. `version` is the major version that existing data needs. */
+export class PostgresMissingError extends StartError {
+  constructor(readonly version?: number) {
+    super(
+      version === undefined
+        ? 'Postgres is not installed'
+        : `the database needs Postgres ${version}, which is not installed; no job is lost`,
+      { hint: installCommand },
+    );
+  }
+}
 
 /** Folder in which Debian and Ubuntu install the programs: `15/bin`, `16/bin` and so on. They are not on the PATH. */
 const debianFolder = '/usr/lib/postgresql';
@@ -27,33 +33,22 @@ export interface PostgresSearch {
 /**
  * Returns the folder with the programs `initdb` and `postgres` for new data. This is `bin`, if it is set. Otherwise it is the first of
  * Debian's folders (the newest version first), the folders on the PATH, and `further`.
- * @throws StartError with instructions for installing Postgres.
+ * @throws PostgresMissingError; StartError if `bin` lacks a program.
  */
 export async function findPostgres(search: PostgresSearch): Promise<string> {
   for await (const folder of listInstallations(search)) return folder;
-  throw new StartError('Postgres is not installed', { hint: suggestInstall(['Postgres']) });
+  throw new PostgresMissingError();
 }
 
 /**
  * Returns the folder with the programs for existing data, which only its own major version can read. It searches like
- * {@link findPostgres}. The last place is the one to which the hint installs.
- * @throws StartError with a command that installs this version.
+ * {@link findPostgres}. Programs that do not run are skipped.
+ * @throws PostgresMissingError; StartError if `bin` lacks a program.
  */
 export async function findPostgresOfVersion(version: number, search: PostgresSearch): Promise<string> {
-  const further = [...(search.further ?? listProgramFolders()), ...listPostgresFolders(version)];
-  const found = await findInstalledVersion(version, { ...search, further });
-  if (found !== undefined) return found;
-  throw new StartError(
-    `the database needs Postgres ${version}, which is not installed; no job is lost: run this line, then \`das up\``,
-    { hint: suggestPostgresInstall(version) },
-  );
-}
-
-/** Returns the first folder of {@link findPostgres} with this major version. Programs that do not run are skipped. */
-export async function findInstalledVersion(version: number, search: PostgresSearch): Promise<string | undefined> {
   for await (const folder of listInstallations(search))
     if ((await readProgramVersion(folder).catch(() => undefined)) === version) return folder;
-  return undefined;
+  throw new PostgresMissingError(version);
 }
 
 async function* listInstallations(search: PostgresSearch): AsyncGenerator<string> {

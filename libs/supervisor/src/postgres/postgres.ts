@@ -13,6 +13,7 @@ import { endProcess, hasExited } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
+import { useBuiltInTimeZone } from './time-zone.js';
 import { findPostgres, findPostgresOfVersion, readProgramVersion } from './binaries.js';
 import { listDataFolders, readDataVersion, settleConversion } from './data-folder.js';
 import { removeStaleLock } from './lock.js';
@@ -132,7 +133,7 @@ class LocalPostgres implements PostgresServer {
     const known = (await readFile(this.#nodePasswordFile, 'utf8').catch(() => '')).trim();
     this.#nodePassword = known || createId();
     if (this.options.socketFolder !== undefined) this.options.onUrl?.(this.url);
-    if (stored === undefined) await this.#initialise();
+    await (stored === undefined ? this.#initialise() : useBuiltInTimeZone(this.#data));
     this.#password = (await readFile(this.#passwordFile, 'utf8')).trim();
     if (stored === undefined || known === '') await this.#createNodeRole();
   }

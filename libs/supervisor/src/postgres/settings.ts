@@ -28,6 +28,7 @@ export const createServerSettings = (version: number): Settings => ({
   jit: 'off',
   max_parallel_workers_per_gather: 0,
   tcp_keepalives_idle: 30,
-  log_timezone: 'UTC',
+  // Unlike UTC, this zone needs no file.
+  log_timezone: 'GMT',
   ...(version >= 18 ? { io_method: 'sync' } : {}),
 });

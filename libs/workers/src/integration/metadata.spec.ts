@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';

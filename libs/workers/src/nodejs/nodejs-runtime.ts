@@ -1,3 +1,6 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryOr } from '@das/kernel';
 import { createScriptEnvironment, type Command, type LaunchedProcess, type LaunchContext } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
@@ -16,6 +19,12 @@ const confine =
 const fitAddressLimit = '[ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS=--disable-wasm-trap-handler';
 const blockBytes = 512;
 
+/** The Node.js of conda-forge is a small program that loads the libraries next to its `bin`. */
+function listLibraryFolders(interpreter: string): string[] {
+  const folder = join(interpreter, '../../lib');
+  return tryOr(() => readdirSync(folder), []).some((name) => name.startsWith('libnode.so')) ? [folder] : [];
+}
+
 /** Runs JavaScript, TypeScript and WebAssembly with the Node.js that runs this process. */
 export class NodeRuntime implements Runtime {
   readonly language = 'javascript';
@@ -23,7 +32,11 @@ export class NodeRuntime implements Runtime {
   readonly #bootstrap = readNodeBootstrap();
   readonly #start = readNodeStart();
 
-  constructor(private readonly interpreter: string) {}
+  readonly #libraries: string[];
+
+  constructor(private readonly interpreter: string) {
+    this.#libraries = listLibraryFolders(interpreter);
+  }
 
   createCommand(place: LaunchContext): Command {
     const { memoryBytes, fileBytes, processes } = place.limits;
@@ -43,7 +56,7 @@ export class NodeRuntime implements Runtime {
         '-e',
         this.#bootstrap,
       ],
-      mounts: [this.interpreter],
+      mounts: [this.interpreter, ...this.#libraries],
       env: createScriptEnvironment(this.interpreter, place),
     };
   }

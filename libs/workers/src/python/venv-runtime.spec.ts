@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { needs } from '@das/testing/run';
 import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';

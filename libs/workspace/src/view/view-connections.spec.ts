@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { once } from 'node:events';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, type ListenOptions, type Server, createServer } from 'node:net';

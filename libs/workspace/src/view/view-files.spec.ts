@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import {
   chmodSync,
   mkdirSync,

@@ -1,4 +1,5 @@
 // @tier always
+// @needs system-python
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -4,7 +4,7 @@ import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
-import { suggestInstall } from '@das/platform/basics';
+import { installCommand } from '@das/platform/basics';
 import {
   findHomePostgres,
   findNatsServer,
@@ -16,7 +16,7 @@ import {
 } from '@das/supervisor';
 import { NoClusterError } from '@das/client';
 import { api, serverRecordName } from '@das/contracts';
-import { resolveHome, resolveOwnHome } from '../../client/endpoint.js';
+import { type GlobalOptions, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import type { Trouble } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';
@@ -25,6 +25,7 @@ import { describeSurvival, listLeaderProblems } from '../cluster.js';
 import type { ClusterView } from '../status/examine-cluster.js';
 import { examine, hasFault } from '../status/examine.js';
 import { describeOwnNodes, loginStep } from '../status/status.js';
+import { formatPrograms, installMissing } from '../up/install-missing.js';
 import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
@@ -40,8 +41,9 @@ const programTimeoutMs = 5_000;
 type LocalState = Awaited<ReturnType<typeof readState>>;
 
 /** `das doctor`: checks this machine and the cluster. The exit code is 1 if a finding is a `fault`. */
-export async function runDoctor(given: Context): Promise<void> {
+export async function runDoctor(given: Context<GlobalOptions & { readonly install?: boolean }>): Promise<void> {
   const context = await withSavedSettings(given);
+  if (given.options.install === true) return installPrograms(context);
   const home = await examineHome(context);
   const usedUrl = home.state?.nats?.url ?? '';
   const mqttUrl = isMqttUrl(usedUrl) ? usedUrl : context.io.env['DAS_MQTT_URL'];
@@ -64,15 +66,28 @@ export async function runDoctor(given: Context): Promise<void> {
   if (findings.some(({ level }) => level === 'fault')) throw new ExitError(exitCodes.failed);
 }
 
+async function findStartCommand(home: string | undefined): Promise<'up' | 'join' | 'server'> {
+  if (home === undefined) return 'up';
+  if (existsSync(join(home, serverRecordName))) return 'server';
+  const record = await readHomeRecord(home);
+  return record.join && !record.up ? 'join' : 'up';
+}
+
+async function installPrograms(context: Context): Promise<void> {
+  const home = resolveOwnHome(context.options, context.io);
+  const missing = await listMissingPrograms(context.io.env, await findStartCommand(home), home);
+  if (missing.length > 0) await installMissing(context, missing, { isAllowed: true });
+  await context.print({ missing }, 'this machine has the programs that it needs');
+}
+
 /** Checks the programs of a node. If some are missing, the last finding is the command that installs them. */
 async function checkMachine(context: Context, usesNats: boolean): Promise<Finding[]> {
   const { options, io } = context;
   const unsupported = describeUnsupportedSystem();
   if (unsupported) return [{ level: 'ok', what: 'system', says: unsupported.says }];
   const home = resolveOwnHome(options, io);
-  const record = home === undefined ? undefined : await readHomeRecord(home);
-  const isServer = home !== undefined && existsSync(join(home, serverRecordName));
-  const command = isServer ? 'server' : record?.join && !record.up ? 'join' : 'up';
+  const command = await findStartCommand(home);
+  const isServer = command === 'server';
   const checks = [
     runCheck('machine', () => checkRestrictions(context, home)),
     runCheck('python', () => checkScriptTools(context)),
@@ -80,8 +95,9 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
     ...(isServer ? [...checkServers(context, false), runCheck('servers', () => checkServerPrograms(context))] : []),
   ];
   const findings = (await Promise.all(checks)).flat();
-  const missing = (await listMissingPrograms(io.env, command)).filter((name) => usesNats || name !== 'nats-server');
-  if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says: suggestInstall(missing, io.env) });
+  const missing = (await listMissingPrograms(io.env, command, home)).filter((name) => usesNats || name !== 'nats-server');
+  const says = `\`${installCommand}\` downloads ${formatPrograms(missing)}`;
+  if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says });
   return findings;
 }
 

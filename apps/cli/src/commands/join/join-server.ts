@@ -52,7 +52,7 @@ async function enrolServer(context: Context<StartOptions>, homes: Homes, invitat
   for (const home of [homes.up, homes.join]) await checkStart(home, address, listWantedPorts(context));
   await checkHomeHasNoData(homes.up);
   await checkServerMachine(address, io.env);
-  await prepareMachine(io, 'server');
+  await prepareMachine(context, 'server');
   createHome(homes.up);
   await withCandidate(context, homes.up, async (candidate) => {
     const client = await openCluster(invitation.url, invitation, clock);

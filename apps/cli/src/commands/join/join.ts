@@ -48,7 +48,7 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   const run = <T>(work: (own: Context<StartOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
   const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));
-  if (options.supervised !== true) await prepareMachine(io, 'join');
+  if (options.supervised !== true) await prepareMachine(context, 'join');
   const joined = recalled ?? (await enrolOrRecall(context, home, invitation!, permit));
   warnOfUnusedSettings(context, joined);
   if (options.supervised !== true) await warnOfMissingView(context);

@@ -67,7 +67,7 @@ async function ensureCluster(context: Context, home: string): Promise<void> {
   const saved = await withSavedSettings(context);
   // The background process writes its warnings only to its log.
   for (const warning of describeUnknownSettings(saved.io.env)) context.note(warning);
-  await prepareMachine(saved.io, 'up');
+  await prepareMachine(saved, 'up', home);
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;
   try {

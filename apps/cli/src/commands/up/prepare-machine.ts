@@ -1,17 +1,8 @@
-import {
-  type Env,
-  type Program,
-  StartError,
-  SystemClock,
-  findProgram,
-  listProgramFolders,
-  programs,
-  suggestInstall,
-} from '@das/platform/basics';
-import { findPostgres } from '@das/supervisor';
+import { type Env, StartError, SystemClock, findProgram, listProgramFolders } from '@das/platform/basics';
+import { PostgresMissingError, findHomePostgres } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
 import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
-import type { ProcessIo } from '../../process-io.js';
 
 /** The types of Node.js lack this global. */
 declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) => object };
@@ -40,42 +31,47 @@ export function checkAddressSpace(): void {
 }
 
 /**
- * Checks that this machine can run the nodes of `das up` or `das join`. In a clone, installs missing programs if it may.
- * @throws StartError with one command that installs all missing programs.
+ * Checks that this machine can run the nodes of `das up` or `das join`, and downloads missing programs if it may. The data in `home`
+ * determines the version of Postgres.
+ * @throws StartError.
  */
-export async function prepareMachine(io: Pick<ProcessIo, 'env' | 'installPackages'>, command: Command): Promise<void> {
+export async function prepareMachine(context: Context, command: Command, home?: string): Promise<void> {
   const unsupported = describeUnsupportedSystem();
   if (unsupported) throw new StartError(unsupported.says, { hint: unsupported.hint });
   checkAddressSpace();
-  let missing = await listMissingPrograms(io.env, command);
-  if (missing.some(isRequired) && io.installPackages?.(missing.map((name) => programs[name].apt)) === true)
-    missing = await listMissingPrograms(io.env, command);
-  if (!missing.some(isRequired)) return;
-  const names = new Intl.ListFormat('en-GB').format(missing);
-  throw new StartError(`this machine lacks ${names}; run the line below, then repeat your command`, {
-    hint: suggestInstall(missing, io.env),
-  });
+  const missing = await listMissingPrograms(context.io.env, command, home);
+  // Without bubblewrap, a node uses Landlock.
+  if (missing.every((name) => name === 'bubblewrap')) return;
+  const { installMissing } = await import('./install-missing.js');
+  await installMissing(context, missing, { isAllowed: context.io.isClone === true });
 }
 
-/** Without bubblewrap, a node uses Landlock. */
-const isRequired = (program: Program): boolean => program !== 'bubblewrap';
+/** The version of Postgres for new data. */
+const postgresVersion = 17;
 
-/** Returns the programs that the command would use, and that are not installed. A setting that replaces a program is checked by its reader. */
-export async function listMissingPrograms(env: Env, command: Command): Promise<Program[]> {
+/**
+ * Returns the programs that the command would use, and that are not installed, with their names in libs/programs/lock.json. A setting that
+ * replaces a program is checked by its reader.
+ */
+export async function listMissingPrograms(env: Env, command: Command, home?: string): Promise<string[]> {
   const [path, further] = [env['PATH'] ?? '', listProgramFolders(env)];
   const isSet = (...names: string[]): boolean => names.some((name) => env[name]);
   const isFound = (name: string): boolean => findProgram(name, path, further) !== undefined;
-  const isReady: Record<Program, boolean> = {
-    'nats-server': command !== 'up' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
-    Postgres:
-      command === 'join' ||
-      isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE', 'DAS_PG_BIN') ||
-      (await succeeds(findPostgres({ path, further }))),
-    Python: isSet('DAS_PYTHON') || (await hasPython(path)),
+  const usesPostgres = command !== 'join' && !isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE');
+  const isReady = {
+    python: isSet('DAS_PYTHON') || (await hasPython(path)),
     bubblewrap: !hasSlots(env) || ['landlock', 'none'].includes(env['DAS_SANDBOX'] ?? '') || isFound('bwrap'),
+    'nats-server': command !== 'up' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
   };
-  return (Object.keys(programs) as Program[]).filter((name) => !isReady[name]);
+  const others = Object.entries(isReady).flatMap(([name, ready]) => (ready ? [] : name));
+  return [...(usesPostgres ? await listMissingPostgres(env, home) : []), ...others];
 }
+
+const listMissingPostgres = (env: Env, home: string | undefined): Promise<string[]> =>
+  findHomePostgres(home, env).then(
+    () => [],
+    (thrown: unknown) => (thrown instanceof PostgresMissingError ? [`postgres-${thrown.version ?? postgresVersion}`] : []),
+  );
 
 async function hasPython(path: string): Promise<boolean> {
   // The sandbox library is imported here, so that other commands do not have to load it.

@@ -55,7 +55,7 @@ export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   // Clients prefer the node of `das join`, so its state would hide the new cluster.
   if (joinHome !== home) await removeState(joinHome);
   if (options.supervised !== true) await confirmOtherToken(context, home);
-  if (options.supervised !== true) await prepareMachine(context.io, known || options.replicas ? 'server' : 'up');
+  if (options.supervised !== true) await prepareMachine(context, known || options.replicas ? 'server' : 'up', home);
   if (options.supervised !== true && !known) await noteNewAddress(context, home);
   if (!known) await adaptToPostgres(context, home);
   const servers = known ?? (options.replicas ? await convertHome(context, home) : undefined);

@@ -1,6 +1,5 @@
-// CommonJS, so that das.cjs can load it on demand.
-const { spawnSync } = require('node:child_process');
-const { dirname } = require('node:path');
+import { spawnSync } from 'node:child_process';
+import { dirname } from 'node:path';
 
 /**
  * Returns the file and the arguments of a command that runs as root.
@@ -36,7 +35,7 @@ function listSettings(names) {
  * a failure. Returns true if it succeeded.
  * @param {readonly string[]} names
  */
-function installWithApt(names) {
+export function installWithApt(names) {
   if (runAsRoot('command -v apt-get').status !== 0) return false;
   console.error(`installing ${names.join(' ')} (apt-get) …`);
   const install = `DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ${names.join(' ')}`;
@@ -47,5 +46,3 @@ function installWithApt(names) {
   if (status !== 0) console.error(stdout.trimEnd());
   return status === 0;
 }
-
-module.exports = { installWithApt };

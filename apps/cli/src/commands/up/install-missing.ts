@@ -1,0 +1,63 @@
+import { join } from 'node:path';
+import { formatBytes, formatShellWords } from '@das/kernel';
+import { StartError, getInstallFolder, installCommand } from '@das/platform/basics';
+import { type Pin, findPin, installPrograms, listArchives, sumBytes } from '@das/programs';
+import type { Context } from '../../context.js';
+import { ExitError, exitCodes } from '../../errors.js';
+import { drawBar } from '../../output/progress.js';
+import { askUser } from '../safety/confirm-loss.js';
+
+/** Returns names of libs/programs/lock.json as a list for a sentence. */
+export const formatPrograms = (names: readonly string[]): string =>
+  new Intl.ListFormat('en-GB').format(names.map((name) => name.replace('postgres-', 'Postgres ').replace('python', 'Python')));
+
+/**
+ * Downloads programs, with a progress bar. Unless that `isAllowed`, asks on the terminal first.
+ * @throws StartError; ExitError after an interrupt.
+ */
+export async function installMissing(
+  context: Context,
+  missing: readonly string[],
+  { isAllowed }: { readonly isAllowed: boolean },
+): Promise<void> {
+  const { io } = context;
+  const folder = getInstallFolder(io.env);
+  const offered = missing.filter((name) => findPin(name) !== undefined);
+  const others = missing.filter((name) => !offered.includes(name));
+  // A node runs without bubblewrap, so its absence does not prevent the other downloads.
+  if (offered.length === 0 || others.some((name) => name !== 'bubblewrap'))
+    throw new StartError(`this machine lacks ${formatPrograms(others)}, and das has no such download for ${process.arch}`, {
+      hint: `use the package manager of your system, or put links to the programs into ${join(folder, 'bin')}`,
+    });
+  const pins = offered.flatMap((name) => findPin(name) ?? []);
+  const [names, size] = [formatPrograms(offered), formatBytes(sumBytes(listArchives(pins)))];
+  if (!isAllowed && !(await agrees(context, `This machine lacks ${names}. Download ${size} into ${folder}? [Y/n]`)))
+    throw new StartError(`this machine lacks ${names}; the line below downloads ${size}, and needs no root`, {
+      hint: installCommand + (context.options.home === undefined ? '' : ` ${formatShellWords(['--home', context.options.home])}`),
+    });
+  context.note(`downloading ${names} (${size}) into ${folder} …`);
+  await downloadWithBar(context, pins);
+}
+
+async function agrees(context: Context, question: string): Promise<boolean> {
+  const answer = context.io.terminal && !context.io.piped ? await askUser(context, question) : undefined;
+  return answer !== undefined && /^(?:y|yes)?$/i.test(answer.trim());
+}
+
+async function downloadWithBar({ io, options }: Context, pins: readonly Pin[]): Promise<void> {
+  const abort = new AbortController();
+  const stopListening = io.onInterrupt(() => abort.abort(new ExitError(exitCodes.cancelled)));
+  const show = io.terminal && options.json !== true ? io.showStatus : undefined;
+  let shownPercent = -1;
+  const onProgress = (done: number, total: number): void => {
+    const percent = Math.floor((100 * done) / total);
+    if (percent !== shownPercent) show?.(` ${drawBar(done / total)}  ${formatBytes(done)} of ${formatBytes(total)}`);
+    shownPercent = percent;
+  };
+  try {
+    await installPrograms(pins, { env: io.env, signal: abort.signal, onProgress });
+  } finally {
+    show?.(undefined);
+    stopListening();
+  }
+}

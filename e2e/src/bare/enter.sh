@@ -1,0 +1,41 @@
+#!/bin/sh
+# enter.sh DEBIAN WORK CLONE NODE COMMAND runs a command as the user ada of a bare Debian that has only Node.js and npm.
+# The caller provides new namespaces. WORK keeps the changes, a copy of the clone, and the socket of the mirror, which becomes port 80.
+set -eu
+debian=$1 work=$2 clone=$3 node=$4 root=$2/root
+mkdir -p "$root" "$work/upper" "$work/overlay"
+mount -t overlay overlay -o "lowerdir=$debian,upperdir=$work/upper,workdir=$work/overlay" "$root"
+if [ ! -d "$work/clone" ]; then
+  mkdir -p "$work/clone/node_modules" "$root/usr/local/lib/node_modules" "$root$clone"
+  tar -C "$clone" --format=posix --anchored --exclude=./node_modules --exclude=./docs/node_modules --exclude='./.git' --exclude=./.nx \
+    --exclude=./.ci --exclude=./coverage --owner=1600 --group=1600 --numeric-owner -c . | tar -C "$work/clone" -x
+  cp "$node" "$root/usr/local/bin/node"
+  cp -R "${node%/*}/../lib/node_modules/npm" "$root/usr/local/lib/node_modules"
+  ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
+  echo 127.0.0.1 localhost >"$root/etc/hosts"
+  chroot "$root" /usr/sbin/useradd --create-home --uid 1600 ada
+fi
+# At the same path, the build of the clone is up to date.
+mount --bind "$work/clone" "$root$clone"
+mount --bind -o ro "$clone/node_modules" "$root$clone/node_modules"
+mount --bind "$work/mirror" "$root/srv"
+mount --rbind /dev "$root/dev"
+mount -t tmpfs tmpfs "$root/dev/shm"
+mount -t proc proc "$root/proc"
+# Unlike chroot, this lets the user create namespaces.
+cd "$root"
+PATH=/usr/local/bin:/usr/bin:/usr/sbin
+pivot_root . mnt
+cd "$clone"
+umount -l /mnt
+ip link set lo up
+node -e '
+const env = { HOME: "/home/ada", PATH: "/usr/local/bin:/usr/bin", LANG: "C.UTF-8", npm_config_update_notifier: "false" };
+env.DAS_CONDA_MIRROR = env.DAS_DEBIAN_MIRROR = "http://127.0.0.1";
+const forward = (client) => stream.pipeline(client, net.connect("/srv/socket"), client, () => undefined);
+net.createServer(forward).listen(80, "127.0.0.1", () =>
+  child_process.spawn("sh", ["-ec", process.argv[1]], { uid: 1600, gid: 1600, env, stdio: "inherit" })
+    .on("exit", (code) => process.exit(code ?? 1)));
+' "$5" &
+# As process 1, this shell collects the orphans while it waits.
+wait $!
