@@ -127,8 +127,8 @@ async function installPrograms() {
   const { prepareMachine } = await importBuilt('apps/cli/dist/commands/up/prepare-machine.js');
   const { createContext } = await importBuilt('apps/cli/dist/context.js');
   const { createProcessIo } = await importBuilt('apps/cli/dist/process-io.js');
-  await prepareMachine(createContext({ ...createProcessIo(process.env), isClone: true }, {}), 'up').catch(({ message, hint }) =>
-    fail(`error: ${message}`, `hint: ${hint}`),
+  await prepareMachine(createContext({ ...createProcessIo(process.env), isClone: true }, {}), 'up').catch(
+    ({ message, hint }) => fail(`error: ${message}`, `hint: ${hint}`),
   );
 }
 

@@ -36,7 +36,8 @@ function install(names) {
   for (const [file, ...args] of listOtherCommands(names)) {
     console.error(`installing: ${file} ${args.join(' ')} …`);
     const { status, error, stdout, stderr } = spawnSync(file, args, { encoding: 'utf8', timeout: commandMsMax });
-    if (error?.message.includes('ENOENT')) console.error(`${file} is missing, so the tests that need these programs are skipped`);
+    if (error?.message.includes('ENOENT'))
+      console.error(`${file} is missing, so the tests that need these programs are skipped`);
     else if (status !== 0) console.error(error?.message ?? stdout + stderr);
   }
 }

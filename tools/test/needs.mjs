@@ -37,7 +37,9 @@ const downloadFolders = Object.values(downloads).flatMap(([name, path]) =>
  * tests keep those of the system.
  */
 export const programEnv = {
-  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin'), ...downloadFolders])].join(delimiter),
+  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin'), ...downloadFolders])].join(
+    delimiter,
+  ),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
@@ -47,12 +49,7 @@ export const programEnv = {
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
 };
 
-const folders = [
-  ...programEnv.PATH.split(delimiter),
-  '/usr/local/sbin',
-  '/usr/sbin',
-  join(installFolder, 'bin'),
-];
+const folders = [...programEnv.PATH.split(delimiter), '/usr/local/sbin', '/usr/sbin', join(installFolder, 'bin')];
 const hasProgram = (name) => folders.some((folder) => existsSync(join(folder, name)));
 const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb') || existsSync('/usr/lib/postgresql');
 const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);

@@ -67,7 +67,9 @@ const runnable = suites.filter(({ name, needs }) => {
   if (missing.length > 0) writeResult({ name, skips: [formatReason(missing)] });
   return missing.length === 0;
 });
-const groups = groupBy(runnable, ({ file, project, variant }) => (file.endsWith('.ts') ? `${project}@${variant}` : file));
+const groups = groupBy(runnable, ({ file, project, variant }) =>
+  file.endsWith('.ts') ? `${project}@${variant}` : file,
+);
 for (const group of groups.values()) await runGroup(group, argv.slice(wordCount));
 // The seconds outside the suites, for example to load them.
 const rest = stop().cpu - readResults(resultsFile).reduce((sum, { cpu }) => sum + cpu, 0);

@@ -1,7 +1,11 @@
 import { readDebData } from './deb.js';
 import { type Archive, type Pin, getFileName, listAddresses, listArchives, placeEntry, sumBytes } from './pins.js';
 
-const archive: Archive = { urls: ['https://deb.debian.org/debian/pool/a.deb', 'https://archive/1'], sha256: 'a', bytes: 3 };
+const archive: Archive = {
+  urls: ['https://deb.debian.org/debian/pool/a.deb', 'https://archive/1'],
+  sha256: 'a',
+  bytes: 3,
+};
 
 it('replaces all addresses with the mirror of their repository', () => {
   expect(listAddresses(archive, { DAS_DEBIAN_MIRROR: 'http://m/d/' })).toEqual(['http://m/d/pool/a.deb']);

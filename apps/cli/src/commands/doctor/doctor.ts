@@ -95,7 +95,9 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
     ...(isServer ? [...checkServers(context, false), runCheck('servers', () => checkServerPrograms(context))] : []),
   ];
   const findings = (await Promise.all(checks)).flat();
-  const missing = (await listMissingPrograms(io.env, command, home)).filter((name) => usesNats || name !== 'nats-server');
+  const missing = (await listMissingPrograms(io.env, command, home)).filter(
+    (name) => usesNats || name !== 'nats-server',
+  );
   const says = `\`${installCommand}\` downloads ${formatPrograms(missing)}`;
   if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says });
   return findings;

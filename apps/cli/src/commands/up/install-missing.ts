@@ -9,7 +9,9 @@ import { askUser } from '../safety/confirm-loss.js';
 
 /** Returns names of libs/programs/lock.json as a list for a sentence. */
 export const formatPrograms = (names: readonly string[]): string =>
-  new Intl.ListFormat('en-GB').format(names.map((name) => name.replace('postgres-', 'Postgres ').replace('python', 'Python')));
+  new Intl.ListFormat('en-GB').format(
+    names.map((name) => name.replace('postgres-', 'Postgres ').replace('python', 'Python')),
+  );
 
 /**
  * Downloads programs, with a progress bar. Unless that `isAllowed`, asks on the terminal first.
@@ -26,14 +28,19 @@ export async function installMissing(
   const others = missing.filter((name) => !offered.includes(name));
   // A node runs without bubblewrap, so its absence does not prevent the other downloads.
   if (offered.length === 0 || others.some((name) => name !== 'bubblewrap'))
-    throw new StartError(`this machine lacks ${formatPrograms(others)}, and das has no such download for ${process.arch}`, {
-      hint: `use the package manager of your system, or put links to the programs into ${join(folder, 'bin')}`,
-    });
+    throw new StartError(
+      `this machine lacks ${formatPrograms(others)}, and das has no such download for ${process.arch}`,
+      {
+        hint: `use the package manager of your system, or put links to the programs into ${join(folder, 'bin')}`,
+      },
+    );
   const pins = offered.flatMap((name) => findPin(name) ?? []);
   const [names, size] = [formatPrograms(offered), formatBytes(sumBytes(listArchives(pins)))];
   if (!isAllowed && !(await agrees(context, `This machine lacks ${names}. Download ${size} into ${folder}? [Y/n]`)))
     throw new StartError(`this machine lacks ${names}; the line below downloads ${size}, and needs no root`, {
-      hint: installCommand + (context.options.home === undefined ? '' : ` ${formatShellWords(['--home', context.options.home])}`),
+      hint:
+        installCommand +
+        (context.options.home === undefined ? '' : ` ${formatShellWords(['--home', context.options.home])}`),
     });
   context.note(`downloading ${names} (${size}) into ${folder} …`);
   await downloadWithBar(context, pins);

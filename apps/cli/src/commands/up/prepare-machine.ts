@@ -70,7 +70,8 @@ export async function listMissingPrograms(env: Env, command: Command, home?: str
 const listMissingPostgres = (env: Env, home: string | undefined): Promise<string[]> =>
   findHomePostgres(home, env).then(
     () => [],
-    (thrown: unknown) => (thrown instanceof PostgresMissingError ? [`postgres-${thrown.version ?? postgresVersion}`] : []),
+    (thrown: unknown) =>
+      thrown instanceof PostgresMissingError ? [`postgres-${thrown.version ?? postgresVersion}`] : [],
   );
 
 async function hasPython(path: string): Promise<boolean> {
