@@ -36,7 +36,7 @@ export default {
     '\\.m?js$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'ecmascript' })],
   },
   transformIgnorePatterns: [
-    'node_modules/(?!(@nestjs|@peculiar|asn1js|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|unbash|yocto-queue)/)',
+    'node_modules/(?!(@nestjs|@peculiar|asn1js|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|unbash|yocto-queue|zstddec)/)',
   ],
   // Coverage makes the tests of the cores 40 % slower.
   collectCoverage: process.env.DAS_TEST_TIER === 'always',

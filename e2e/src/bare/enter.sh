@@ -12,12 +12,16 @@ if [ ! -d "$work/clone" ]; then
   cp "$node" "$root/usr/local/bin/node"
   cp -R "${node%/*}/../lib/node_modules/npm" "$root/usr/local/lib/node_modules"
   ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
+  # The SSH server has brought these.
+  rm "$root/usr/bin/ps" "$root/usr/bin/pgrep" "$root/usr/bin/pkill"
   echo 127.0.0.1 localhost >"$root/etc/hosts"
   chroot "$root" /usr/sbin/useradd --create-home --uid 1600 ada
 fi
 # At the same path, the build of the clone is up to date.
 mount --bind "$work/clone" "$root$clone"
+mkdir -p "$clone/node_modules/.cache"
 mount --bind -o ro "$clone/node_modules" "$root$clone/node_modules"
+mount -t tmpfs tmpfs "$root$clone/node_modules/.cache"
 mount --bind "$work/mirror" "$root/srv"
 mount --rbind /dev "$root/dev"
 mount -t tmpfs tmpfs "$root/dev/shm"
@@ -29,7 +33,7 @@ pivot_root . mnt
 cd "$clone"
 umount -l /mnt
 ip link set lo up
-node -e '
+env -i PATH=$PATH node -e '
 const env = { HOME: "/home/ada", PATH: "/usr/local/bin:/usr/bin", LANG: "C.UTF-8", npm_config_update_notifier: "false" };
 env.DAS_CONDA_MIRROR = env.DAS_DEBIAN_MIRROR = "http://127.0.0.1";
 const forward = (client) => stream.pipeline(client, net.connect("/srv/socket"), client, () => undefined);

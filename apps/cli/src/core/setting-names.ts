@@ -13,6 +13,7 @@ export const settingNames: readonly string[] = [
   'DAS_BUS_AUTH',
   'DAS_CA_FILE',
   'DAS_CODE_CACHE',
+  'DAS_CONDA_MIRROR',
   'DAS_CONNECT_TIMEOUT_MS',
   'DAS_CORS_ORIGINS',
   'DAS_CREDENTIAL_FILE',
@@ -20,6 +21,7 @@ export const settingNames: readonly string[] = [
   'DAS_DATABASE_POOL',
   'DAS_DATABASE_URL',
   'DAS_DATABASE_URL_FILE',
+  'DAS_DEBIAN_MIRROR',
   'DAS_DRAIN_AT_MS',
   'DAS_ELECTION_TIMEOUT_MS',
   'DAS_GOSSIP_ADVERTISE',
@@ -62,6 +64,7 @@ export const settingNames: readonly string[] = [
   'DAS_OUTPUT_BUFFER_BYTES_MAX',
   'DAS_PG_BIN',
   'DAS_PIP_SOURCE',
+  'DAS_PROGRAMS_DIR',
   'DAS_PYTHON',
   'DAS_REST_PORT',
   'DAS_REST_URL',
@@ -96,6 +99,7 @@ export const pathSettings: readonly string[] = [
   'DAS_MQTT_PASSWORD_FILE',
   'DAS_NATS_TOKEN_FILE',
   'DAS_PG_BIN',
+  'DAS_PROGRAMS_DIR',
   'DAS_SERVER_BIN',
   'DAS_TLS_CA',
   'DAS_TLS_CERT',
@@ -105,6 +109,8 @@ export const pathSettings: readonly string[] = [
 /** The settings that describe one call of `das`, and not its nodes. */
 export const unsavedSettings: readonly string[] = [
   'DAS_BIND',
+  'DAS_CONDA_MIRROR',
+  'DAS_DEBIAN_MIRROR',
   'DAS_HOME',
   'DAS_INITIAL_CONFIG',
   'DAS_INITIAL_CONFIG_FILE',
@@ -113,5 +119,6 @@ export const unsavedSettings: readonly string[] = [
   'DAS_NODE',
   'DAS_TOKEN',
   'DAS_TOKEN_FILE',
+  'DAS_TUNNEL_FOLDER',
   'DAS_URL',
 ];
