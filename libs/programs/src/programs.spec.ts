@@ -41,7 +41,7 @@ it('leaves one folder after two installations at once', async () => {
 });
 
 it.each([
-  ['wrong checksum', (content: Buffer) => content.subarray(0, -1)],
+  ['wrong checksum', (content: Buffer) => Buffer.alloc(content.length)],
   ['too large', (content: Buffer) => Buffer.concat([content, content])],
 ])('installs nothing from a bad file: %s', async (message, change) => {
   const { env, folder } = await prepare((response, content) => response.end(change(content)));
