@@ -56,7 +56,7 @@ it('a node behind --via opens no port, and gets its files, also if the tunnel le
   expect(listPorts()).toEqual(before);
 
   // Even with the secret path, neither a sandbox nor a copy reaches the sockets that replace the ports.
-  const socket = (await lab.shell('echo das/*/tunnels/*/bus | sed "s|^|$HOME/|"')).stdout.trim();
+  const socket = (await lab.shell('shopt -s globstar; ls ~/**/tunnels/*/bus')).stdout.trim();
   const probe = `python3 -c 'import socket; print(socket.socket(socket.AF_UNIX).connect_ex("${socket}") == 0)'`;
   expect((await lab.shell(probe)).stdout).toBe('True\n');
   for (const mode of ['--sandbox --network', ''])
