@@ -381,6 +381,7 @@ describe('a running worker that is admitted again as reserved', () => {
   }
 
   beforeAll(async () => {
+    await das('far', 'down');
     const { invitation } = JSON.parse(await das('first', 'node', 'invite', '--json')) as typeof invited;
     await das('host', 'join', invited.url, invitation, '--name', host, '--detach');
     await until('the worker reports its sandbox', async () => (await findNode(host))?.sandbox);

@@ -53,7 +53,8 @@ it('a node behind --via opens no port, and gets its files, also if the tunnel le
     );
     expect(await site.hasCommitted('lab-3')).toBe(true);
   }
-  expect(listPorts()).toEqual(before);
+  // With MQTT, every node is a control node, which has an API.
+  if (process.env['DAS_TEST_BUS'] !== 'mqtt') expect(listPorts()).toEqual(before);
 
   // Even with the secret path, neither a sandbox nor a copy reaches the sockets that replace the ports.
   const socket = (await lab.shell('shopt -s globstar; ls ~/**/tunnels/*/bus')).stdout.trim();
