@@ -15,7 +15,7 @@ export { findProgram, findShellProgram, listProgramFolders } from './machine/fin
 export { getInstallFolder, installCommand } from './machine/install-folder.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
-export { getTunnelSocket } from './machine/tunnel-sockets.js';
+export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';

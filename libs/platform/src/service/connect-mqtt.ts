@@ -6,7 +6,7 @@ import { ConfigError } from '../config.js';
 import { createId } from '../ids.js';
 import { sleep } from '../sleep.js';
 import { StartError } from '../start-error.js';
-import { getTunnelSocket } from '../machine/tunnel-sockets.js';
+import { getTunnelSocket } from '../http/tunnel-sockets.js';
 
 /** The settings of a node that uses an MQTT broker. */
 export type MqttConfig = CommonConfig & { readonly DAS_MQTT_URL: string };

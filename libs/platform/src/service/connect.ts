@@ -8,7 +8,7 @@ import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
 import { CredentialError, StartError, findClusterHint } from '../start-error.js';
-import { getTunnelSocket } from '../machine/tunnel-sockets.js';
+import { getTunnelSocket } from '../http/tunnel-sockets.js';
 
 /** Pause before the service tries again to connect to NATS (ms). */
 const connectAgainMs = 250;
