@@ -52,7 +52,10 @@ export function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('doctor')
     .description('check this machine and the cluster for problems')
-    .option('--install', 'only download the programs that this machine lacks; needs no root')
+    .option(
+      '--install',
+      'only download the programs that this machine lacks, without root; DAS_PROGRAMS_DIR changes their folder, and DAS_CONDA_MIRROR and DAS_DEBIAN_MIRROR their source',
+    )
     .action(bound(async () => (await import('./commands/doctor/doctor.js')).runDoctor));
 }
 

@@ -1,8 +1,2 @@
 export { type Pin, listArchives, sumBytes } from './core/pins.js';
-export {
-  type InstallOptions,
-  type PortableProgram,
-  findPin,
-  installPrograms,
-  providePortableProgram,
-} from './programs.js';
+export { type PortableProgram, findPin, installPrograms, providePortableProgram } from './programs.js';

@@ -5,11 +5,18 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { flushFolder, flushTree } from '@das/durable';
 import { getErrorMessage } from '@das/kernel';
-import { StartError, SystemClock } from '@das/platform/basics';
+import { type Env, StartError, SystemClock } from '@das/platform/basics';
 import { type Archive, type Pin, getFileName, listArchives, sumBytes } from './core/pins.js';
 import { DownloadError, download, readBrought } from './download.js';
-import type { InstallOptions } from './programs.js';
 import { unpack } from './unpack.js';
+
+export interface InstallOptions {
+  /** Selects the folder, the proxies and the mirrors. */
+  readonly env: Env;
+  readonly signal?: AbortSignal;
+  /** Is called only if something must be installed. */
+  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+}
 
 const draftPrefix = '.draft-';
 /** A draft of this age belongs to a process that was killed (ms). */

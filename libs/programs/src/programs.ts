@@ -1,16 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { locateFile } from '@das/kernel/installation';
-import { type Env, StartError, getInstallFolder, unlessAborted } from '@das/platform/basics';
+import { StartError, getInstallFolder, unlessAborted } from '@das/platform/basics';
 import type { Lock, Pin } from './core/pins.js';
-
-export interface InstallOptions {
-  /** Selects the folder, the proxies and the mirrors. */
-  readonly env: Env;
-  readonly signal?: AbortSignal;
-  /** Is called only if something must be installed. */
-  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
-}
+import type { InstallOptions } from './install.js';
 
 /** A program that runs from any folder, on any Linux of this architecture with glibc 2.28. */
 export interface PortableProgram {
