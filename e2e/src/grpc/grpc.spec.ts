@@ -158,7 +158,7 @@ describe('gRPC', () => {
 
   it.each([
     [{ DAS_TLS_CA: '' }, /DAS_TLS_CERT: has no effect.*set DAS_TLS=on/],
-    [{ DAS_TLS_CA: '', DAS_TLS_CERT: '', DAS_TLS_KEY: '' }, /DAS_GRPC_PORT: needs certificates.*DAS_TLS=on/],
+    [{ DAS_TLS_CA: '', DAS_TLS_CERT: '', DAS_TLS_KEY: '' }, /DAS_GRPC_PORT: needs certificates.*--bind/],
     [{ DAS_GRPC_PORT: '' }, /DAS_TLS_CA: has no effect.*set DAS_GRPC_PORT/],
     [{ DAS_TLS_CERT: 'gone.crt' }, /DAS_TLS_CERT: gone.crt cannot be read \(ENOENT.*correct the path/],
     [{ DAS_TLS_KEY: 'me.key' }, /DAS_TLS_KEY: me.key is not the key of the certificate .*node.crt; name the key/],

@@ -10,7 +10,7 @@ export interface Cluster {
   readonly token: string;
   readonly tokenFile: string;
   readonly nodes: readonly NodeHandle[];
-  /** REST base URLs of the nodes, in the order of {@link nodes}. */
+  /** REST base URLs of the nodes, in the order of {@link nodes}. With `bind`, their URLs on loopback come first. */
   readonly urls: readonly string[];
   /** URL of the broker for clients. In a loopback cluster, it accepts only the token. */
   readonly natsUrl: string;

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import { type Clock, toLocalHost } from '@das/kernel';
 import { type Gpu, countCores } from '@das/platform/basics';
 import { locateProgram } from '@das/kernel/installation';
 import type { JoinedCluster } from './home/home-record.js';
@@ -102,8 +102,22 @@ export function readMqttUrl({ DAS_MQTT_URL: url }: ClusterOptions['env']): strin
 /** Returns true if jobs can only come from this machine, where only this user has the token. Workers can neither submit nor lead. */
 const isPrivate = (options: ClusterOptions): boolean => options.natsUrl === undefined && isLocal(options);
 
-const isLocal = ({ relayPort, servers, bind = '127.0.0.1' }: ClusterOptions): boolean =>
-  servers === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+export const loopback = '127.0.0.1';
+const loopbackPattern = /^(127(\.\d+){3}|::1|localhost)$/;
+
+const isLocal = ({ relayPort, servers, bind = loopback }: ClusterOptions): boolean =>
+  servers === undefined && relayPort === undefined && loopbackPattern.test(bind);
+
+/** Returns whether the machine can lose the address in `bind`, and the cluster can then continue without other machines. */
+export const hasLoopbackFallback = ({ joined, servers, bind = loopback }: ClusterOptions): boolean =>
+  (joined ?? servers) === undefined && !loopbackPattern.test(toLocalHost(bind));
+
+/** Returns the second URL of an API, which stays valid if the machine loses its address. Undefined if the API needs or has none. */
+export function findLocalUrl(options: ClusterOptions, rest: string | undefined): string | undefined {
+  if (!hasLoopbackFallback(options) || !rest?.startsWith('https:')) return undefined;
+  const url = `https://${loopback}${rest.slice(rest.lastIndexOf(':'))}`;
+  return url === rest ? undefined : url;
+}
 
 /** Returns whether this is a loopback cluster (ADR 112): its API also accepts plain HTTP, and its NATS also accepts the token. */
 export const isLoopbackCluster = (options: ClusterOptions): boolean =>

@@ -43,6 +43,7 @@ const clusterStateSchema = z.object({
     z.object({
       name: nodeIdSchema,
       rest: z.string().optional(),
+      localRest: z.string().optional().describe('the same API on loopback'),
       state: z.enum(['starting', 'ready', 'down', 'stopped']),
       process: identitySchema.optional(),
       fault: z.string().optional().describe('why the last start has failed'),

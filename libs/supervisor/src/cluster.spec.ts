@@ -9,7 +9,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import type { Cluster } from './cluster-handle.js';
 import { StartAbortedError } from './cluster-handle.js';
-import { startCluster } from './cluster.js';
+import { startCluster } from './start-cluster.js';
 import { type ClusterOptions, divideCores, divideGpus } from './cluster-options.js';
 import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
 import { HomeAccessError } from './home/home-access.js';

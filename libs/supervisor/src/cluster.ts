@@ -2,25 +2,25 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { ServerRecord } from '@das/contracts';
-import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
-import { CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
-import { type Cluster, StartAbortedError } from './cluster-handle.js';
+import { type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
+import { type CredentialError, type Gpu, SystemClock, findGpus } from '@das/platform/basics';
+import type { Cluster } from './cluster-handle.js';
 import {
   type ClusterOptions,
   createNodeEnvironment,
+  findLocalUrl,
   isMqttUrl,
   needsAuthority,
   nodeProgram,
-  readMqttUrl,
 } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
-import { followAddress } from './follow-address.js';
+import { AddressFollower } from './follow-address.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { secureHome } from './home/secured-home.js';
 import { HomeWatch } from './home-watch.js';
 import { JoinedNode } from './joined/joined-node.js';
-import { chooseRestPorts, keepPorts } from './kept-ports.js';
+import { chooseRestPorts, keepPorts } from './servers/kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
 import { type Servers, openServer } from './relay/broker-link.js';
 import type { Target } from './relay/uplink.js';
@@ -37,28 +37,8 @@ import { StateFile, describeCluster } from './state-file.js';
 import { type StoredToken, ensureToken } from './token.js';
 import { removeUnusedFolders } from './home/unused-folders.js';
 
-/**
- * Starts a cluster and resolves when every node is ready.
- * @throws Error with a readable reason, for example HomeInUseError, a port in use, or the error of a node. After an error, all started
- * processes are stopped.
- */
-export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const cluster = new LocalCluster({
-    ...options,
-    natsUrl: options.natsUrl ?? readMqttUrl(options.env),
-  });
-  await cluster.claim();
-  try {
-    await unlessAborted(options.signal, cluster.start(), () => new StartAbortedError());
-    return cluster;
-  } catch (thrown) {
-    if (thrown instanceof CredentialError) await saveRefusal(cluster.home, thrown);
-    await cluster.stop();
-    throw thrown;
-  }
-}
-
-class LocalCluster implements Cluster {
+/** The nodes and servers of one home. Use `startCluster`. */
+export class LocalCluster implements Cluster {
   readonly home: string;
   token = '';
   nodes: readonly NodeProcess[] = [];
@@ -76,7 +56,7 @@ class LocalCluster implements Cluster {
   #machine: ServerMachine | undefined;
   #relay: ClusterRelay | undefined;
   #stopped: Promise<void> | undefined;
-  #unfollowAddress: Cancel | undefined;
+  readonly #address: AddressFollower;
   readonly #joined: JoinedNode | undefined;
   readonly #stateFile: StateFile;
   readonly #clock: Clock;
@@ -86,6 +66,7 @@ class LocalCluster implements Cluster {
     this.#clock = options.clock ?? new SystemClock();
     this.#joined =
       options.joined && new JoinedNode(options.joined, { ...options, home: this.home, clock: this.#clock });
+    this.#address = new AddressFollower(options);
     this.#stateFile = new StateFile(this.home, this.#clock, () => this.#collectState());
   }
 
@@ -95,7 +76,8 @@ class LocalCluster implements Cluster {
     return getTokenFile(this.home);
   }
   get urls(): readonly string[] {
-    return this.nodes.flatMap((node) => node.rest ?? []);
+    const urls = this.nodes.flatMap((node) => node.rest ?? []);
+    return [...urls.flatMap((url) => findLocalUrl(this.options, url) ?? []), ...urls];
   }
   get natsUrl(): string {
     return this.#broker?.front?.url ?? this.#brokerUrl;
@@ -142,6 +124,7 @@ class LocalCluster implements Cluster {
     if (this.#stopped) return;
     if (!this.options.joined) this.#storedToken = ensureToken(this.home, this.options.token);
     this.token = (await this.#storedToken)?.token ?? '';
+    await this.#address.check();
     await removeUnusedFolders(this.home, this.options.nodes);
     const record = await readHomeRecord(this.home);
     // Creates keyrings only if the cluster starts its own NATS server. An existing server may already connect other nodes. The new nodes
@@ -156,14 +139,14 @@ class LocalCluster implements Cluster {
     await this.#startRelay();
     if (this.#stopped) return;
     this.#startWatch();
-    const ports = await chooseRestPorts(this.options, record);
+    const ports = await chooseRestPorts({ ...this.options, bind: this.#address.bind }, record);
     if (this.#stopped) return;
     this.nodes = this.options.nodes.map((name, index) => this.#createNode(parseNodeId(name), index, ports[name]));
     await this.#startNodes(database);
     await keepPorts(this.home, this.nodes, this.#broker?.ports).catch((thrown: unknown) =>
       this.#note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );
-    if (record.refusal) await saveRefusal(this.home, undefined);
+    if (record.refusal && (this.#joined ?? this.#machine)) await saveRefusal(this.home, undefined);
     this.#phase = 'ready';
     await this.#save();
   }
@@ -185,7 +168,8 @@ class LocalCluster implements Cluster {
     const { options, home } = this;
     if (options.via === undefined && options.relayPort === undefined) return;
     const [name, servers] = [options.nodes[0] ?? 'relay', this.#tunnelEnds];
-    this.#relay = new ClusterRelay({ ...options, name, home, servers, clock: this.#clock, note: this.#note });
+    const { bind } = this.#address;
+    this.#relay = new ClusterRelay({ ...options, bind, name, home, servers, clock: this.#clock, note: this.#note });
     await this.#relay.start();
   }
 
@@ -197,9 +181,13 @@ class LocalCluster implements Cluster {
       saveState: () => (this.#stateFile.isSaved ? Promise.resolve() : this.#save()),
     });
     this.#watch.start();
-    const parts = { clock: this.#clock, findGossipBind: this.#joined?.findGossipBind };
-    const getRunning = () => (this.#phase === 'ready' ? this : undefined);
-    this.#unfollowAddress = followAddress(this.options, { ...parts, getRunning });
+    this.#address.follow({
+      clock: this.#clock,
+      findGossipBind: this.#joined?.findGossipBind,
+      nats: this.nats,
+      getNodes: () => (this.#phase === 'ready' ? this.nodes : undefined),
+      reopenRelay: () => this.#relay?.listenOn(this.#address.bind),
+    });
   }
 
   stop(): Promise<void> {
@@ -211,7 +199,7 @@ class LocalCluster implements Cluster {
     const wasReady = this.#phase === 'ready';
     this.#phase = 'stopping';
     this.#watch?.stop();
-    this.#unfollowAddress?.();
+    this.#address.stop();
     this.#joined?.stop();
     this.#stateFile.stopRestoring();
     // A server that is still starting cannot be stopped yet. So first wait until it has started.
@@ -269,12 +257,8 @@ class LocalCluster implements Cluster {
   }
 
   async #startNats(record: HomeRecord, ofServer?: Partial<NatsServerOptions>): Promise<void> {
-    const parts = {
-      home: this.home,
-      authority: await this.#secureHome(),
-      token: this.token,
-      watch: this.#watchOptions,
-    };
+    const [{ home, token }, authority] = [this, await this.#secureHome()];
+    const parts = { home, token, authority, watch: this.#watchOptions, address: this.#address };
     this.#broker = await startOwnBroker(this.options, record, parts, ofServer);
     this.nats = this.#broker.server;
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
@@ -306,7 +290,13 @@ class LocalCluster implements Cluster {
     const createEnv = () => {
       const bus = { natsUrl: this.#brokerUrl, natsFallbackUrl: this.#announced?.fallbackUrl };
       const env = createNodeEnvironment(this.options, node, { ...bus, databaseUrl: this.databaseUrl });
-      return { ...env, ...this.#joined?.nodeEnv, ...this.#relay?.nodeEnv, ...this.#machine?.nodeEnv };
+      return {
+        ...env,
+        ...this.#address.createNodeEnv(this.nats),
+        ...this.#joined?.nodeEnv,
+        ...this.#relay?.nodeEnv,
+        ...this.#machine?.nodeEnv,
+      };
     };
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;

@@ -180,7 +180,7 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   const home = resolveHome(options, io);
   const state = await readState(home);
   const isSupervised = state !== undefined && (await isAlive(state.supervisor));
-  const urls = state?.nodes.flatMap((node) => node.rest ?? []) ?? [];
+  const urls = (['localRest', 'rest'] as const).flatMap((key) => state?.nodes.flatMap((node) => node[key] ?? []) ?? []);
   if (urls.length === 0) await checkNotElsewhere(home);
   const homes = resolveHomes(options, io);
   const named = Boolean(options.home ?? env['DAS_HOME']);

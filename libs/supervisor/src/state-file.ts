@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, redactUrls } from '@das/kernel';
-import { type ClusterOptions, isLoopbackCluster } from './cluster-options.js';
+import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-options.js';
 import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
 import type { NodeProcess } from './node-process.js';
 import { identify } from './processes/process-identity.js';
@@ -80,12 +80,12 @@ export async function describeCluster(
     postgres: databaseUrl === 'none' ? undefined : await describeServer(databaseUrl, servers.postgres),
     etcd: await describeServer(undefined, servers.etcd),
     patroni: await describeServer(undefined, servers.patroni),
-    nodes: await Promise.all(nodes.map(describeNode)),
+    nodes: await Promise.all(nodes.map((node) => describeNode(node, options))),
   };
 }
 
-async function describeNode({ name, rest, state, fault, report, pid }: NodeProcess) {
-  return { name, rest, state, fault, report, process: await identify(pid) };
+async function describeNode({ name, rest, state, fault, report, pid }: NodeProcess, options: ClusterOptions) {
+  return { name, rest, localRest: findLocalUrl(options, rest), state, fault, report, process: await identify(pid) };
 }
 
 async function describeServer(givenUrl: string | undefined, own: WatchedServer | undefined) {

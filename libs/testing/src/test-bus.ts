@@ -12,7 +12,7 @@ export async function startClusterOnTestBus(options: ClusterOptions): Promise<Cl
   const broker = await startMosquitto();
   try {
     const login = { DAS_MQTT_URL: broker.url, DAS_MQTT_PASSWORD: broker.token };
-    // Stock clients sign in with the token of a private cluster, as they do with NATS.
+    // Stock clients sign in with the token of a cluster on loopback, as they do with NATS.
     const shared = env['DAS_TLS'] === 'on' ? {} : { token: broker.token };
     const cluster = await startCluster({ ...shared, ...options, env: { ...env, ...login } });
     return Object.assign(cluster, { nats: broker });

@@ -21,6 +21,8 @@ const options: Readonly<Record<string, string>> = {
   'input.range': '--range',
   limit: '--last',
   params: '--param',
+  'placement.id': '--node',
+  'placement.name': '--node',
   sample: '--sample',
   state: '--state',
 };

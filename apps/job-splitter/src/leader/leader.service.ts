@@ -147,7 +147,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
     const gate = new HeartbeatGate(clock, () => readNodeRows(bus), deliver);
     const cancels = [
       listen(bus, attemptFinished, (finished) => scheduler.handle({ kind: 'attemptFinished', finished })),
-      // A private cluster has no roles and no list.
+      // A cluster without an authority has no roles and no list.
       listen(bus, executorHeartbeat, bus.role === undefined ? deliver : (heartbeat) => gate.receive(heartbeat)),
       listen(bus, nodeAdmitted, ({ node, isReserved }) => {
         gate.forget(node);

@@ -16,7 +16,7 @@ const rememberedMax = 10_000;
 
 /**
  * Checks the claims that an operation declares, if its sender is a worker. A sender that is not in the table of nodes counts as a worker.
- * A private cluster has no roles, so nothing is checked there.
+ * A cluster without an authority has no roles, so nothing is checked there.
  */
 @Injectable()
 export class WorkerGuard {

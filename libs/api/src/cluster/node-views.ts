@@ -37,7 +37,7 @@ export function viewRows(rows: NodeRows, seen: Observations): NodeView[] {
   return viewNodes(nodes, seen).map((view) => applyRow(view, rows.get(view.name)!));
 }
 
-/** Returns a view of each member. A private cluster has no list, because its nodes share one token and nobody can join. */
+/** Returns a view of each member. A cluster without an authority has no list, because its nodes share one token and nobody can join. */
 export function viewMembers(seen: Observations): NodeView[] {
   const hasLeftForGood = ({ state, labels }: Member): boolean => state === 'left' && temporaryLabel in labels;
   const ours = seen.members.filter((member) => member.version !== undefined && !hasLeftForGood(member));

@@ -12,6 +12,8 @@ import {
   drainNode,
   getDrained,
   explainNoneFits,
+  type Placement,
+  isPermitted,
   awaitsHosts,
   formatList,
   getHostSlots,
@@ -177,22 +179,24 @@ const isListed = ({ isUnlisted }: NodeView): boolean => isUnlisted !== true;
 
 function createNoneFitsFault({ placement, hosts }: NodeChoice, nodes: readonly NodeView[]): Fault {
   const fitting = nodes.filter((node) => mayRunOn({ placement }, { ...node, isReserved: false }));
-  if (fitting.length === 0)
-    return new Fault(
-      'NODE_NONE_FITS',
-      explainNoneFits(
-        placement ?? {},
-        nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels)),
-      ),
-      {
-        field: 'placement',
-        expected: 'labels of a node, as `das nodes` lists them',
-      },
-    );
+  if (fitting.length === 0) return createUnmetFault(placement ?? {}, nodes);
   const reasons = fitting.map(({ name }) =>
     getHostSlots({ hosts }, name) === 0 ? `it has 0 slots on ${name}` : `${name} is reserved for jobs that name it`,
   );
   return new Fault('NODE_NONE_FITS', `no node may run this job: ${formatList(reasons)}`, {
     hint: 'name a node with -S or --node, and give it at least one slot',
+  });
+}
+
+/** An unknown name or ID has its own field, so that a client can name the option that has set it. */
+function createUnmetFault(placement: Placement, nodes: readonly NodeView[]): Fault {
+  const known = nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels));
+  const select = (label: string): Placement => ({ [label]: placement[label]! });
+  const unknown = ['name', 'id'].find(
+    (label) => placement[label] && !known.some((node) => isPermitted(select(label), node)),
+  );
+  return new Fault('NODE_NONE_FITS', explainNoneFits(unknown ? select(unknown) : placement, known), {
+    field: unknown ? `placement.${unknown}` : 'placement',
+    expected: `${unknown ? 'names or IDs of nodes' : 'labels of a node'}, as \`das nodes\` lists them`,
   });
 }

@@ -1,5 +1,5 @@
 import type { Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type BeforeApplicationShutdown, Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
@@ -27,6 +27,7 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
   /** The base URL that this API has announced. */
   url: string | undefined;
   #front: TlsFront | undefined;
+  #onLoopback: ReturnType<typeof createServer> | undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -42,7 +43,10 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
   onApplicationBootstrap(): void {
     const server = this.getServer();
     if (hasRestTls(this.env) || this.#isLoopback) this.#front = this.startTls(server);
-    server.once('listening', () => this.announce(server.address()));
+    server.once('listening', () => {
+      if (this.#front) this.#listenOnLoopback(server);
+      this.announce(server.address());
+    });
   }
 
   /**
@@ -50,6 +54,7 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
    */
   beforeApplicationShutdown(): void {
     this.getServer().close();
+    this.#onLoopback?.close();
     this.getServer().closeAllConnections();
     this.#front?.closeConnections();
   }
@@ -68,6 +73,16 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
     renew();
     server.once('close', this.credential.onChange(renew));
     return front;
+  }
+
+  /** Clients on this machine prefer loopback, because the machine can lose its address. They use that address if this port is taken. */
+  #listenOnLoopback(server: Server): void {
+    const { address, port } = server.address() as AddressInfo;
+    if (/^(127\.|::1$)/.test(toLocalHost(address))) return;
+    const options = { allowHalfOpen: true, noDelay: true };
+    this.#onLoopback = createServer(options, (socket) => server.emit('connection', socket))
+      .on('error', (err) => this.log.warn({ err }, `the API cannot also listen on 127.0.0.1:${port}`))
+      .listen(port, '127.0.0.1');
   }
 
   get #isLoopback(): boolean {

@@ -24,7 +24,7 @@ export const getAsset = defineRoute({
 export const signIn = defineRoute({
   summary:
     'Sign in with a token or a ticket. The session consists of a cookie and a secret, and lasts at most 12 hours. In a ' +
-    'private cluster, it is valid only on this node, until the node stops.',
+    'loopback cluster, it is valid only on this node, until the node stops.',
   http: 'POST /v1/session',
   scope: 'open',
   private: true,

@@ -46,7 +46,9 @@ const startOptions = {
   name: {
     value: 'name',
     scope: 'home',
-    help: { join: 'name of the node (default: the previous name, or the host name with a random suffix)' },
+    help: {
+      join: 'name of the node (default: the previous name, or the host name; with a suffix if another node has it)',
+    },
   },
   invitationFile: {
     value: 'file',

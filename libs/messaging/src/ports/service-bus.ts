@@ -46,7 +46,7 @@ export interface AnnouncementFilter {
 export interface ServiceBus {
   readonly node: NodeId;
   readonly service: string;
-  /** The role in the credential of the node. Undefined in a private cluster, where everyone has all rights. */
+  /** The role in the credential of the node. Undefined without an authority, where everyone has all rights. */
   readonly role?: NodeRole | undefined;
   readonly connected: boolean;
   onConnection(listener: (connected: boolean) => void): Cancel;

@@ -17,7 +17,7 @@ export const joinAgainHint = 'run `das node invite` in the cluster, and then the
 /** The next step for a node whose credential has expired. */
 export const renewHint = '`das join` renews it';
 
-/** Returns the path of the node's credential, or undefined in private mode. */
+/** Returns the path of the node's credential, or undefined without an authority. */
 export const getCredentialPath = (
   config: Pick<CommonConfig, 'DAS_CREDENTIAL_FILE' | 'DAS_AUTHORITY' | 'DAS_HOME' | 'DAS_NODE'>,
 ): string | undefined =>
@@ -47,14 +47,14 @@ export class CredentialFile {
   #current: NodeCredential | undefined;
   readonly #listeners = new Set<(credential: NodeCredential) => void>();
 
-  /** Without a path, the node is in private mode. @throws ConfigError if the file is unreadable or damaged. */
+  /** Without a path, the node has no credential. @throws ConfigError if the file is unreadable or damaged. */
   constructor(readonly path?: string) {
     if (path === undefined) return;
     this.#current = readCredential(path);
     watchFile(path, { interval: checkEveryMs, persistent: false }, this.reload);
   }
 
-  /** Undefined in private mode. */
+  /** Undefined without an authority. */
   get current(): NodeCredential | undefined {
     return this.#current;
   }

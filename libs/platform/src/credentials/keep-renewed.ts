@@ -6,7 +6,7 @@ import { type CredentialFile, renewHint } from './credential-file.js';
 /** Longest time between two looks at the clock (ms). Timers stand still while a machine sleeps. */
 const checkEveryMsMax = 60_000;
 
-/** Calls `renew`, which writes the file, after two thirds of each lifetime. Repeats it after a failure. Does nothing in private mode. */
+/** Calls `renew`, which writes the file, after two thirds of each lifetime. Repeats it after a failure. Does nothing without an authority. */
 export function keepRenewed(
   file: CredentialFile,
   { clock, log }: { readonly clock: Clock; readonly log: Pick<Logger, 'info' | 'warn'> },

@@ -12,6 +12,7 @@ async function startWatch() {
     listOwn: () => machine.own,
     find: () => Promise.resolve(machine.found),
     onLost: (address) => events.push(`lost ${address}`),
+    onReturned: (address) => machine.isReady && events.push(`returned ${address}`) > 0,
     onMoved: (address) => machine.isReady && events.push(`moved ${address}`) > 0,
   });
   await settle();
@@ -23,11 +24,13 @@ async function startWatch() {
   };
 }
 
-it('restarts nothing for a further address, or for one that returns', async () => {
+it('takes neither a further address nor a returning one for a move', async () => {
   const step = await startWatch();
   expect(await step({ own: ['a', 'b'] })).toEqual([]);
   expect(await step({ own: [], found: undefined })).toEqual(['lost a']);
-  expect(await step({ own: ['a'], found: 'a' })).toEqual([]);
+  expect(await step({ own: ['a'], found: 'a', isReady: false })).toEqual([]);
+  expect(await step({ isReady: true })).toEqual(['returned a']);
+  expect(await step({})).toEqual([]);
 });
 
 it('waits until the name has the new address and the cluster is ready, and then reports it once', async () => {

@@ -12,6 +12,8 @@ interface Options {
   readonly onLost: (address: string) => void;
   /** Called when the nodes need a restart. It returns false to be called again later. */
   readonly onMoved: (address: string) => boolean;
+  /** Called when the lost address is back. It returns false to be called again later. */
+  readonly onReturned: (address: string) => boolean;
   readonly listOwn?: () => readonly string[];
 }
 
@@ -34,7 +36,8 @@ export async function findBoundAddress(bind: string, used: string | undefined): 
 }
 
 /** Notices when this machine gets another address, for example from DHCP. It calls `find` only while something has changed. */
-export function watchAddress({ clock, find, onLost, onMoved, listOwn = listOwnAddresses }: Options): Cancel {
+export function watchAddress(options: Options): Cancel {
+  const { clock, find, onLost, onMoved, onReturned, listOwn = listOwnAddresses } = options;
   let used: string | undefined;
   let settled: string | undefined;
   let [isFirst, isBusy, isLost, isCancelled] = [true, false, false, false];
@@ -48,7 +51,7 @@ export function watchAddress({ clock, find, onLost, onMoved, listOwn = listOwnAd
     if (found !== undefined && found !== used && isOwn(found, own)) {
       if (!onMoved(found)) return;
       used = found;
-    }
+    } else if (isLost && isOwn(used!, own) && !onReturned(used!)) return;
     // A name often gets its new address later than the machine, so the search continues while the address is lost.
     if (used === undefined || isOwn(used, own)) settled = own.join();
     else if (!isLost) onLost(used);

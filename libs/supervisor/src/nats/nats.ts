@@ -17,6 +17,8 @@ export interface NatsServerOptions {
   readonly port?: number;
   /** Address to listen on. @default 127.0.0.1 */
   readonly host?: string;
+  /** Returns the address for the next start, which then replaces `host`. */
+  readonly getHost?: (() => string) | undefined;
   /** Token that clients must send. @default a new random one */
   readonly token?: string;
   /** Returns the configuration of accounts and TLS, which replaces the token. It is called for each start. */
@@ -59,10 +61,9 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   }
 }
 
-type Settings = NatsServerOptions & Required<Omit<NatsServerOptions, 'renderAccess' | 'renderRoutes'>>;
+type Settings = NatsServerOptions & Required<Omit<NatsServerOptions, 'renderAccess' | 'renderRoutes' | 'getHost'>>;
 
 class NatsProcess implements NatsServer {
-  readonly url: string;
   readonly port: number;
   readonly token: string;
   readonly #clock = new SystemClock();
@@ -71,7 +72,13 @@ class NatsProcess implements NatsServer {
   constructor(private readonly settings: Settings) {
     this.port = settings.port;
     this.token = settings.token;
-    this.url = `${settings.renderAccess ? 'tls' : 'nats'}://${formatAddress(toLocalHost(settings.host), settings.port)}`;
+  }
+
+  get url(): string {
+    return `${this.settings.renderAccess ? 'tls' : 'nats'}://${formatAddress(toLocalHost(this.#host), this.port)}`;
+  }
+  get #host(): string {
+    return this.settings.getHost?.() ?? this.settings.host;
   }
 
   get pid(): number | undefined {
@@ -82,8 +89,8 @@ class NatsProcess implements NatsServer {
   async start(): Promise<void> {
     const name = `das-${createId()}`;
     const file = join(this.settings.dir, 'nats.conf');
-    const access = await this.settings.renderAccess?.(this.settings.dir);
-    await writeFile(file, formatConfig(this.settings, name, access), { mode: 0o600 });
+    const [access, host] = [await this.settings.renderAccess?.(this.settings.dir), this.#host];
+    await writeFile(file, formatConfig({ ...this.settings, host }, name, access), { mode: 0o600 });
     await chmod(file, 0o600);
     // The server gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops the server
     // after the services.
@@ -105,7 +112,7 @@ class NatsProcess implements NatsServer {
       if (child.pid === undefined) onExit();
     });
     try {
-      await this.#waitUntilReady(name, child, () => output);
+      await this.#waitUntilReady(name, toLocalHost(host), child, () => output);
     } catch (error) {
       await this.kill();
       throw error;
@@ -124,9 +131,8 @@ class NatsProcess implements NatsServer {
     await this.start();
   }
 
-  async #waitUntilReady(name: string, child: ChildProcess, output: () => string): Promise<void> {
+  async #waitUntilReady(name: string, host: string, child: ChildProcess, output: () => string): Promise<void> {
     const { port, dir } = this.settings;
-    const host = toLocalHost(this.settings.host);
     const deadline = this.#clock.monotonic() + startMaxMs;
     while (this.#clock.monotonic() < deadline) {
       const info = await readNatsInfo(host, port, this.#clock);

@@ -48,14 +48,20 @@ export class ClusterRelay {
 
   /** Opens the ports. With neighbours, waits for a route. @throws StartError, which names each neighbour with its reason. */
   async start(): Promise<void> {
-    const { via, relayPort, bind } = this.options;
-    if (relayPort !== undefined) await this.#relay.listenForNeighbours(relayPort, bind);
+    const { via, bind } = this.options;
+    await this.listenOn(bind);
     if (via === undefined || this.#isStopped) return;
     // Landlock cannot forbid a connection to a socket. But it keeps an item from listing folders, so the item cannot find this name.
     const folder = join(this.#sockets, Buffer.from(createRandomKey(16)).toString('base64url'));
     this.nodeEnv = { DAS_TUNNEL_FOLDER: folder, DAS_ROUTE_FILE: this.#file, DAS_GOSSIP_NETWORK: 'bus' };
     await (this.#listening = this.#listenIn(folder));
     await waitForRoute(this.#relay, this.options, () => this.#isStopped);
+  }
+
+  /** Accepts neighbours on an address of this machine. @throws StartError if the port cannot be used. */
+  async listenOn(bind: string | undefined): Promise<void> {
+    const { relayPort } = this.options;
+    if (relayPort !== undefined && !this.#isStopped) await this.#relay.listenForNeighbours(relayPort, bind);
   }
 
   async stop(): Promise<void> {

@@ -1,9 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Authority } from '@das/authority';
-import { type ClusterOptions, isLoopbackCluster } from '../cluster-options.js';
+import { type ClusterOptions, isLoopbackCluster, loopback } from '../cluster-options.js';
+import type { AddressFollower } from '../follow-address.js';
 import type { HomeRecord } from '../home/home-record.js';
-import { chooseNatsPort } from '../kept-ports.js';
+import { chooseNatsPort } from './kept-ports.js';
 import { type WatchOptions, WatchedServer } from '../server-watch.js';
 import { prepareNatsAccess } from '../nats/access.js';
 import { type NatsServerOptions, startNatsServer } from '../nats/nats.js';
@@ -15,6 +16,7 @@ interface Parts {
   readonly token: string;
   readonly authority: Authority;
   readonly watch: WatchOptions;
+  readonly address: Pick<AddressFollower, 'bind'>;
 }
 
 /** The NATS server that a cluster has started. */
@@ -33,17 +35,23 @@ export interface OwnBroker {
 export async function startOwnBroker(
   options: ClusterOptions,
   record: HomeRecord,
-  { home, token, authority, watch }: Parts,
+  { home, token, authority, watch, address }: Parts,
   ofServer?: Partial<NatsServerOptions>,
 ): Promise<OwnBroker> {
-  const [host, isLoopback, { clock }] = [options.bind ?? '127.0.0.1', isLoopbackCluster(options), watch];
+  const getHost = (): string => address.bind ?? loopback;
+  const [host, isLoopback, { clock }] = [getHost(), isLoopbackCluster(options), watch];
   const dir = join(home, 'nats');
   await mkdir(dir, { recursive: true, mode: 0o711 });
   const renderAccess = async (): Promise<string> =>
     `${await prepareNatsAccess(authority, dir, clock.now())}\nallow_non_tls: ${isLoopback}`;
   const start = async (own: Partial<NatsServerOptions>): Promise<WatchedServer> =>
-    new WatchedServer('NATS', await startNatsServer({ dir, host, renderAccess, ...own }), watch, join(dir, 'nats.log'));
-  const port = ofServer ? undefined : await chooseNatsPort(options, record);
+    new WatchedServer(
+      'NATS',
+      await startNatsServer({ dir, host, getHost, renderAccess, ...own }),
+      watch,
+      join(dir, 'nats.log'),
+    );
+  const port = ofServer ? undefined : await chooseNatsPort({ ...options, bind: address.bind }, record);
   if (!isLoopback) {
     const server = await start(ofServer ?? { port });
     return { server, ports: { natsPort: server.port } };

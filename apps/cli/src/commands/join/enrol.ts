@@ -2,7 +2,13 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { ProblemError } from '@das/client';
-import { type NodeCredential, type NodePermit, nodeCredentialSchema, temporaryLabel } from '@das/contracts';
+import {
+  type JoinReply,
+  type NodeCredential,
+  type NodePermit,
+  nodeCredentialSchema,
+  temporaryLabel,
+} from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
 import {
@@ -18,7 +24,7 @@ import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
-import { isRemovedKey, requestCredential } from './request-credential.js';
+import { requestCredential } from './request-credential.js';
 
 /** The name and the keys of a node that is not admitted yet. They are saved first, so that a lost reply does not use up the invitation. */
 const candidateSchema = z.object({
@@ -33,6 +39,9 @@ type Candidate = z.infer<typeof candidateSchema>;
 const getFile = (home: string, name: string): string => join(home, 'credentials', `${name}.json`);
 /** The name of a node contains no dot. */
 const candidateName = 'next.keys';
+
+const hasCode = (thrown: unknown, code: ProblemError['problem']['code']): boolean =>
+  thrown instanceof ProblemError && thrown.problem.code === code;
 
 const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined> =>
   readFile(file, 'utf8')
@@ -68,9 +77,8 @@ export async function enrolOrRecall(
   try {
     return await enrol(context, home, invitation, permit);
   } catch (thrown) {
-    const isRefused = thrown instanceof ProblemError && thrown.problem.code === 'INVITATION_INVALID';
-    const ca = isRefused && context.options.invitationFile !== undefined ? await readHomeCa(home) : undefined;
-    if (ca === undefined || computePin(ca) !== invitation.pin) throw thrown;
+    const isRefused = hasCode(thrown, 'INVITATION_INVALID') && context.options.invitationFile !== undefined;
+    if (!isRefused || !(await hasCa(home, invitation))) throw thrown;
     context.note(`${getErrorMessage(thrown)}, so this machine uses its earlier credential`);
     return recallCluster(context, home);
   }
@@ -85,18 +93,44 @@ async function enrol(
 ): Promise<JoinedCluster> {
   const { joined: last } = await readHomeRecord(home);
   const saved = await readJson(getFile(home, candidateName), candidateSchema);
-  const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
+  const name = context.options.name ?? saved?.name ?? last?.name ?? getHostName();
   const old = await readCredential(home, name);
   // A temporary node has lost its credential at its last stop.
   const isValid = old && !(temporaryLabel in permit.labels);
   if (last?.invitation === invitation.id && last.name === name && isValid) return last;
   // The cluster recognizes a node by its key. So a node that keeps its key can keep its name.
   let candidate = saved?.name === name ? saved : await createCandidate(context, home, name, old?.natsSeed);
-  const reply = await requestCredential(context, invitation, candidate, permit).catch(async (thrown: unknown) => {
-    if (!isRemovedKey(thrown)) throw thrown;
-    candidate = await createCandidate(context, home, name);
-    return requestCredential(context, invitation, candidate, permit);
-  });
+  const request = async (next = candidate) => requestCredential(context, invitation, (candidate = next), permit);
+  const reply = await request()
+    .catch(async (thrown: unknown) => {
+      if (!hasCode(thrown, 'NODE_REMOVED')) throw thrown;
+      return request(await createCandidate(context, home, name));
+    })
+    .catch(async (thrown: unknown) => {
+      // If the node has kept its key, the name is its own, and the cluster refuses only another role.
+      const isOwnName = candidate.natsSeed === old?.natsSeed && (await hasCa(home, invitation));
+      if (!hasCode(thrown, 'NODE_NAME_TAKEN') || context.options.name !== undefined || isOwnName) throw thrown;
+      const next = await createCandidate(context, home, createUniqueName());
+      context.note(`the cluster already has a node ${name}, so this one joins as ${next.name}`);
+      return request(next);
+    });
+  return saveMembership(context, home, invitation, candidate, reply);
+}
+
+/** Returns whether the home has the CA of the invitation. */
+async function hasCa(home: string, { pin }: Invitation): Promise<boolean> {
+  const ca = await readHomeCa(home);
+  return ca !== undefined && computePin(ca) === pin;
+}
+
+async function saveMembership(
+  context: Context<StartOptions>,
+  home: string,
+  invitation: Invitation,
+  candidate: Candidate,
+  reply: JoinReply,
+): Promise<JoinedCluster> {
+  const { name } = candidate;
   const { toNodeCredential } = await import('@das/authority');
   const issued = reply.credential;
   await replaceFile(getFile(home, name), JSON.stringify(toNodeCredential(issued, candidate)));
@@ -118,7 +152,8 @@ export async function withCandidate(
   work: (candidate: Candidate) => Promise<void>,
 ): Promise<void> {
   const saved = await readJson(getFile(home, candidateName), candidateSchema);
-  const name = context.options.name ?? saved?.name ?? createDefaultName();
+  // A server may take the name of another server, so two machines with the same host name need different names.
+  const name = context.options.name ?? saved?.name ?? createUniqueName();
   await work(saved?.name === name ? saved : await createCandidate(context, home, name));
   await rm(getFile(home, candidateName));
 }
@@ -137,8 +172,10 @@ async function createCandidate(
   return candidate;
 }
 
-/** Returns the host name with a random suffix, so that two machines with the same host name become different nodes. */
-function createDefaultName(): string {
-  const host = hostname().replace(/[^A-Za-z0-9_-]/g, '-');
-  return `${host.slice(0, 40) || 'node'}-${createId().slice(0, 6)}`;
+/** Returns the host name without its domain, as the name of a node. */
+function getHostName(): string {
+  const [host = ''] = hostname().split('.');
+  return host.replace(/[^A-Za-z0-9_-]/g, '-').slice(0, 40) || 'node';
 }
+
+const createUniqueName = (): string => `${getHostName()}-${createId().slice(0, 6)}`;

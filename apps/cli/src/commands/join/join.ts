@@ -38,7 +38,7 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   const { options, io } = context;
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
-  if (given.options.bind === undefined) await checkSavedBind(options.bind, 'join');
+  if (given.options.bind === undefined) await checkSavedBind(options.bind);
   if (hasMoved && (await followCluster(context, home, parseJoinUrl(url)))) return;
   const stay = await planStay(context);
   const permit = planPermit({ ...io.env, ...stay.env });

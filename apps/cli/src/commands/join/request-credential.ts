@@ -1,4 +1,3 @@
-import { ProblemError } from '@das/client';
 import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { PinMismatchError, StartError, type Trust, fetchPinnedCa } from '@das/platform/basics';
@@ -8,10 +7,6 @@ import type { Context } from '../../context.js';
 import { parseRelayOptions } from '../up/relay-options.js';
 import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
-
-/** Returns whether the cluster has refused the key of a node that it has removed. */
-export const isRemovedKey = (thrown: unknown): boolean =>
-  thrown instanceof ProblemError && thrown.problem.code === 'NODE_REMOVED';
 
 /**
  * Verifies the cluster by the pin, and then sends the invitation and the public keys.

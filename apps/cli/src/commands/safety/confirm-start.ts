@@ -19,8 +19,8 @@ export async function confirmOtherToken(context: Context<ConfirmOptions>, home: 
 export async function confirmSecondCluster(context: Context<ConfirmOptions>, homes: Homes): Promise<void> {
   if (resolveToken(homes.up, {}) !== undefined) return;
   // `--reset` also replaces a record that is refused.
-  const joined = (await readHomeRecord(homes.join).catch(() => undefined))?.joined;
-  if (joined === undefined) return;
+  const { joined, refusal } = (await readHomeRecord(homes.join).catch(() => undefined)) ?? {};
+  if (joined === undefined || refusal !== undefined) return;
   const join = formatHomeCommand(context, homes.up, 'join', '--detach');
   await confirmLoss(
     context,

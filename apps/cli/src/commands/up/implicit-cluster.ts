@@ -20,6 +20,7 @@ import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
 import { adaptToPostgres } from './postgres-version.js';
 import { prepareMachine } from './prepare-machine.js';
 import { withSavedSettings } from './saved-start.js';
+import { findBindWarning, isOwnAddress } from './up-checks.js';
 import { startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
@@ -52,13 +53,16 @@ export async function runWithCluster<Options extends GlobalOptions>(
   return action({ ...context, createClient }).finally(() => stopReports?.());
 }
 
-/** A cluster that reaches other machines is started only by a person. */
+/** A cluster that reaches other machines is started only by a person. It reaches none while its address is missing. */
 async function mayStart({ io }: Context, homes: Homes, command: string): Promise<boolean> {
   if (reading.includes(command) && !existsSync(getTokenFile(homes.up))) return false;
-  const [{ up }, { join, joined }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
+  const [{ up }, { join, joined, refusal }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
   const usesOtherBroker = ['DAS_NATS_URL', 'DAS_MQTT_URL'].some((name) => io.env[name] ?? up?.settings[name]);
   const isServer = (await readServerRecord(homes.up)) !== undefined;
-  return (join ?? joined) === undefined && up?.options.bind === undefined && !usesOtherBroker && !isServer;
+  // A machine that its cluster has refused is no member.
+  const isMember = (join ?? joined) !== undefined && refusal === undefined;
+  if (isMember || usesOtherBroker || isServer) return false;
+  return up?.options.bind === undefined || !(await isOwnAddress(up.options.bind));
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */
@@ -67,6 +71,8 @@ async function ensureCluster(context: Context, home: string): Promise<void> {
   const saved = await withSavedSettings(context);
   // The background process writes its warnings only to its log.
   for (const warning of describeUnknownSettings(saved.io.env)) context.note(warning);
+  const bindWarning = await findBindWarning((await readHomeRecord(home)).up?.options.bind);
+  if (bindWarning !== undefined) context.io.err(bindWarning);
   await prepareMachine(saved, 'up', home);
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;

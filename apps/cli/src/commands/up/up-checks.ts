@@ -74,13 +74,21 @@ function checkDistinct(ports: readonly { readonly port: number; readonly option:
 /** Returns whether a server can listen on this address or host name. */
 export const isOwnAddress = async (bind: string): Promise<boolean> => (await tryListen(0, bind)) === undefined;
 
-/** Checks the address of the last start. @throws UsageError if the machine no longer has it. */
-export async function checkSavedBind(bind: string | undefined, command: 'up' | 'join'): Promise<void> {
+const describeMissing = (bind: string): string =>
+  `the last start used --bind ${bind}, which is no longer an address of this machine`;
+
+/** Checks the address of the last `das join`. @throws UsageError if the machine no longer has it. */
+export async function checkSavedBind(bind: string | undefined): Promise<void> {
   if (bind === undefined || (await isOwnAddress(bind))) return;
-  const others = '; then give the URL that it prints to `das join NEW_URL` and `das login NEW_URL` on other machines';
-  throw new UsageError(`the last start used --bind ${bind}, which is no longer an address of this machine`, {
-    hint: `run \`das ${command} --bind ADDR\` with its new address, or better its host name${command === 'up' ? others : ''}`,
+  throw new UsageError(describeMissing(bind), {
+    hint: 'run `das join --bind ADDR` with its new address, or better its host name',
   });
+}
+
+/** Returns a warning if the machine no longer has the address of the last `das up`. The cluster then starts on loopback. */
+export async function findBindWarning(bind: string | undefined): Promise<string | undefined> {
+  if (bind === undefined || (await isOwnAddress(bind))) return undefined;
+  return `warning: ${describeMissing(bind)}, so other machines cannot reach the cluster until the address returns. To move the cluster, run \`das down\` and \`das up --bind ADDR\`, best with a host name; then give the URL that it prints to \`das join NEW_URL\` and \`das login NEW_URL\` on the other machines`;
 }
 
 async function checkBind(bind: string | undefined): Promise<void> {

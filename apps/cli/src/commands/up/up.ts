@@ -28,7 +28,7 @@ import { convertHome, withServerOptions } from './replicas.js';
 import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
 import { serveAllocators } from './serve-allocators.js';
 import { takeOverCluster } from './take-over.js';
-import { type WantedPort, checkSavedBind, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
+import { type WantedPort, checkStart, checkValues, findBindWarning, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
 import type { StartOptions } from './up-options.js';
 
@@ -41,15 +41,17 @@ export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   const given = withNodeSettings(typed);
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   // The takeover stops an idle cluster, so invalid values are refused before it.
-  await checkValues(given.options.bind, listWantedPorts(given));
+  // A supervised process also gets the saved address, which may be missing.
+  await checkValues(given.options.supervised === true ? undefined : given.options.bind, listWantedPorts(given));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const [recalled, known] = [await recallStart(given, 'up', home), await readServerRecord(home)];
   const context = known ? await withServerOptions(recalled, home, known) : recalled;
   const { options } = context;
-  if (given.options.bind === undefined) await checkSavedBind(options.bind, 'up');
+  const warning = known ? undefined : await findBindWarning(options.bind);
+  if (warning !== undefined) given.io.err(warning);
   checkMqttChoice(context);
   const count = parseNodeCount(options);
-  await checkStart(home, options.bind, listWantedPorts(context));
+  await checkStart(home, warning === undefined ? options.bind : undefined, listWantedPorts(context));
   await checkHomeIsFree(joinHome);
   if (options.supervised !== true && !known) await confirmSecondCluster(context, { up: home, join: joinHome });
   // Clients prefer the node of `das join`, so its state would hide the new cluster.

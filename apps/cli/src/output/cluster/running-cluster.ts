@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { readServerRecord } from '@das/supervisor';
+import { isPortFree, readServerRecord } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
 import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
@@ -79,7 +79,7 @@ async function inviteMachines(
   const { options, io } = context;
   // The output of a supervised process is discarded.
   if (options.supervised === true) return {};
-  if (!isReachable(options))
+  if (!isReachable(options) || (options.bind !== undefined && !(await isPortFree(0, options.bind))))
     return { text: 'to add machines, start the cluster with --bind and an address that they reach' };
   try {
     const client = await openHome(context, home);
