@@ -90,6 +90,6 @@ describe('findNatsServer', () => {
       .then(() => findNatsServer('/nowhere', []))
       .catch((error: unknown) => error);
     expect(failed).toBeInstanceOf(StartError);
-    expect((failed as StartError).hint).toMatch(/(install|create) .*nats-server/);
+    expect((failed as StartError).hint).toBe('das doctor --install');
   });
 });
