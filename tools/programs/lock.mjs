@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import { getFileName, placeEntry } from '../../libs/programs/dist/core/pins.js';
 import { unpack } from '../../libs/programs/dist/unpack.js';
 import { programEnv, root } from '../test/needs.mjs';
-import { readCached } from './cache.mjs';
+import { readCached } from '../test/download-cache.mjs';
 import { recipes } from './recipes.mjs';
 import { solveConda, solveDebian } from './solve.mjs';
 

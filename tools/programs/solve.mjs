@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { repositories } from '../../libs/programs/dist/core/pins.js';
 import { programEnv } from '../test/needs.mjs';
-import { readCached } from './cache.mjs';
+import { readCached } from '../test/download-cache.mjs';
 
 const run = (file, args, more) => execFileSync(file, args, { maxBuffer: 2 ** 28, stdio: 'pipe', ...more });
 const hash = (algorithm, content) => createHash(algorithm).update(content).digest('hex');

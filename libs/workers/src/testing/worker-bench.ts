@@ -2,6 +2,7 @@ import { chmod, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
+import { findProgram } from '@das/platform/basics';
 import type { Clock } from '@das/kernel';
 import { SystemClock, createId } from '@das/platform';
 import {
@@ -128,7 +129,7 @@ function launcherFor(
       prefixes,
       codeRoot,
       shared,
-      bwrap: 'bwrap',
+      bwrap: findProgram('bwrap') ?? 'bwrap',
       users,
       proc,
     });
