@@ -73,7 +73,11 @@ const addStartFiles = {
     const { heapGrowthFlag } = await import('./libs/platform/dist/service/heap-growth.js');
     const node = `require('v8').setFlagsFromString('${heapGrowthFlag}');\n`;
     const preludes = { node, das: skipParserCompilation, cli: skipParserCompilation };
-    const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
+    const emitted = [];
+    const emit = (fileName, source) => {
+      emitted.push(fileName);
+      this.emitFile({ type: 'asset', fileName, source });
+    };
     emit('package.json', '{ "type": "commonjs" }\n');
     emit('commit', readCommit());
     emit('load-bundle.js', readFileSync(resolve(root, 'tools/package/load-bundle.cjs')));
@@ -82,6 +86,8 @@ const addStartFiles = {
         `${name}.js`,
         `${preludes[name] ?? ''}module.exports = require('./load-bundle.js')('${name}', '${fileName}');\n`,
       );
+    // An upload over SSH takes only these files, because `dist` also has those of older builds.
+    emit('files', `${[...new Set([...Object.keys(bundle), ...emitted])].sort().join('\n')}\n`);
   },
 };
 

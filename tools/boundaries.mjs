@@ -78,8 +78,8 @@ export const projects = {
     node: true,
   },
   'libs/ssh': {
-    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'programs'],
-    npm: ['zod', 'p-limit'],
+    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'programs', 'authority'],
+    npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
   'libs/testing': { das: ['kernel', 'memberlist', 'supervisor'], npm: ['pg'], node: true },
@@ -214,6 +214,7 @@ export const folders = {
   'libs/scheduler': { core: [] },
   'libs/slurm': { core: [] },
   'libs/programs': { core: [] },
+  'libs/ssh': { core: [], control: ['core'], host: ['core'], supervisor: ['core', 'control'] },
   'libs/store': { core: [], ports: ['core'], database: [], backup: ['database'] },
   'libs/memberlist': {
     core: [],

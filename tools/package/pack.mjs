@@ -27,6 +27,7 @@ const files = [
   'libs/{sandbox,workers,workspace}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',
   'libs/programs/lock.json',
+  'libs/ssh/scripts/*',
   'tools/unpack-servers.sh',
 ];
 /** Libraries that cannot be bundled, because they are read as files. The package contains them, so its installation needs no registry. */

@@ -42,6 +42,11 @@ const ownKeywords = [
     'Paths that other machines may read, or with :rw change. A sandbox gets them in its working directory.',
   ],
   [
+    'hosts',
+    'str | Sequence[str]',
+    "Machines that also run the calls, as for `das run -S`: `['lab1', '8/bob@lab2']`. They need only SSH.",
+  ],
+  [
     'modules',
     'Modules',
     "For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders. `()` sends none.",

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { yesOption } from './commands/safety/confirm-loss.js';
 import { addStartOptions } from './commands/up/up-options.js';
 import type { Bind } from './context.js';
+import { collect } from './job-options.js';
 
 /** Adds the options that select nodes. The node validates their values. */
 function addListOptions(command: Command): Command {
@@ -26,6 +27,10 @@ export function addStartCommands(program: Command, bound: Bind): void {
     );
   addStartOptions(join, 'join').action(bound(async () => (await import('./commands/join/join.js')).joinCluster));
   program
+    .command('serve-ssh', { hidden: true })
+    .description('run the node of a host; das starts this command over SSH')
+    .action(bound(async () => (await import('./commands/up/serve-ssh.js')).serveHostNode));
+  program
     .command('down')
     .description('stop the local cluster, or the node that has joined one')
     .action(bound(async () => (await import('./commands/down.js')).stopCluster));
@@ -48,6 +53,9 @@ export function addStatusCommands(program: Command, bound: Bind): void {
     .command('open')
     .description('open the web page of the cluster in the browser, and print its address')
     .option('--credentials', 'open no page, but print the addresses and the token of the cluster as JSON, for programs')
+    .addOption(
+      new Option('-S, --sshlogin <hosts>', 'with --credentials: connect these hosts').argParser(collect).hideHelp(),
+    )
     .action(bound(async () => (await import('./commands/open.js')).open));
   program
     .command('doctor')
@@ -68,7 +76,14 @@ export function addNodeCommands(program: Command, bound: Bind): void {
       'list the members as the gossip protocol of one node sees them: addresses, routes, round-trip times and services',
     )
     .action(bound(async () => (await import('./commands/nodes.js')).printNodes));
-  const node = program.command('node').description('invite, drain, resume, remove and replace nodes');
+  const node = program.command('node').description('add, invite, drain, resume, remove and replace nodes');
+  node
+    .command('add <hosts...>')
+    .summary('use machines for all jobs; they need only SSH')
+    .description(
+      'Connect to machines over SSH, and save them for all jobs. A host is [SLOTS/][USER@]HOST[:PORT]. It needs neither das nor root. `das run -S HOST` uses a host for one job.',
+    )
+    .action(bound(async () => (await import('./commands/hosts/node-commands.js')).addHosts));
   node
     .command('invite')
     .description('print the command with which a machine joins the cluster')
@@ -92,7 +107,7 @@ export function addNodeCommands(program: Command, bound: Bind): void {
   node
     .command('remove <node>')
     .description(
-      'revoke the credential of a node that has joined, and replace the keys that it knows; or forget an absent node of `das up`',
+      'revoke the credential of a node that has joined, and replace the keys that it knows; delete the files of a host over SSH; or forget an absent node of `das up`',
     )
     .action(bound(async () => (await import('./commands/join/node-access.js')).removeNode));
   node

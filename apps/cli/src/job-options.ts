@@ -76,7 +76,12 @@ export const scriptFlags: Flags = {
       collect,
     ],
     '-o, --output <file>': outputHelp,
+    '-S, --sshlogin <hosts>': [
+      'also run items on these machines, which need only SSH: [SLOTS/][USER@]HOST[:PORT], separated by commas; 0/: keeps items off this machine; can be repeated',
+      collect,
+    ],
   },
+  scheduling: { '--sshloginfile <file>': ['like -S, with one host in each line; can be repeated', collect] },
   results: {
     '--with-items': withItemsHelp,
     '-f, --follow':

@@ -45,6 +45,8 @@ export interface ProcessIo {
    * may print to the same terminal.
    */
   readonly showStatus?: (text: string | undefined, isRequested?: boolean) => void;
+  /** Delays all output to a terminal until the returned function is called, so that a prompt stays in sight. */
+  readonly holdOutput?: () => () => void;
   /** Writes messages, progress and errors to standard error. */
   readonly err: (line: string) => void;
   /**
@@ -135,12 +137,15 @@ function describeStdout(): { readonly isShared: boolean; readonly isPipe: boolea
   return { isShared, isPipe: !isShared && (out?.isFIFO() === true || out?.isSocket() === true) };
 }
 
-function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus'> {
+function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus' | 'holdOutput'> {
   const status = new StatusLine(process.stderr);
   const { isShared, isPipe } = describeStdout();
   // A chunk can end within a character. The decoder keeps the first bytes of that character until the next chunk arrives.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   let [hasPiped, isRequested] = [false, false];
+  let held: (() => void)[] | undefined;
+  const unlessHeld = (stream: 'stdout' | 'stderr', print: () => void): void =>
+    held && process[stream].isTTY ? void held.push(print) : print();
   const write = (stream: 'stdout' | 'stderr', given: string | Uint8Array, isTrusted = true): Promise<void> =>
     new Promise((resolve, reject) => {
       const decode = () => (typeof given === 'string' ? given : decoders[stream].decode(given, { stream: true }));
@@ -148,7 +153,7 @@ function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus'>
       const name = stream === 'stdout' ? 'standard output' : 'standard error';
       const send = () =>
         process[stream].write(data, (error) => (error ? reject(toOutputError(name, error)) : resolve()));
-      if (stream === 'stderr' || isShared) return status.printAbove(data, send);
+      if (stream === 'stderr' || isShared) return unlessHeld(stream, () => status.printAbove(data, send));
       hasPiped ||= isPipe && data.length > 0;
       if (hasPiped && !isRequested) status.set(undefined);
       send();
@@ -156,11 +161,19 @@ function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus'>
   return {
     write,
     out: (data) => write('stdout', data, false),
-    err: (line) => status.printLine(process.stderr.isTTY ? toTerminalText(line) : line),
+    err: (line) => unlessHeld('stderr', () => status.printLine(process.stderr.isTTY ? toTerminalText(line) : line)),
+    holdOutput: () => {
+      status.set(undefined);
+      const prints = (held = [] as (() => void)[]);
+      return () => {
+        held = undefined;
+        for (const print of prints) print();
+      };
+    },
     showStatus: (text, requested = false) => {
       isRequested = requested;
       status.set(
-        text === undefined || (hasPiped && !requested) ? undefined : toTerminalText(text).replaceAll('\n', ' '),
+        text === undefined || held || (hasPiped && !requested) ? undefined : toTerminalText(text).replaceAll('\n', ' '),
       );
     },
   };

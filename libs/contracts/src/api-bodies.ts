@@ -22,6 +22,7 @@ import { nodeRoleSchema } from './values/node-credential.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
+import { hostsSchema } from './values/permits/hosts.js';
 import { placementSchema } from './values/placement.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
@@ -165,6 +166,7 @@ export const jobViewSchema = z.object({
   outputFormat: z.enum(['text', 'json']).optional().describe('for a command: format of its results'),
   venv: venvSchema.optional(),
   placement: placementSchema.optional(),
+  hosts: hostsSchema.optional(),
   functions: functionsSchema,
   inputFiles: z.boolean().optional().describe('whether each item is a file'),
   open: openInputSchema.optional().describe('set for an open job; it accepts items until `items.final` is true'),

@@ -40,6 +40,8 @@ export interface ClusterOptions extends RelayChoices {
   readonly split?: boolean | undefined;
   /** Restarts nodes and servers that exit unexpectedly. @default true */
   readonly revive?: boolean | undefined;
+  /** Writes nothing outside of the home, and so does not add it to the private places of the user. @default false */
+  readonly isUnlisted?: boolean | undefined;
   /** Environment of the nodes. The variables that the cluster sets take precedence. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Additional environment variables for one node. */

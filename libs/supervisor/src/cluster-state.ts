@@ -3,7 +3,7 @@ import { access, link, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { nodeIdSchema, localReportSchema } from '@das/contracts';
 import { type Clock, tryOr } from '@das/kernel';
-import { StartError, createId, readEnvironment, recordHome } from '@das/platform/basics';
+import { StartError, createId } from '@das/platform/basics';
 import { z } from 'zod';
 import { checkHome, createHome, createHomeUnreadableError, isMissing } from './home/home-access.js';
 import { isHomeLocked, lockHome } from './home/home-lock.js';
@@ -177,7 +177,6 @@ export async function claimHome(home: string, state: ClusterState, clock: Clock)
   checkHome(home);
   createHome(home);
   linkHostFolders(home);
-  await recordHome(home, readEnvironment());
   const hasOldState = existsSync(getStateFile(home));
   await checkHomeIsFree(home);
   const release = lockHome(home);

@@ -184,7 +184,9 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   if (urls.length === 0) await checkNotElsewhere(home);
   const homes = resolveHomes(options, io);
   const named = Boolean(options.home ?? env['DAS_HOME']);
-  const running = home === homes.join ? 'join' : 'up';
+  // In a container, both commands use one home.
+  const hasJoined = home === homes.join && (home !== homes.up || (await readHomeRecord(home)).joined !== undefined);
+  const running = hasJoined ? 'join' : 'up';
   const startedBy = urls.length > 0 ? running : await findSavedStart(homes);
   const isWorker = startedBy === 'join' && (await readHomeRecord(homes.join)).joined?.role === 'worker';
   const trust = {

@@ -10,6 +10,8 @@ export { type Cluster, StartAbortedError } from './cluster-handle.js';
 export { startCluster } from './start-cluster.js';
 export { type RelayChoices } from './relay/cluster-relay.js';
 export { Relay } from './relay/relay.js';
+export { forward } from './relay/forward.js';
+export type { Uplink } from './relay/uplink.js';
 export { type ClusterOptions, isMqttUrl } from './cluster-options.js';
 export {
   type ClusterState,
@@ -32,7 +34,7 @@ export { PostgresMissingError, findPostgres } from './postgres/binaries.js';
 export { type NodeHandle } from './node-process.js';
 export { identify, isAlive, signalProcess } from './processes/process-identity.js';
 export { type Server } from './server-watch.js';
-export { isHomeLocked } from './home/home-lock.js';
+export { isHomeLocked, lockHome } from './home/home-lock.js';
 export { hasStaleLock } from './postgres/lock.js';
 export { useHomeDatabase } from './home-database.js';
 export { convertPostgres, findHomePostgres, planPostgresConversion } from './postgres-conversion.js';

@@ -1,4 +1,4 @@
-import { CredentialError, unlessAborted } from '@das/platform/basics';
+import { CredentialError, readEnvironment, recordHome, unlessAborted } from '@das/platform/basics';
 import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, readMqttUrl } from './cluster-options.js';
 import { LocalCluster } from './cluster.js';
@@ -15,6 +15,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     natsUrl: options.natsUrl ?? readMqttUrl(options.env),
   });
   await cluster.claim();
+  if (!options.isUnlisted) await recordHome(cluster.home, readEnvironment());
   try {
     await unlessAborted(options.signal, cluster.start(), () => new StartAbortedError());
     return cluster;

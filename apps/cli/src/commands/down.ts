@@ -11,10 +11,10 @@ import { resolveHomes } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
 /**
- * Maximum time for stopping the cluster (ms). Nodes, NATS and Postgres stop one after the other, so this time is longer than the sum of
+ * Maximum time for stopping the cluster (ms). Hosts, nodes, NATS and Postgres stop one after the other, so this time is longer than the sum of
  * their timeouts.
  */
-const downWithinMs = 85_000;
+const downWithinMs = 105_000;
 
 /**
  * `das down`: stops what `das up` and `das join` started in this home on this machine. Succeeds if nothing is running.

@@ -18,6 +18,7 @@ import { readRepeatNotes } from '../output/items/repeat-notes.js';
 import { OutputError } from '../process-io.js';
 import { deliverFiles } from './files.js';
 import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
+import { openJobHosts } from './hosts/open-hosts.js';
 import { watchJob } from './watch-job.js';
 
 export interface ResultsOptions extends GlobalOptions, Downloads {
@@ -140,11 +141,18 @@ async function waitForEnd(
   if (isJobEnded(job.state)) return job;
   if (printing === undefined)
     context.note(`job ${job.id} is ${job.state}; waiting for its end (--follow prints results as they arrive)`);
+  const hosts = await openJobHosts(context, client, { names: Object.keys(job.hosts ?? {}) });
   const stop = new AbortController();
   // Without a listener, Ctrl-C would leave the progress bar behind.
   const removeListener = context.io.onInterrupt(() => stop.abort(new ExitError(exitCodes.cancelled)));
   const signal = AbortSignal.any([stop.signal, ...(printing ? [printing.signal] : [])]);
-  return watchJob(context, client, job, { ...printing, signal }).finally(removeListener);
+  try {
+    const ended = await watchJob(context, client, job, { ...printing, signal }).finally(removeListener);
+    await hosts?.finishPrompts(stop.signal);
+    return ended;
+  } finally {
+    await hosts?.close();
+  }
 }
 
 /** Returns a note if `--with-items` or `--unordered` has no effect on the result of a job. */

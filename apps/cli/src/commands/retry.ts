@@ -14,6 +14,7 @@ import type { JobMode } from '../modes/mode.js';
 import { resumeService } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { namesHosts } from './hosts/host-options.js';
 import { openHabits, prepareRetry, withCommandFields } from './open-habits.js';
 import { type RunOptions, runJob } from './run-job.js';
 import { createSpec } from './run.js';
@@ -62,8 +63,11 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const draft = { retryOf: job.id, spec, program: sent, input: undefined };
-  await runJob({ ...context, habits }, (client, interrupt) => interrupt.waitFor(mode.submit(client, draft, interrupt)));
+  const draft = { retryOf: job.id, program: sent, input: undefined };
+  const hostNames = namesHosts(options) ? [] : Object.keys(job.hosts ?? {});
+  await runJob({ ...context, habits, hostNames }, (client, interrupt, ofHosts) =>
+    interrupt.waitFor(mode.submit(client, { ...draft, spec: { ...spec, ...ofHosts } }, interrupt)),
+  );
 }
 
 /** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */

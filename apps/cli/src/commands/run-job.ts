@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import type { JobView } from '@das/contracts';
+import type { Hosts, JobView } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
@@ -15,6 +15,8 @@ import { cancelAtOutputFailure, explainOutputFailure } from '../output/items/out
 import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
 import { Opening } from '../output/opening.js';
 import { deliverFiles, saveFiles } from './files.js';
+import type { HostOptions } from './hosts/host-options.js';
+import { openJobHosts } from './hosts/open-hosts.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
 import type { InputOptions } from './open-input.js';
 import { formatResumeCommand } from './resume.js';
@@ -23,7 +25,7 @@ import { type UploadSource, runPipe } from './run-pipe.js';
 import { watchJob } from './watch-job.js';
 
 export interface RunOptions
-  extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions, HabitOptions {
+  extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions, HabitOptions, HostOptions {
   readonly habitNotes?: readonly string[];
   readonly param?: readonly string[];
   readonly venv?: string;
@@ -37,14 +39,21 @@ export interface RunOptions
   readonly watch?: boolean;
 }
 
+interface RunParts {
+  readonly mode: JobMode;
+  /** The hosts of the job that a retry continues. */
+  readonly hostNames?: readonly string[];
+}
+
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
 export async function runJob(
-  given: Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & { readonly mode: JobMode },
-  submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
+  given: Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & RunParts,
+  submit: (client: ClusterClient, interrupt: RunInterrupt, ofHosts: { hosts?: Hosts }) => Promise<JobView>,
 ): Promise<void> {
   const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
   const { io, options } = context;
   const client = await context.createClient();
+  const hosts = await openJobHosts(context, client, { names: given.hostNames });
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
   let job: JobView | undefined;
   let opening: Opening | undefined;
@@ -58,9 +67,11 @@ export async function runJob(
   const stop = new AbortController();
   const signal = AbortSignal.any([interrupt.signal, stop.signal]);
   try {
-    job = await withWaitNotes({ client }, submit(client, interrupt));
+    const chosen = hosts && (await interrupt.waitFor(hosts.toOption()));
+    job = await withWaitNotes({ client }, submit(client, interrupt, chosen ? { hosts: chosen } : {}));
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, options)) context.note(note);
+    if (options.detach === true) await hosts?.waitForLogins(interrupt.pressed);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     // The cluster has not seen what the person gave, if this process has cut it into items.
     const input = context.getUpload?.()?.isCut === true ? undefined : job.input;
@@ -77,10 +88,12 @@ export async function runJob(
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
     job = ended;
+    await hosts?.finishPrompts(interrupt.pressed);
     await context.mode.recordEnd(ended, context.clock.now());
     const rest = await withJobHint(job.id, printing, resume);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
+    await hosts?.noteIdleHosts(client, ended);
     printOutcome(context, ended, opening, input);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled, results), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
@@ -92,6 +105,7 @@ export async function runJob(
     interrupt.close();
     opening?.close();
     stop.abort();
+    await hosts?.close();
     if (job !== undefined) await context.mode.leave(job);
   }
 }

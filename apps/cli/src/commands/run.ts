@@ -14,6 +14,7 @@ import { resolveVenv } from '../input/venv.js';
 import { checkProgram, chooseMode } from '../modes/choose-mode.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { namesHosts } from './hosts/host-options.js';
 import { checkUnordered } from './results.js';
 import { countGroupedLists, openHabits, requireCommand } from './open-habits.js';
 import { checkFormatFlags, openNamedInput } from './open-input.js';
@@ -24,7 +25,9 @@ import { type RunOptions, runJob } from './run-job.js';
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
   for (const note of given.options.habitNotes ?? []) given.note(note);
   const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
-  const all = { ...given.options, ...implied };
+  const hosts =
+    namesHosts(given.options) && (await (await import('./hosts/read-targets.js')).resolveHostOptions(given));
+  const all = { ...given.options, ...implied, ...hosts };
   const options = { ...all, ...checkUnordered(all), ...countGroupedLists(all) };
   const { script } = options;
   const context = { ...withOneClient(given), options };
@@ -47,8 +50,8 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const program = await mode.resolveProgram(words, options).then((found) => (habits ? requireCommand(found) : found));
   let opened: Upload | undefined;
   const onInput = (upload: Upload | undefined): void => void (opened = upload);
-  return runJob({ ...context, mode, habits, getUpload: () => opened }, (client, interrupt) =>
-    submitRun({ context, mode, client, interrupt, spec, onInput, habits }, program, named),
+  return runJob({ ...context, mode, habits, getUpload: () => opened }, (client, interrupt, ofHosts) =>
+    submitRun({ context, mode, client, interrupt, spec: { ...spec, ...ofHosts }, onInput, habits }, program, named),
   );
 }
 

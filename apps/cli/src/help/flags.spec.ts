@@ -74,6 +74,7 @@ describe('a flag of several commands', () => {
     '--overwrite': 'replace files in --output-dir',
     '--port': 'the REST port of this machine',
     '--role': 'the role of a node',
+    '--sshlogin': 'machines to use over SSH',
     '--state': 'list only what is in this state',
     '--time-limit': 'the time after which a node stops',
   };

@@ -14,11 +14,11 @@ const text = `Usage: das run [flags] COMMAND [::: ITEM...]
   --range A:B           items are the integers from A to B-1
   --param NAME=VALUE    parameter of the script
   -o, --output FILE     write the result to a file; .csv gets a table
-  -f, --follow          run the lines of a pipe as they arrive
   --dry-run             show what would run, and run nothing
   --resume              skip the items that have succeeded before
   --timeout TIME        time limit for one item, such as 10m
   -j, --jobs N          run N items at once (default: one for each core)
+  -S, --sshlogin HOSTS  also use these machines; they need only SSH
   --include PATH[:rw]   let other machines read this path, or also change it
   --sandbox             give the items only what you send
   --detach              print the ID of the job and exit

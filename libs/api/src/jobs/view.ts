@@ -37,6 +37,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.command?.once === true ? { command: toCommandView(record.command) } : {}),
     ...(spec.options.venv === undefined ? {} : { venv: spec.options.venv }),
     placement: spec.options.placement,
+    hosts: spec.options.hosts,
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),

@@ -15,7 +15,9 @@ const getLinkFolder = (env: Env): string => join(getUserFolder(env), stateFolder
 
 /** Returns the places with the user's keys and with the tokens of the user's clusters. They need not exist, and can contain links. */
 export async function listPrivatePlaces(env: Env): Promise<string[]> {
-  const fixed = ['.ssh', '.config/das', stateFolder].map((name) => join(getUserFolder(env), name));
+  const fixed = ['.ssh', '.config/das', '.cache/das/ssh/nodes', stateFolder].map((name) =>
+    join(getUserFolder(env), name),
+  );
   const state = env['XDG_STATE_HOME'] ?? '';
   if (isAbsolute(state)) fixed.push(join(state, 'das'));
   return [...fixed, ...(await readHomes(env)).filter((home) => existsSync(home))];

@@ -90,7 +90,7 @@ class Cluster:
     @property
     def slots(self) -> int:
         """The slots of the live nodes, as they were at most 5 s ago. For a sandbox, a node needs this version of Python."""
-        return count_slots(self._mode.select_nodes(self._connection.list_nodes()))
+        return count_slots(self._mode.select_nodes(self._connection.list_nodes()), self._mode.hosts)
 
     @overload
     def map(

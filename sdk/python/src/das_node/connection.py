@@ -80,6 +80,10 @@ class Connection:
             self._nodes = (time.monotonic(), nodes)
         return self._nodes[1]
 
+    def forget_nodes(self) -> None:
+        """Lets the next `list_nodes` ask the cluster."""
+        self._nodes = (-NODES_MAX_AGE, [])
+
     def call(self, method: str, path: str, body: object = None) -> Any:
         """Sends and returns JSON. Raises `Refused` or `NotReachable`."""
         chunks = () if body is None else [json.dumps(body).encode()]

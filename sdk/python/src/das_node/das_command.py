@@ -25,6 +25,7 @@ class Credentials(TypedDict, total=False):
     ownNodes: list[str]
     home: str
     processes: dict[str, int]
+    hosts: dict[str, int | None]
 
 
 def ask_das(flags: list[str], token: str | None) -> Credentials | None:

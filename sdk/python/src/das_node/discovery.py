@@ -59,6 +59,17 @@ def start_cluster(endpoint: Endpoint) -> Endpoint:
     return _ask([f'--home={endpoint.home}'], endpoint.token)
 
 
+def connect_hosts(endpoint: Endpoint, hosts: str | Sequence[str]) -> dict[str, int | None] | None:
+    """Waits until each host is ready or has failed, and returns the option `hosts` of a job. Raises `DasError`."""
+    entries = [hosts] if isinstance(hosts, str) else list(hosts)
+    if not entries:
+        return None
+    if endpoint.home is None:
+        raise DasError('only the cluster of this machine can reach hosts over SSH', hint='omit hosts=, or url=')
+    flags = [f'--home={endpoint.home}', *(f'--sshlogin={entry}' for entry in entries)]
+    return (ask_das(flags, endpoint.token) or {}).get('hosts')
+
+
 def _find_default(token: str | None) -> Endpoint:
     key = (os.getcwd(), token, frozenset(os.environ.items()))
     found = _latest.get(key)

@@ -73,7 +73,7 @@ class FileService:
     def _is_private_cluster(self) -> bool:
         """`das` names no CA for a cluster that has no address for other machines. It can still list nodes of them."""
         connection, home = self._connection, self._connection.endpoint.home
-        if home is None or connection.endpoint.ca is not None:
+        if home is None or connection.endpoint.ca is not None or (home / 'ssh/hosts.json').exists():
             return False
         reply = connection.repeat(
             lambda url: connection.request_once(url, 'GET', '/v1/nodes'), patience=0, may_start=False

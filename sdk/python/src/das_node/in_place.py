@@ -6,7 +6,7 @@ import json
 import os
 import shutil
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
@@ -47,6 +47,7 @@ class InPlace:
     def __init__(self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path]) -> None:
         self._connection = connection
         self._options = dict(options)
+        self.hosts: Container[str] = options.get('hosts') or ()
         self._variables: dict[str, str] = dict(self._options.pop('env', {}))
         if not all(isinstance(text, str) for pair in self._variables.items() for text in pair):
             raise TypeError('the names and values of env= must be strings')

@@ -101,7 +101,7 @@ class Launcher:
     def _inspect_nodes(self) -> None:
         """Adapts to the size of the cluster."""
         nodes = self.connection.list_nodes()
-        self.slots = count_slots(nodes)
+        self.slots = count_slots(nodes, self.mode.hosts)
         self.mode.check_nodes(nodes)
 
 

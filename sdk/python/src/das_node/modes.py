@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from pathlib import Path
 from types import CodeType
 from typing import Any, Protocol
 
 from .bundle import Bundle
 from .connection import Connection
+from .discovery import connect_hosts
 from .errors import Refused
 from .in_place import InPlace
 from .models import Node
@@ -32,6 +33,9 @@ class Mode(Protocol):
 
     `texts` are those of the items that can name paths.
     """
+
+    # The nodes that the keyword `hosts` names.
+    hosts: Container[str]
 
     def capture(self) -> Surroundings | None:
         """Returns what a call inherits if it is made now. It is the same object while nothing changes."""
@@ -65,6 +69,9 @@ class Mode(Protocol):
 def select_mode(connection: Connection, keywords: Mapping[str, Any]) -> Mode:
     """Returns the mode for the keywords of `Cluster`. Raises `ValueError` if one of them does not fit that mode."""
     given = {name: value for name, value in keywords.items() if value is not None}
+    if 'hosts' in given:
+        given['hosts'] = connect_hosts(connection.endpoint, given['hosts'])
+        connection.forget_nodes()
     is_sandbox = _wants_sandbox(connection, given.pop('sandbox', None))
     for name in () if is_sandbox else SANDBOX_KEYWORDS:
         if name in given:

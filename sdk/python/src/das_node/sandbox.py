@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from pathlib import Path
 from types import CodeType
 from typing import Any
@@ -40,6 +40,7 @@ class Sandbox:
     ) -> None:
         self._connection = connection
         self._options = options
+        self.hosts: Container[str] = options.get('hosts') or ()
         self._include = include
         self._folder = Path.cwd()
         self._project = Project(modules, _arrange, self._list_included)

@@ -1,14 +1,12 @@
-import { availableParallelism } from 'node:os';
-import { type NodePermit, labelsSetting, limits, nodePermitSchema } from '@das/contracts';
-import { type Env, loadConfig, readSecretSetting } from '@das/platform/basics';
+import { readSecretSetting } from '@das/platform/basics';
 import { type JoinedCluster, readHomeRecord, readServerRecord, startCluster } from '@das/supervisor';
-import { z } from 'zod';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import { checkNotOwnCluster, confirmOtherCluster } from '../safety/confirm-start.js';
 import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
 import { withNodeSettings } from '../up/node-settings.js';
+import { planPermit } from '../up/permit.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
 import { recallStart } from '../up/saved-start.js';
@@ -57,16 +55,6 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   const mustWork = stay.isAllocated && joined.role !== 'worker';
   if (mustWork) context.note('in an allocation, the node runs only the services of a worker');
   await run((own) => serveJoinedNode(own, home, mustWork ? { ...joined, role: 'worker' } : joined, stay));
-}
-
-/** Returns the labels and slots with which the node joins. It may later use all its cores without a new invitation. @throws ConfigError. */
-function planPermit(env: Env): NodePermit {
-  const settings = z.object({
-    DAS_LABELS: labelsSetting,
-    DAS_SLOTS: z.coerce.number().pipe(nodePermitSchema.shape.slots).default(0),
-  });
-  const { DAS_LABELS: labels, DAS_SLOTS: slots } = loadConfig(settings, env);
-  return { labels, slots: Math.min(Math.max(slots, availableParallelism()), limits.slotsMax) };
 }
 
 async function warnOfMissingView({ io, clock }: Context<StartOptions>): Promise<void> {

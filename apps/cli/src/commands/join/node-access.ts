@@ -2,6 +2,7 @@ import { type InputOf, api } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { loadServerAdministration, readHomeRecord } from '@das/supervisor';
 import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
+import { findSupervisedHome, hasHosts } from '../../client/find-hosts.js';
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
 import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/cluster/join-command.js';
@@ -54,7 +55,12 @@ export async function replaceServer(context: Context<ConfirmOptions>, name: stri
 
 /** `das node remove NAME`. */
 export async function removeNode(context: Context, node: string): Promise<void> {
-  const removed = await (await context.createClient()).call(api.removeNode, { node });
+  const client = await context.createClient();
+  if (hasHosts(findSupervisedHome(client))) {
+    const { removeHost } = await import('../hosts/node-commands.js');
+    if (await removeHost(context, client, node)) return;
+  }
+  const removed = await client.call(api.removeNode, { node });
   for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
   context.note('its home may still have input files of jobs');
   await context.print(removed, removed.wasRemoved ? `${removed.name} was already removed` : `removed ${removed.name}`);

@@ -1,9 +1,11 @@
 import { formatList, limits } from '@das/contracts';
 import { readState } from '@das/supervisor';
 import { resolveOwnHome } from '../../client/endpoint.js';
+import { hasHosts } from '../../client/find-hosts.js';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import type { MachineFacts, Trouble } from '../../core/status/facts.js';
+import { describeHost } from '../../core/status/host-lines.js';
 import { describeJobs } from '../../core/status/job-lines.js';
 import { toTerminalText } from '../../core/terminal-text.js';
 import { ExitError, exitCodes } from '../../errors.js';
@@ -29,10 +31,13 @@ export async function printStatus(context: Context): Promise<void> {
   const { nodes, caller, leader, survival, jobs } = cluster ?? {};
   const runningJobs = jobs?.rows.filter(({ state }) => state === 'running').length;
   const waitingJobs = jobs?.rows.flatMap(({ id, state, waiting }) => (state === 'waiting' ? [{ id, waiting }] : []));
+  const hosts =
+    local && home && hasHosts(home) ? await (await import('../hosts/node-commands.js')).listHosts(context, home) : [];
   const isHealthy = !hasFault(troubles);
   const lines = [
     ...(cluster ? formatCluster(cluster) : label('node', machine ? describeOwnNodes(machine) : [])),
     ...(cluster || !isHealthy ? [] : label('cluster', [`reached; ${loginStep}`])),
+    ...label('hosts', hosts.map(describeHost)),
     ...(local ? [`home    ${home} (supervisor ${local.supervisor.pid}, ${local.state})`] : []),
     ...troubles.flatMap(formatTrouble),
   ];
@@ -43,6 +48,7 @@ export async function printStatus(context: Context): Promise<void> {
     role: machine?.role,
     local,
     nodes,
+    hosts,
     caller,
     leader,
     runningJobs,

@@ -24,9 +24,9 @@ import { findBindWarning, isOwnAddress } from './up-checks.js';
 import { startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
-const submitting = ['run', 'exec', 'open'];
+const submitting = ['run', 'exec', 'open', 'node add'];
 /** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
-const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel'];
+const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel', 'node remove'];
 
 /**
  * Runs a command. If the command needs a client and there is neither a cluster in the home nor a login, starts one in the background first. That cluster stops
@@ -38,7 +38,7 @@ export async function runWithCluster<Options extends GlobalOptions>(
   action: (context: Context<Options>) => Promise<void>,
 ): Promise<void> {
   const { options, io, clock } = context;
-  const [command = ''] = path.split(' ');
+  const command = path.startsWith('node ') ? path : path.split(' ')[0]!;
   const isRemote = Boolean(options.url ?? io.env['DAS_URL']);
   if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command)) return action(context);
   let stopReports: Cancel | undefined;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { ServerRecord } from '@das/contracts';
-import { withTimeout } from '@das/kernel';
+import { getErrorMessage, withTimeout } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
 import {
   type Cluster,
@@ -141,6 +141,10 @@ export async function serve(
     io.err('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes } = cluster;
+    const loading = command === 'up' ? import('./serve-ssh.js') : undefined;
+    const hosting = loading
+      ?.then(({ superviseHosts }) => superviseHosts(context, cluster, abort.signal))
+      .catch((thrown: unknown) => io.err(`warning: the cluster cannot connect to hosts: ${getErrorMessage(thrown)}`));
     // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
     else await saveStart(context, command, home);
@@ -152,6 +156,7 @@ export async function serve(
     io.err('stopping …');
     abort.abort();
     if (allocating) await withTimeout(clock, cancelAllocationsMs, allocating, () => undefined);
+    await hosting;
     await cluster.stop();
     if (refusal) throw refusal;
   } catch (thrown) {

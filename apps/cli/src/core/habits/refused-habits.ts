@@ -10,7 +10,6 @@ export function checkPerl(text: string, hint = editHint): string {
   throw new UsageError('das run has no Perl expressions in {= =}', { hint });
 }
 
-const machinesHint = 'omit it; `das up --bind ADDR` and `das node invite` add machines, and --node NAME selects one';
 const terminalHint = 'items have no terminal; run such a command in a loop of the shell';
 const blocksHint = 'write the parts to files, and give these as items';
 
@@ -21,8 +20,9 @@ export const refusedHabits: readonly RefusedHabit[] = [
   { names: '--filter', value: 'PERL', hint: 'select the items first, for example with grep' },
   { names: '--shuf', hint: 'shuffle the items first: shuf FILE | das run COMMAND' },
   { names: '--csv', hint: 'name the columns in the first line, and use them: das run --input table.csv echo {NAME}' },
-  { names: '-S --sshlogin --sshloginfile --slf --ssh --ssh-delay', value: 'TEXT', hint: machinesHint },
-  { names: '--controlmaster -M --filter-hosts --hostgroups --hgrp', hint: machinesHint },
+  { names: '--ssh', value: 'COMMAND', hint: "write the options before the host, as in -S 'ssh -i key lab1'" },
+  { names: '--ssh-delay', value: 'TIME', hint: 'omit it; das logs in once for each host' },
+  { names: '--hostgroups --hgrp', hint: 'start one job for each group of hosts' },
   { names: '--onall --nonall', hint: 'run a command on each node with: das exec --each -- COMMAND' },
   { names: '--retry-failed', hint: 'run `das retry last`' },
   { names: '--memfree --memsuspend', value: 'SIZE', hint: 'reserve memory for each item with --memory SIZE' },

@@ -54,6 +54,23 @@ export const schedulingHabits: readonly Habit[] = [
     translate: (value) => ({ flags: [`--jobs=${value}`] }),
   },
   {
+    names: '-S --sshlogin',
+    value: 'HOSTS',
+    meaning: 'The hosts need neither programs nor files. Your machine takes part too, unless you add `0/:`.',
+    translate: (value) => ({ flags: [`--sshlogin=${value}`] }),
+  },
+  {
+    names: '--sshloginfile --slf',
+    value: 'FILE',
+    meaning: 'The same, but the file is read only at the start.',
+    translate: (value) => ({ flags: [`--sshloginfile=${value}`] }),
+  },
+  {
+    names: '--controlmaster -M --filter-hosts',
+    meaning: 'No effect: each host always has one connection, and a job goes on without a host that fails.',
+    translate: () => ({}),
+  },
+  {
     names: '--halt --halt-on-error',
     value: 'WHEN',
     meaning: 'The same, except `success` and `done`. With `now`, running items get 2 s to end.',

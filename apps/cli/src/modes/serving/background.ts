@@ -9,6 +9,7 @@ import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } 
 import { CliClient } from '../../client/cli-client.js';
 import { resolveHomes } from '../../client/endpoint.js';
 import { listOwnNodes } from '../../client/own-nodes.js';
+import { hasHosts } from '../../client/find-hosts.js';
 import type { Context } from '../../context.js';
 import { isLoopback, isReachable } from '../../output/cluster/join-command.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
@@ -71,13 +72,14 @@ export async function findOwnProof(proofs: ProofFolder, job: string, workspace: 
   return 'shares' in sharing && sharing.shares === 'machine' ? proof : undefined;
 }
 
-/** Returns whether no other machine can take part: the cluster has no address or relay for them, and lists only own nodes. */
+/** Returns whether no other machine can take part: the cluster has no address, relay or host for them, and lists only own nodes. */
 async function isPrivateCluster({ io, options }: Starter, client: ClusterClient): Promise<boolean> {
   if (!(client instanceof CliClient) || !client.urls.every(isPlainLoopback)) return false;
   const own = await listOwnNodes(client.endpoint, options, io);
   if (own.length === 0) return false;
-  const { up } = await readHomeRecord(resolveHomes(options, io).up);
-  if (up !== undefined && isReachable(up.options)) return false;
+  const home = resolveHomes(options, io).up;
+  const { up } = await readHomeRecord(home);
+  if (hasHosts(home) || (up !== undefined && isReachable(up.options))) return false;
   const asking = client.call(api.listNodes, {}, { signal: AbortSignal.timeout(askMs) });
   const { nodes } = await asking.catch(() => ({ nodes: [] }));
   return nodes.every(({ name }) => own.includes(name));

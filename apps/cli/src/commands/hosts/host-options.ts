@@ -1,0 +1,10 @@
+import type { GlobalOptions } from '../../client/endpoint.js';
+
+/** The values of `-S` and `--sshloginfile`. */
+export interface HostOptions extends GlobalOptions {
+  readonly sshlogin?: readonly string[];
+  readonly sshloginfile?: readonly string[];
+}
+
+export const namesHosts = ({ sshlogin, sshloginfile }: HostOptions): boolean =>
+  (sshlogin ?? sshloginfile) !== undefined;

@@ -1,0 +1,114 @@
+import type { ClusterClient } from '@das/client';
+import { type Hosts, type JobView, api, formatList } from '@das/contracts';
+import { unlessAborted } from '@das/platform/basics';
+import { HostClient, type HostView, type Targets, readHostRecords } from '@das/ssh';
+import type { CliClient } from '../../client/cli-client.js';
+import { findSupervisedHome } from '../../client/find-hosts.js';
+import { listOwnNodes } from '../../client/own-nodes.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import { explainIdleHost, listHostNotes } from '../../core/status/host-lines.js';
+import { describeCaller } from './ask-person.js';
+import type { HostOptions } from './host-options.js';
+import { readTargets } from './read-targets.js';
+
+/** Returns the home whose supervisor connects to hosts. @throws UsageError if the command uses another cluster. */
+export function requireSupervisedHome(client: ClusterClient): string {
+  const home = findSupervisedHome(client);
+  if (home !== undefined) return home;
+  throw new UsageError('only the cluster of this machine can reach hosts over SSH, and this command uses another one', {
+    hint: 'add the host to that cluster with `das node invite`; or add --home DIR, which starts a cluster here',
+  });
+}
+
+/** Returns whether a host is ready, or will not become ready by itself. */
+export const isSettled = ({ state }: HostView): boolean => ['ready', 'failed', 'off'].includes(state);
+
+/** The hosts of one job. While it is open, the person gets their prompts and their notes. */
+export class JobHosts {
+  private constructor(
+    private readonly context: Context,
+    private readonly link: HostClient,
+    private readonly named: Targets & { readonly ownNodes: readonly string[] },
+  ) {}
+
+  /** See `openJobHosts`. */
+  static async open(context: Context<HostOptions>, client: ClusterClient, names: readonly string[], mayAsk: boolean) {
+    const { io, options, clock, note } = context;
+    const [home, named] = [requireSupervisedHome(client), await readTargets(context)];
+    const { hosts: known } = await readHostRecords(home);
+    const isUsed = known.some(({ name, saved }) => saved !== undefined || names.includes(name));
+    if (named.targets.length === 0 && named.ownSlots === undefined && !isUsed) return undefined;
+    const { caller, ask } = describeCaller(io, mayAsk);
+    const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
+      for (const [at, host] of hosts.entries()) for (const text of listHostNotes(before[at], host)) note(text);
+    };
+    const request = { kind: 'connect', caller, targets: named.targets, names, saves: false } as const;
+    const ownNodes = await listOwnNodes((client as CliClient).endpoint, options, io);
+    return new JobHosts(context, await HostClient.open(home, request, { ask, onHosts }, clock), { ...named, ownNodes });
+  }
+
+  /** Returns the option `hosts` of the job. If only hosts may run items, waits for the first. @throws Error if none can. */
+  async toOption(): Promise<Hosts | undefined> {
+    const { targets, ownSlots, ownNodes } = this.named;
+    if (targets.length === 0 && ownSlots === undefined) return undefined;
+    const hosts = await this.link.waitFor((link) => link.hosts);
+    if (ownSlots === 0 && hosts.length > 0) await this.#waitForFirst();
+    const ofTargets = targets.map(({ slots }, at) => [hosts[at]!.name, slots ?? null] as const);
+    const share = (at: number): number => Math.floor((ownSlots! + ownNodes.length - 1 - at) / ownNodes.length);
+    const ofOwn = ownSlots === undefined ? [] : ownNodes.map((name, at) => [name, share(at)] as const);
+    return Object.fromEntries([...ofTargets, ...ofOwn]);
+  }
+
+  /** Resolves when ssh needs this command for no more prompts, or at the signal. */
+  async waitForLogins(interrupted: AbortSignal): Promise<void> {
+    const done = this.link.waitFor(
+      ({ hosts, isAsking }) => (!isAsking && hosts?.every(({ state }) => state !== 'connecting')) || undefined,
+    );
+    await unlessAborted(interrupted, done, () => new Error('interrupted')).catch(() => undefined);
+  }
+
+  /** Closes the hosts after a job. A prompt that vanished would let the person type the rest of a password into the shell. */
+  async finishPrompts(interrupted: AbortSignal): Promise<void> {
+    if (this.link.hasAsked) await this.waitForLogins(interrupted);
+    await this.close();
+  }
+
+  /** Resolves when each named host is ready or has failed. */
+  async waitForTargets(): Promise<void> {
+    await this.link.waitFor(({ hosts }) => hosts?.slice(0, this.named.targets.length).every(isSettled) || undefined);
+  }
+
+  /** Names the hosts of `-S` that an ended job has not used. Never rejects. */
+  async noteIdleHosts(client: ClusterClient, job: JobView): Promise<void> {
+    const hosts = this.link.hosts?.slice(0, this.named.targets.length) ?? [];
+    const busy = job.state === 'succeeded' && hosts.length > 0 ? await listBusyNodes(client, job) : undefined;
+    for (const host of hosts.filter(({ name }) => busy?.includes(name) === false)) {
+      const text = explainIdleHost(host);
+      if (text !== undefined) this.context.note(text);
+    }
+  }
+
+  /** The hosts stay connected. */
+  close(): Promise<void> {
+    return this.link.close();
+  }
+
+  async #waitForFirst(): Promise<void> {
+    const isReady = ({ state }: HostView): boolean => state === 'ready';
+    const hosts = await this.link.waitFor(({ hosts: all = [] }) =>
+      all.some(isReady) || all.every(isSettled) ? all : undefined,
+    );
+    if (hosts.some(isReady)) return;
+    const names = formatList(hosts.map(({ name }) => name));
+    throw new Error(`no item ran, because 0/: excludes this machine, and ${names} can take no part`);
+  }
+}
+
+/** Returns the nodes that have finished work of a job, or undefined if that is not known. The view of a sandbox job has no nodes. */
+async function listBusyNodes(client: ClusterClient, { id, nodes }: JobView): Promise<string[] | undefined> {
+  if (nodes) return nodes.flatMap(({ node, items }) => (items > 0 ? node : []));
+  const report = await client.call(api.getReport, { job: id }).catch(() => undefined);
+  if (report === undefined || report.moreNodes !== undefined) return undefined;
+  return report.nodes.flatMap(({ name, attempts }) => (attempts > 0 ? name : []));
+}

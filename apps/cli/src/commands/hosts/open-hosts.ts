@@ -1,0 +1,18 @@
+import type { ClusterClient } from '@das/client';
+import { findSupervisedHome, hasHosts } from '../../client/find-hosts.js';
+import type { Context } from '../../context.js';
+import { type HostOptions, namesHosts } from './host-options.js';
+import type { JobHosts } from './job-hosts.js';
+
+/**
+ * Connects the hosts of `-S`, the saved hosts, and the hosts with these `names`. Returns undefined if there are none.
+ * The caller must close the result. @throws UsageError.
+ */
+export async function openJobHosts(
+  context: Context<HostOptions>,
+  client: ClusterClient,
+  { names = [], mayAsk = true }: { readonly names?: readonly string[] | undefined; readonly mayAsk?: boolean } = {},
+): Promise<JobHosts | undefined> {
+  if (!namesHosts(context.options) && !hasHosts(findSupervisedHome(client))) return undefined;
+  return (await import('./job-hosts.js')).JobHosts.open(context, client, names, mayAsk);
+}

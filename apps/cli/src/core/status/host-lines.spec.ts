@@ -1,0 +1,47 @@
+import { describeHost, explainIdleHost, listHostNotes } from './host-lines.js';
+
+type Host = Parameters<typeof describeHost>[0];
+const obstacle = { cause: 'it is off', hint: 'switch it on' };
+const create = (state: Host['state'], more: Partial<Host> = {}): Host => ({
+  name: 'm2',
+  state,
+  isSaved: false,
+  warnings: [],
+  ...more,
+});
+
+describe('a host', () => {
+  it('gets one note for each slow step, warning, outage and failure', () => {
+    const [uploading, lost] = [create('preparing', { step: 'uploading das' }), create('lost', { obstacle })];
+    const ready = create('ready', { warnings: ['no FUSE'] });
+    const story = [create('connecting'), uploading, uploading, ready, ready, lost, lost, create('ready')];
+
+    const notes = [...story, create('failed', { obstacle })].flatMap((host, at) => listHostNotes(story[at - 1], host));
+
+    expect(notes).toEqual([
+      'm2: uploading das',
+      'm2: no FUSE',
+      'm2: it is off; das connects again',
+      'm2 is connected again',
+      'm2 takes no part, because it is off; switch it on',
+    ]);
+  });
+
+  it('that ran no item gets a note, unless its failure had one', () => {
+    expect(explainIdleHost(create('preparing'))).toMatch(/^m2 ran no item, because the job ended before its node/);
+    expect(explainIdleHost(create('failed', { obstacle }))).toBeUndefined();
+  });
+
+  it('has a line with its slots and its jobs, or with its obstacle', () => {
+    const hosts = [
+      create('ready', { slots: 1, isSaved: true }),
+      create('ready', { slots: 2 }),
+      create('lost', { obstacle }),
+    ];
+    expect(hosts.map(describeHost)).toEqual([
+      'm2: 1 slot, for all jobs',
+      'm2: 2 slots, for jobs that name it with -S',
+      'm2: connecting again; it is off; switch it on',
+    ]);
+  });
+});

@@ -1,0 +1,121 @@
+# shellcheck shell=sh
+# Runs on a host, as the standard input of `sh`. So the login shell (csh, fish) needs no quoting. src/supervisor/boot.ts is the other side.
+# It puts MARK, NODE, FOLDER, SETUP and NODE_JS_MIN before this text. MARK distinguishes the replies from the output of a profile.
+# The text is one compound command. So sh has read all of it before the first reply, and the rest of the input is data.
+{
+  say() { printf '\n%s %s\n' "$MARK" "$*"; }
+  # A host that has never run its node keeps nothing, because the person may choose another folder next.
+  fail() {
+    [ -z "$own" ] || [ -e "$own/plan" ] || remove
+    say "error $*"
+    exit 1
+  }
+  fail_to_write() { fail "unwritable $root: $(printf %s "$1" | tail -n 1 | sed 's/.*: //')"; }
+
+  check_node() { node -e "const [a, b] = process.versions.node.split('.'); process.exit(a * 1000 + +b < $NODE_JS_MIN ? 1 : 0)"; }
+  check_python() { python3 -I -S -c 'import ctypes, sys; sys.exit(sys.version_info < (3, 9))'; }
+
+  # The ID of a process can be reused, so its folder must confirm it.
+  is_running() { [ "/proc/$pid/cwd" -ef "$own/run" ]; }
+  stop_node() {
+    pid=$(cat "$own/run/pid" 2>/dev/null) && is_running && kill "$pid" || return 0
+    for _ in $(seq 300); do is_running && sleep 0.1 || return 0; done
+    kill -KILL "$pid"
+  }
+
+  is_used() { cat nodes/*/uses* 2>/dev/null | grep -qxF "$1"; }
+  remove_unused_programs() {
+    for program in programs/*; do
+      [ -d "$program" ] && ! is_used "${program#*/}" && mv -T "$program" "$own/part-old" 2>/dev/null || continue
+      # Another host with the same home may have chosen the program meanwhile.
+      ! is_used "${program#*/}" || mv -T "$own/part-old" "$program" 2>/dev/null
+      rm -rf "$own/part-old"
+    done
+  }
+
+  # Only a complete folder gets its name, so an upload that was cut off is never used.
+  put() {
+    part=$(mktemp -d "$own/part-XXXXXX" 2>&1) || fail_to_write "$part"
+    trap 'rm -rf "$part"' EXIT
+    trap 'exit 1' HUP PIPE TERM
+    say send
+    why=$(head -c "$size" 2>&1 >"$part/archive") || fail_to_write "$why"
+    [ "$(sha256sum <"$part/archive")" = "$digest  -" ] || { say error damaged; exit 1; }
+    why=$({ mkdir "$part/$name" && tar -xozf "$part/archive" -C "$part/$name"; } 2>&1) ||
+      fail_to_write "$(printf %s "$why" | head -n 1)"
+    rm "$part/archive"
+    sync -f "$part" 2>/dev/null
+    # Another host with the same home may have been faster.
+    why=$(mv -T "$part/$name" "programs/$name" 2>&1) || [ -d "programs/$name" ] || fail_to_write "$why"
+    rm -rf "$part"
+    say stored
+  }
+
+  start() {
+    if [ "$(cat "$own/plan" 2>/dev/null)" != "$plan" ]; then
+      stop_node
+      why=$(printf '%s\n' "$plan" 2>&1 >"$own/plan") || fail_to_write "$why"
+    fi
+    mv -f "$own/uses-next" "$own/uses"
+    remove_unused_programs
+    cd "$own/run" && exec node "$root/programs/$name/libs/ssh/scripts/attach.mjs" "$MARK"
+  }
+
+  remove() {
+    stop_node
+    rm -f "nodes/$NODE".*/uses*
+    remove_unused_programs
+    # A program can leave a folder that its owner may not write to.
+    chmod -R u+rwX "nodes/$NODE".*
+    own=
+    why=$(rm -rf "nodes/$NODE".* 2>&1) || fail_to_write "$why"
+    cd / && rmdir "$root/nodes" "$root/programs" 2>/dev/null && {
+      created=$(cat "$root/created" 2>/dev/null)
+      rm -f "$root/created"
+      while rmdir "$root" 2>/dev/null && [ -n "$created" ] && [ "$root" != "$created" ]; do root=${root%/*}; done
+    }
+  }
+
+  own= system=$(uname -s)
+  [ "$system" = Linux ] || fail "system $system"
+  # A failure of a special built-in, such as `.`, would end sh without `command`.
+  [ -z "$SETUP" ] || command eval "$SETUP" </dev/null >&2 || { say error setup; exit 1; }
+  own=
+  umask 022
+  if [ -n "$FOLDER" ]; then root=${FOLDER%/}/das-$(id -u); else root=${XDG_CACHE_HOME:-$HOME/.cache}/das/ssh; fi
+  case $root in /*) ;; *) root=$HOME/${root#'~/'} ;; esac
+  # The outermost new folder is noted, so that a removal leaves nothing.
+  created= parent=$root
+  while [ -n "$parent" ] && [ ! -e "$parent" ]; do created=$parent parent=${parent%/*}; done
+  why=$(mkdir -p "$root" 2>&1) || fail_to_write "$why"
+  [ -O "$root" ] && [ -n "$(find "$root" -prune -user "$(id -u)")" ] && cd "$root" || fail "foreign $root"
+  # The workers of root run as other users, which must pass through these folders.
+  own=nodes/$NODE.$(uname -n)
+  why=$({ mkdir -p programs "$own/run" && chmod 711 . nodes "$own" && chmod 700 "$own/run"; } 2>&1) || fail_to_write "$why"
+  [ -z "$created" ] || printf '%s\n' "$created" >created
+  rm -rf "$own"/part-* "$own/uses-next"
+
+  has=
+  check_node </dev/null >/dev/null 2>&1 && has=$has,node
+  check_python </dev/null >/dev/null 2>&1 && has=$has,python
+  [ -z "$SLURM_JOB_ID" ] && command -v sbatch >/dev/null && has=$has,sbatch
+  say "hello $(uname -m) -$has $(getconf GNU_LIBC_VERSION 2>/dev/null)"
+
+  while read -r verb name size digest; do
+    case $verb in
+    use)
+      why=$(printf '%s\n' "$name" 2>&1 >>"$own/uses-next") || fail_to_write "$why"
+      PATH=$root/programs/$name/bin:$PATH
+      if [ -d "programs/$name" ]; then say present; else say missing; fi
+      ;;
+    check)
+      hash -r
+      if why=$("check_$name" </dev/null 2>&1); then say works; else say "broken $(printf %s "$why" | head -n 1)"; fi
+      ;;
+    put) put ;;
+    start) plan=$size && start ;;
+    remove) remove; say removed ;;
+    esac
+  done
+  exit
+}

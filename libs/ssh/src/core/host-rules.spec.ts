@@ -1,0 +1,50 @@
+import { chooseSlots, mayLogIn, planReconnection, waitForLinkMs } from './host-rules.js';
+import type { ObstacleKind } from './obstacles.js';
+
+const unnamed = { isNamed: false, saves: false, canAsk: false };
+const named = { ...unnamed, isNamed: true };
+const planAfter = (length: number, kind: ObstacleKind, lostForMs: number | undefined) =>
+  planReconnection({ kinds: Array.from({ length }, () => kind), lostForMs });
+
+describe('a login', () => {
+  it('is repeated after a refusal only if the person names the host', () => {
+    expect([mayLogIn('refused', { ...unnamed, canAsk: true }), mayLogIn('refused', named)]).toEqual([false, true]);
+    expect([mayLogIn(undefined, unnamed), mayLogIn('network', unnamed), mayLogIn('unfit', unnamed)]).not.toContain(
+      false,
+    );
+  });
+
+  it('that has a prompt waits for a command that can ask', () => {
+    expect([mayLogIn('needsLogin', unnamed), mayLogIn('needsLogin', { ...unnamed, canAsk: true })]).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  it('is repeated by the supervisor only after a lost connection, and only while the node waits', () => {
+    expect([1, 2, 50].map((count) => planAfter(count, 'network', 0))).toEqual([250, 500, 10_000]);
+    expect([planAfter(5, 'dropped', 0), planAfter(6, 'dropped', 0)]).toEqual([4_000, undefined]);
+    expect(planAfter(1, 'refused', 0)).toBeUndefined();
+    expect(planAfter(1, 'network', undefined)).toBeUndefined();
+    expect(planAfter(1, 'network', waitForLinkMs.busy + 1)).toBeUndefined();
+  });
+});
+
+describe('the slots of a node', () => {
+  const running = { planned: 4, running: 4, saved: undefined, isSaved: false };
+
+  it('rise for a job that needs more, and stay for a job that needs fewer', () => {
+    expect([8, 2].map((slots) => chooseSlots(running, { ...named, slots }))).toEqual([8, 4]);
+    expect(chooseSlots({ ...running, running: undefined }, { ...named, slots: 2 })).toBe(2);
+  });
+
+  it('return to the saved number or to the cores, except for a job that continues', () => {
+    expect(chooseSlots(running, named)).toBeUndefined();
+    expect(chooseSlots({ ...running, saved: 3, isSaved: true }, unnamed)).toBe(3);
+    expect(chooseSlots(running, unnamed)).toBe(4);
+  });
+
+  it('follow `das node add`', () => {
+    expect(chooseSlots(running, { ...named, saves: true, slots: 2 })).toBe(2);
+  });
+});

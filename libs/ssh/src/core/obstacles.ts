@@ -1,0 +1,95 @@
+/* Explains why a host takes no part. OpenSSH reports each failure with the exit code 255, so only its text shows the cause. */
+import { formatShellWords } from '@das/kernel';
+import type { Target } from './targets.js';
+
+/**
+ * - `network`: sshd was not reached, so another try does no harm.
+ * - `dropped`: the connection has ended without a refusal.
+ * - `refused`: another try could get the address banned.
+ * - `needsLogin`: ssh has a question, and no command can ask the person.
+ * - `unfit`: the host cannot run a node.
+ */
+export type ObstacleKind = 'network' | 'dropped' | 'refused' | 'needsLogin' | 'unfit';
+
+/** The reason why a host takes no part, and the next step. */
+export class Obstacle extends Error {
+  constructor(
+    readonly kind: ObstacleKind,
+    message: string,
+    readonly hint?: string,
+  ) {
+    super(message);
+    this.name = 'Obstacle';
+  }
+}
+
+const formatSsh = ({ command, destination }: Target): string => `\`${formatShellWords([...command, destination])}\``;
+
+const refusal = /Permission denied|Too many authentication failures|Authentication failed/;
+const networkFailure = /connect to host|open failed: connect failed|timed out during banner/;
+const drop = /timed out|not responding|Connection (closed|reset)|Broken pipe|closed by remote|kex_exchange/;
+
+/** Explains the end of ssh. `errors`: the end of its standard error. An unknown text counts as a refusal, which is the safe way. */
+export function explainExit(target: Target, errors: string, wasLoggedIn: boolean): Obstacle {
+  const lines = errors.split(/[\r\n]+/).flatMap((line) => line.trim().replace(/^ssh: /, '') || []);
+  const find = (pattern: RegExp): string | undefined => lines.find((line) => pattern.test(line));
+  const tryIt = `check that ${formatSsh(target)} works`;
+  if (wasLoggedIn) return new Obstacle('dropped', `the connection was lost${lines.at(-1) ? ` (${lines.at(-1)})` : ''}`);
+  if (find(/IDENTIFICATION HAS CHANGED/))
+    return new Obstacle(
+      'refused',
+      'its host key has changed, so it may be another machine',
+      `ask its administrator; ${formatSsh(target)} prints the command that forgets the old key`,
+    );
+  if (find(/Host key verification failed/))
+    return new Obstacle('refused', 'its host key was not accepted', `run ${formatSsh(target)}, and check the key`);
+  if (find(refusal)) return new Obstacle('refused', `it has refused the login (${find(refusal)})`, tryIt);
+  if (find(/Could not resolve/))
+    return new Obstacle('network', `its name is unknown (${find(/Could not resolve/)})`, 'check the name');
+  if (find(networkFailure)) return new Obstacle('network', `it cannot be reached (${find(networkFailure)})`, tryIt);
+  if (find(drop)) return new Obstacle('dropped', `it has closed the connection (${find(drop)})`, tryIt);
+  if (find(/ssh: (not found|command not found)/))
+    return new Obstacle('unfit', 'this machine has no program ssh', "install OpenSSH's client");
+  return new Obstacle('refused', `ssh has ended before it could run sh (${lines.at(-1) ?? 'no message'})`, tryIt);
+}
+
+/** For a host that has stopped replying. */
+export const explainSilence = (target: Target, ms: number): Obstacle =>
+  new Obstacle(
+    'dropped',
+    `it has not replied for ${ms / 1_000} s`,
+    `check that ${formatSsh(target)} gives you a shell`,
+  );
+
+/** For a prompt without an answer. */
+export const explainPrompt = (prompt: string): Obstacle =>
+  new Obstacle(
+    'needsLogin',
+    `it needs a login, and ssh got no answer to: ${prompt.trim().split('\n').at(-1)}`,
+    'run das on a terminal; or log in once with ssh, and load your key with ssh-add',
+  );
+
+const folderHint = 'set DAS_SSH_FOLDER to another folder of that host';
+
+/** Explains an error of scripts/boot.sh. */
+export function explainBootError(text: string, errors: string): Obstacle {
+  const [code, ...words] = text.split(' ');
+  const detail = words.join(' ');
+  if (code === 'damaged') return new Obstacle('dropped', 'an upload has arrived damaged');
+  const lastError = errors.trim().split('\n').at(-1);
+  const known = new Map<string | undefined, [string, string?]>([
+    ['unwritable', [`das cannot write to ${detail}`, `free 400 MB there, or ${folderHint}`]],
+    ['foreign', [`${detail} belongs to another user`, folderHint]],
+    ['system', [`it runs ${detail}, and a node needs Linux`]],
+    ['setup', [`the line in DAS_SSH_SETUP has failed there${lastError ? ` (${lastError})` : ''}`, 'correct it for sh']],
+  ]);
+  return new Obstacle('unfit', ...(known.get(code) ?? [`its node did not start (${detail})`]));
+}
+
+/** For an uploaded program that does not run. */
+export const explainBrokenProgram = (title: string, detail: string): Obstacle =>
+  new Obstacle(
+    'unfit',
+    `the uploaded ${title} does not start there (${detail})`,
+    `if the folder is mounted with noexec, ${folderHint}`,
+  );

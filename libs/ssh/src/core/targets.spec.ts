@@ -1,0 +1,58 @@
+import { chooseName, parseLogin, parseTargets, splitLoginFile, splitLogins, targetsMax } from './targets.js';
+
+const parse = (text: string) => parseTargets(splitLogins(text), '-S');
+
+describe('a list of hosts', () => {
+  it.each([
+    ['lab1', ['ssh'], 'lab1'],
+    ['bob@lab2.example.org:2222', ['ssh', '-p', '2222'], 'bob@lab2.example.org'],
+    ['bob@corp.example@lab', ['ssh'], 'bob@corp.example@lab'],
+    ['bob@[fe80::1%eth0]:22', ['ssh', '-p', '22'], 'bob@fe80::1%eth0'],
+    ['2001:db8::1', ['ssh'], '2001:db8::1'],
+    ['/usr/bin/ssh -J a,,b -i key lab', ['/usr/bin/ssh', '-J', 'a,b', '-i', 'key'], 'lab'],
+  ])('has the syntax of GNU parallel: %s', (login, command, destination) => {
+    expect(parse(`8/${login}`).targets).toMatchObject([{ command, destination, slots: 8 }]);
+  });
+
+  it('names the own machine with a colon, and each host once', () => {
+    expect(parse('a, 2/a\n0/:,b')).toMatchObject({ targets: [{ slots: 2 }, { slots: undefined }], ownSlots: 0 });
+    expect(parse(':')).toEqual({ targets: [], ownSlots: undefined });
+  });
+
+  it('can have comments in a file', () => {
+    expect(splitLoginFile('# all\n\n4/a  # big\r\nb\n')).toEqual(['4/a', 'b']);
+  });
+
+  it.each([
+    '-oProxyCommand=x',
+    'bob@-oX',
+    '-l@host',
+    'a;b',
+    '$(x)',
+    'a`x`',
+    'a|b',
+    '0/a',
+    '99999999/a',
+    '2/',
+    '@group/a',
+  ])('never lets %s become an option, shell text or a host without slots', (text) =>
+    expect(() => parse(text)).toThrow(expect.objectContaining({ name: 'UsageError' })),
+  );
+
+  it.each(['lab1 lab2', "ssh -o 'A b' lab"])('refuses %s, which only a shell could run', (text) => {
+    expect(() => parse(text)).toThrow('needs a shell');
+  });
+
+  it('does not repeat a password', () => {
+    expect(() => parse('bob:secret@lab')).toThrow(/^a host is given with a password$/);
+  });
+
+  it('has a limit', () => {
+    expect(() => parse(Array.from({ length: targetsMax + 1 }, (_, at) => `h${at}`).join())).toThrow('too many');
+  });
+});
+
+it('names a node after its host', () => {
+  const name = (login: string, ...taken: string[]) => chooseName(parseLogin(login, ''), (one) => taken.includes(one));
+  expect([name('bob@m2:22'), name('10.0.0.2'), name('m2', 'm2', 'm2-2')]).toEqual(['m2', '10-0-0-2', 'm2-3']);
+});

@@ -1,0 +1,92 @@
+import { once } from 'node:events';
+import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { FakeClock } from '@das/testing';
+import { SshUplink } from './host/ssh-uplink.js';
+import { type Report, pingEveryMs } from './link.js';
+import { LinkServer } from './supervisor/serve-link.js';
+
+const ready: Report = { kind: 'ready', slots: 1, warnings: [] };
+const cleanups: (() => void)[] = [];
+afterEach(() => cleanups.splice(0).forEach((cleanup) => cleanup()));
+
+async function openSockets(): Promise<[Socket, Socket]> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[far]] = await Promise.all([once(server, 'connection') as Promise<[Socket]>, once(near, 'connect')]);
+  server.close();
+  return [near, far];
+}
+
+/** Each tunnel is an echo. */
+function createLink() {
+  const clock = new FakeClock();
+  const [targets, reports, stopped] = [[] as string[], [] as Report[], new AbortController()];
+  const uplink = new SshUplink(clock, () => stopped.abort());
+  const openTunnel = async (target: string) => (targets.push(target), new PassThrough());
+  const attach = async (): Promise<LinkServer> => {
+    const [near, far] = await openSockets();
+    const server = new LinkServer(
+      near,
+      { openTunnel, enrol: async () => undefined, onReport: (one) => reports.push(one) },
+      clock,
+    );
+    uplink.attach(far);
+    cleanups.push(() => (server.close(), uplink.close()));
+    return server;
+  };
+  const post = (path: string, body: unknown) =>
+    new Promise((resolve) => uplink.request(path).end(JSON.stringify(body)).resume().once('close', resolve));
+  return { clock, targets, reports, stopped, uplink, attach, post };
+}
+
+describe('a link', () => {
+  it('carries a tunnel while another one is not read', async () => {
+    const { uplink, attach, targets } = createLink();
+    await attach();
+    const bytes = Buffer.alloc(5 << 20, 7);
+    uplink.request('/api').write(bytes);
+
+    const echo = await buffer(uplink.request('/bus').end(bytes));
+
+    expect([echo.equals(bytes), targets]).toEqual([true, ['api', 'bus']]);
+  });
+
+  it('opens nothing else, and limits the size and the number of reports', async () => {
+    const { attach, post, targets, reports } = createLink();
+    await attach();
+    for (const path of ['/127.0.0.1:22', '/bus/', '/constructor']) await post(path, ready);
+    await post('/report', { ...ready, padding: 'x'.repeat(100_000) });
+    expect([targets, reports]).toEqual([[], []]);
+
+    for (let count = 0; count < 10; count += 1) await post('/report', ready);
+
+    expect(reports).toHaveLength(3);
+  });
+
+  it('gives way to a newer connection', async () => {
+    const { attach, post, reports, uplink } = createLink();
+    const { route } = uplink.share(() => undefined);
+    const old = await attach();
+    await attach();
+
+    await Promise.all([old.closed, post('/report', ready)]);
+
+    expect([route, uplink.share(() => undefined).route, reports]).toEqual([null, ['over-ssh'], [ready]]);
+  });
+
+  it('shows the host that the supervisor is there, and stops its node only on request', async () => {
+    const { attach, post, clock, uplink, stopped } = createLink();
+    const server = await attach();
+    await post('/report', ready);
+    clock.advance(pingEveryMs);
+    await post('/report', ready);
+    expect([uplink.heardAt, stopped.signal.aborted]).toEqual([clock.monotonic(), false]);
+
+    server.stopNode();
+
+    await once(stopped.signal, 'abort');
+  });
+});

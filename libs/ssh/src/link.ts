@@ -1,0 +1,59 @@
+/*
+ * The link between the supervisor and the node of a host: HTTP/2 (RFC 9113) on the standard streams of ssh. The host is the client.
+ * `/bus` and `/api` are tunnels. `/enrol` and `/report` have a body of JSON. The supervisor sends only pings.
+ */
+import type { Http2Session, Settings } from 'node:http2';
+import type { Readable } from 'node:stream';
+import { joinRequestSchema } from '@das/contracts';
+import { z } from 'zod';
+
+/** A larger window of a stream would let a transfer of files delay the bus on a slow network. */
+export const linkSettings: Settings = { initialWindowSize: 1 << 20, maxConcurrentStreams: 256, enablePush: false };
+const sessionWindowBytes = 16 << 20;
+/** Without this, one stream that is not read would stop the others. */
+export const widenWindow = (session: Http2Session): void => session.setLocalWindowSize(sessionWindowBytes);
+
+export const pingEveryMs = 5_000;
+/** A ping with this payload stops the node. Unlike GOAWAY, it lets the node open the tunnels that it needs to leave in order. */
+export const stopPayload = Buffer.from('stop now');
+
+/** The node restarts if its plan changes. */
+export const planSchema = z.object({
+  name: z.string(),
+  slots: z.int().optional(),
+  programs: z.array(z.string()),
+  idleMs: z.int().describe('time for which an idle node waits for a link'),
+});
+export type Plan = z.infer<typeof planSchema>;
+
+/** A host chooses neither its name nor its jobs, and never sees an invitation. */
+export const enrolmentSchema = z.object({
+  natsKey: joinRequestSchema.shape.natsKey,
+  clock: joinRequestSchema.shape.clock,
+  permit: joinRequestSchema.shape.permit.pick({ slots: true, labels: true }),
+});
+export type Enrolment = z.infer<typeof enrolmentSchema>;
+/** The status of the reply to an enrolment with the key of a removed node. */
+export const newKeyStatus = 409;
+
+/** The label by which the supervisor recognizes its nodes. */
+export const sshLabel = { via: 'ssh' } as const;
+
+const sentence = z.string().max(4_000);
+export const reportSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('ready'), slots: z.int().min(0), warnings: z.array(sentence).max(4) }),
+  z.object({ kind: z.literal('failed'), cause: sentence, hint: sentence.optional() }),
+]);
+export type Report = z.infer<typeof reportSchema>;
+
+const bodyBytesMax = 32 * 1_024;
+
+/** Reads a body of JSON, and leaves the stream open for a reply. @throws Error if the body is too long, invalid or incomplete. */
+export async function readBody<T>(stream: Readable, schema: z.ZodType<T>): Promise<T> {
+  let body = Buffer.alloc(0);
+  for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+    body = Buffer.concat([body, chunk as Buffer]);
+    if (body.length > bodyBytesMax) throw new Error(`a message has more than ${bodyBytesMax} bytes`);
+  }
+  return schema.parse(JSON.parse(body.toString()));
+}

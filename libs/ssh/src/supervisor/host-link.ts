@@ -1,0 +1,141 @@
+import { machine } from 'node:os';
+import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
+import { type Env, sleep, unlessAborted } from '@das/platform/basics';
+import type { HostView } from '../control/messages.js';
+import { planReconnection, waitForLinkMs } from '../core/host-rules.js';
+import { Obstacle, type ObstacleKind, explainSilence } from '../core/obstacles.js';
+import { planPreparation } from '../core/probe.js';
+import { parseLogin } from '../core/targets.js';
+import type { Report } from '../link.js';
+import type { HostRecord } from './host-records.js';
+import type { Login, Logins } from './logins.js';
+import { prepareHost } from './prepare-host.js';
+import { type LinkHandlers, LinkServer } from './serve-link.js';
+import type { Uploads } from './uploads.js';
+
+/** The supervisor of a node gives it 60 s to start, and 15 s to stop (ms). */
+const nodeMs = { start: 90_000, stop: 20_000 };
+/** ssh prints its reason after it has closed the link (ms). */
+const reasonMs = 500;
+/** After a link that has lasted for this time, the pauses between the tries begin with the shortest (ms). */
+const steadyMs = 10_000;
+
+/** The state of a link, without the facts of the record. */
+export type LinkState = Pick<HostView, 'state' | 'step' | 'slots' | 'warnings'> & { readonly obstacle?: Obstacle };
+
+export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
+  readonly record: HostRecord;
+  readonly slots: number | undefined;
+  /** Returns the variables of the latest command, whose agent may be a newer one. */
+  readonly getEnv: () => Env;
+  readonly logins: Logins;
+  readonly uploads: Uploads;
+  readonly clock: Clock;
+  readonly onLogin: () => Promise<void>;
+  readonly onState: (state: LinkState) => void;
+}
+
+/** Keeps the node of one host connected, until an obstacle remains or until {@link stop}. */
+export class HostLink {
+  readonly #stopped = new AbortController();
+  readonly #ended: Promise<void>;
+  #server: LinkServer | undefined;
+  #isStopping = false;
+  /** The obstacles since the last steady link. */
+  #kinds: ObstacleKind[] = [];
+  /** Time since which the host is not ready, although a login has succeeded. */
+  #lostAt: number | undefined;
+  #last: Obstacle | undefined;
+
+  constructor(private readonly options: LinkOptions) {
+    this.#ended = this.#run();
+  }
+
+  /** Stops the node if it can be reached, and ends ssh. Never rejects. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    this.#server?.stopNode();
+    if (this.#server) await withTimeout(this.options.clock, nodeMs.stop, this.#server.closed, () => undefined);
+    this.#stopped.abort();
+    await this.#ended;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, onState } = this.options;
+    onState({ state: 'connecting', warnings: [] });
+    while (!this.#isStopping) {
+      const obstacle = await this.#connect().catch(toObstacle);
+      if (this.#isStopping) return;
+      const lostForMs = this.#lostAt === undefined ? undefined : clock.monotonic() - this.#lostAt;
+      this.#kinds.push(obstacle.kind);
+      const pauseMs = planReconnection({ kinds: this.#kinds, lostForMs });
+      this.#last = obstacle;
+      onState({ state: pauseMs === undefined ? 'failed' : 'lost', obstacle, warnings: [] });
+      if (pauseMs === undefined) return;
+      await sleep(clock, pauseMs, this.#stopped.signal);
+    }
+  }
+
+  /** Returns or throws the reason why the connection has ended. */
+  async #connect(): Promise<Obstacle> {
+    const { record, slots, logins, uploads, clock } = this.options;
+    const env = this.options.getEnv();
+    const login = await logins.open(record, env, this.#stopped.signal);
+    try {
+      this.#lostAt ??= clock.monotonic();
+      await this.options.onLogin();
+      const plan = planPreparation(login.hello, { ...parseLogin(record.login, 'HOST'), slots }, machine());
+      const onStep = (step?: string): void =>
+        this.options.onState({ state: this.#last ? 'lost' : 'preparing', step, obstacle: this.#last, warnings: [] });
+      onStep();
+      const idleMs = Number(env['DAS_SSH_IDLE_MS']) || waitForLinkMs.idle;
+      const delivery = { dialogue: login.dialogue, uploads, env, onStep };
+      const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs });
+      // A download or an archive may serve other hosts, so it continues.
+      await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
+      onStep();
+      return await this.#serve(login, plan.warnings);
+    } catch (thrown) {
+      // The person may choose another folder next, or never use this host again.
+      const isUseless = toObstacle(thrown).kind === 'unfit' && !record.enrolment && !this.#isStopping;
+      if (isUseless) await login.dialogue.ask('remove').catch(() => undefined);
+      throw thrown;
+    } finally {
+      this.#server?.close();
+      this.#server = undefined;
+      await login.ssh.close();
+    }
+  }
+
+  async #serve({ ssh, dialogue }: Login, warnings: readonly string[]): Promise<Obstacle> {
+    const { record, clock, onState } = this.options;
+    const fail = (obstacle: Obstacle): void => {
+      dialogue.fail(obstacle);
+      void ssh.close();
+    };
+    const cancelLimit = clock.callAfter(nodeMs.start, () =>
+      fail(explainSilence(parseLogin(record.login, 'HOST'), nodeMs.start)),
+    );
+    let readyAt: number | undefined;
+    const onReport = (report: Report): void => {
+      cancelLimit();
+      if (report.kind === 'failed') return fail(new Obstacle('unfit', report.cause, report.hint));
+      [readyAt, this.#last] = [clock.monotonic(), undefined];
+      onState({ state: 'ready', slots: report.slots, warnings: warnings.length > 0 ? [...warnings] : report.warnings });
+    };
+    const enrol: LinkHandlers['enrol'] = (enrolment) =>
+      this.options.enrol(enrolment).catch((thrown: unknown) => void fail(toObstacle(thrown)));
+    this.#server = new LinkServer(ssh.socket, { ...this.options, enrol, onReport }, clock);
+    await Promise.race([ssh.ended, this.#server.closed]).finally(cancelLimit);
+    await withTimeout(clock, reasonMs, ssh.ended, () => undefined);
+    if (readyAt !== undefined) this.#lostAt = clock.monotonic();
+    if (readyAt !== undefined && clock.monotonic() - readyAt > steadyMs) this.#kinds = [];
+    return dialogue.explainEnd();
+  }
+}
+
+/** Converts any error of a connection. */
+export const toObstacle = (thrown: unknown): Obstacle =>
+  thrown instanceof Obstacle
+    ? thrown
+    : new Obstacle('unfit', getErrorMessage(thrown), thrown instanceof DasError ? thrown.hint : undefined);

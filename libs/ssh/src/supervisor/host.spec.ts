@@ -1,0 +1,63 @@
+import { FakeClock } from '@das/testing';
+import { Obstacle } from '../core/obstacles.js';
+import { Host, type Surroundings } from './host.js';
+import type { HostRecord } from './host-records.js';
+
+const unnamed = { isNamed: false, saves: false, canAsk: true };
+const named = { ...unnamed, isNamed: true };
+const enrolment = { natsKey: 'U', clock: 0, permit: { slots: 1, labels: {} } };
+const createRecord = (more: Partial<HostRecord>): HostRecord => ({
+  name: 'm2',
+  login: 'm2',
+  cwd: '/',
+  folder: '',
+  setup: '',
+  ...more,
+});
+
+/** Starts a supervisor whose logins all meet the obstacle. */
+function start(record: HostRecord, obstacle: Obstacle) {
+  let [logins, onFailure] = [0, (): void => undefined];
+  const parts = {
+    clock: new FakeClock(),
+    client: { call: async () => ({ nodes: [] }) },
+    logins: { open: () => ((logins += 1), Promise.reject(obstacle)) },
+    save: async () => undefined,
+    onChange: ({ view }: Host) => view.state === 'failed' && onFailure(),
+  };
+  const host = new Host(record, parts as unknown as Surroundings);
+  /** Resolves with the number of logins so far. */
+  const connect = async (wish: typeof named): Promise<number> => {
+    const failed = new Promise<void>((resolve) => (onFailure = resolve));
+    await host.connect(wish, { env: {}, cwd: '/' });
+    if (host.view.state !== 'failed') await failed;
+    return logins;
+  };
+  return { host, connect };
+}
+
+describe('a host', () => {
+  it('that has refused a login gets another only if it is named, also after a restart', async () => {
+    const [record, refusal] = [createRecord({ saved: {}, enrolment }), new Obstacle('refused', 'no')];
+    const first = start(record, refusal);
+    expect([await first.connect(unnamed), await first.connect(unnamed)]).toEqual([1, 1]);
+
+    const second = start(record, refusal);
+
+    expect([await second.connect(unnamed), await second.connect(named)]).toEqual([0, 1]);
+  });
+
+  it('that was removed while it was off gets no login for an old job', async () => {
+    const { host, connect } = start(createRecord({ hasFiles: true, enrolment }), new Obstacle('network', 'it is off'));
+
+    expect(await host.remove({}, new AbortController().signal)).toEqual([expect.stringContaining('its files remain')]);
+
+    expect([await connect(unnamed), host.view.obstacle?.cause]).toEqual([1, 'it was removed from the cluster']);
+  });
+
+  it('is not saved if it has never joined', async () => {
+    const { host, connect } = start(createRecord({}), new Obstacle('network', 'unknown'));
+    await connect({ ...named, saves: true });
+    expect(host.view.isSaved).toBe(false);
+  });
+});

@@ -1,0 +1,92 @@
+import type { Clock } from '@das/kernel';
+import { locateFile } from '@das/kernel/installation';
+import { type Env, createId } from '@das/platform/basics';
+import pLimit from 'p-limit';
+import type { Prompt } from '../control/messages.js';
+import { explainPrompt } from '../core/obstacles.js';
+import { parseLogin } from '../core/targets.js';
+import { Dialogue } from './dialogue.js';
+import type { HostRecord } from './host-records.js';
+import { SshProcess } from './ssh-process.js';
+
+/** A shared jump host begins to drop connections at 10 open logins (MaxStartups in sshd_config(5)). */
+const loginsMax = 8;
+
+type Question = Pick<Prompt, 'text' | 'style'>;
+
+interface Options {
+  readonly cluster: string;
+  /** The folder of the control socket. */
+  readonly folder: string;
+  readonly clock: Clock;
+  /** Passes a prompt to a command. Returns undefined if no command answers. */
+  readonly ask: (host: string, question: Question, signal: AbortSignal) => Promise<string | undefined>;
+}
+
+/** A shell on a host, which runs scripts/boot.sh. */
+export interface Login {
+  readonly ssh: SshProcess;
+  readonly dialogue: Dialogue;
+  /** The facts that the script has found. */
+  readonly hello: string;
+}
+
+/** Starts ssh, and passes its prompts on. */
+export class Logins {
+  readonly #limit = pLimit(loginsMax);
+  readonly #byTicket = new Map<string, Omit<Login, 'hello'> & { readonly name: string }>();
+
+  constructor(private readonly options: Options) {}
+
+  /** Logs in with the variables of a command. The signal ends ssh, also later. @throws Obstacle; no process is left then. */
+  open(record: HostRecord, env: Env, signal: AbortSignal): Promise<Login> {
+    return this.#limit(async () => {
+      signal.throwIfAborted();
+      const { cluster, clock } = this.options;
+      const [target, ticket] = [parseLogin(record.login, 'HOST'), createId()];
+      const ssh = new SshProcess(target, { env: this.#addAskpass(env, ticket), cwd: record.cwd }, clock);
+      const dialogue = new Dialogue(ssh, target, clock);
+      const close = (): void => void ssh.close();
+      signal.addEventListener('abort', close);
+      void ssh.ended.then(() => signal.removeEventListener('abort', close));
+      this.#byTicket.set(ticket, { ssh, dialogue, name: record.name });
+      try {
+        const hello = await dialogue.greet({
+          NODE: `${cluster}-${record.name}`,
+          FOLDER: record.folder,
+          SETUP: record.setup,
+        });
+        return { ssh, dialogue, hello };
+      } catch (thrown) {
+        await ssh.close();
+        throw thrown;
+      } finally {
+        this.#byTicket.delete(ticket);
+      }
+    });
+  }
+
+  /** Returns the answer to a prompt of the ssh with this ticket. The signal means that ssh has withdrawn the prompt. */
+  async answer(ticket: string, question: Question, signal: AbortSignal): Promise<string | undefined> {
+    const login = this.#byTicket.get(ticket);
+    const answer = await login?.dialogue.waitForPerson(this.options.ask(login.name, question, signal));
+    if (login === undefined || answer !== undefined || signal.aborted || question.style === 'none') return answer;
+    // Without an answer, ssh would try an empty password, which counts as a refused login.
+    login.dialogue.fail(explainPrompt(question.text));
+    await login.ssh.close();
+    return undefined;
+  }
+
+  #addAskpass(env: Env, ticket: string): Env {
+    return {
+      ...env,
+      SSH_ASKPASS: locateFile('libs/ssh/scripts/askpass'),
+      SSH_ASKPASS_REQUIRE: 'force',
+      // Before version 8.4, ssh asks the program only if this variable is set.
+      DISPLAY: env['DISPLAY'] || 'none',
+      DAS_ASKPASS_NODE_JS: process.execPath,
+      DAS_ASKPASS_FOLDER: this.options.folder,
+      DAS_ASKPASS_TICKET: ticket,
+    };
+  }
+}

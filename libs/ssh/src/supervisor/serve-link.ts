@@ -1,0 +1,88 @@
+import { type ServerHttp2Session, type ServerHttp2Stream, createServer } from 'node:http2';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { JoinReply } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
+import { forward } from '@das/supervisor';
+import * as link from '../link.js';
+
+/** All that a host can request. */
+export interface LinkHandlers {
+  /** The host chooses between two names, and never an address. */
+  openTunnel(target: 'bus' | 'api'): Promise<Duplex>;
+  /** Returns undefined if the host needs a new key. */
+  enrol(enrolment: link.Enrolment): Promise<JoinReply | undefined>;
+  onReport(report: link.Report): void;
+}
+
+/** Limits of one link, against a hostile host. Each enrolment is a row in the database, and each report can be a note. */
+const requestsMax = { '/enrol': 2, '/report': 4 };
+/** ssh notices a dead connection much earlier, unless it uses a master of the person. Any byte counts, so a full link stays. */
+const silentPingsMax = 12;
+const sessionOptions = { settings: link.linkSettings, maxSessionMemory: 64, maxHeaderListPairs: 8 };
+
+/** The supervisor's end of a link. It ends with its socket. */
+export class LinkServer {
+  /** Resolves when the host has closed the link, or has broken the protocol. */
+  readonly closed: Promise<unknown>;
+  #session!: ServerHttp2Session;
+  readonly #left: Record<string, number> = { ...requestsMax };
+  readonly #cancelPings: Cancel;
+
+  constructor(
+    socket: Socket,
+    private readonly handlers: LinkHandlers,
+    clock: Clock,
+  ) {
+    const server = createServer(sessionOptions).on('sessionError', () => undefined);
+    server.on('session', (session) => link.widenWindow((this.#session = session)));
+    server.on('stream', (stream, headers) => {
+      stream.on('error', () => undefined);
+      this.#serve(stream, headers[':path'] ?? '').catch(() => stream.destroy());
+    });
+    server.emit('connection', socket);
+    this.closed = new Promise((resolve) => this.#session.once('close', resolve));
+    let [bytesRead, silentPings] = [0, 0];
+    this.#cancelPings = clock.callEvery(link.pingEveryMs, () => {
+      silentPings = socket.bytesRead === bytesRead ? silentPings + 1 : 0;
+      bytesRead = socket.bytesRead;
+      if (silentPings > silentPingsMax) this.close();
+      else this.#ping(Buffer.alloc(link.stopPayload.length));
+    });
+  }
+
+  /** Asks the node to stop. It closes the link when it has left. */
+  stopNode(): void {
+    this.#ping(link.stopPayload);
+  }
+
+  close(): void {
+    this.#cancelPings();
+    this.#session.destroy();
+  }
+
+  #ping(payload: Buffer): void {
+    if (!this.#session.destroyed) this.#session.ping(payload, () => undefined);
+  }
+
+  async #serve(stream: ServerHttp2Stream, path: string): Promise<void> {
+    if (path === '/bus' || path === '/api') return this.#carry(stream, path === '/bus' ? 'bus' : 'api');
+    if (!Object.hasOwn(this.#left, path) || this.#left[path]!-- <= 0) throw new Error('not permitted');
+    if (path === '/report') {
+      this.handlers.onReport(await link.readBody(stream, link.reportSchema));
+      return stream.respond({ ':status': 204 }, { endStream: true });
+    }
+    const reply = await this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema));
+    stream.respond({ ':status': reply ? 200 : link.newKeyStatus });
+    stream.end(JSON.stringify(reply ?? {}));
+  }
+
+  async #carry(stream: ServerHttp2Stream, target: 'bus' | 'api'): Promise<void> {
+    const tunnel = await this.handlers.openTunnel(target);
+    tunnel.on('error', () => tunnel.destroy());
+    if (stream.destroyed || stream.closed) return void tunnel.destroy();
+    stream.respond();
+    forward(stream, tunnel);
+    forward(tunnel, stream);
+  }
+}
