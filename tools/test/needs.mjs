@@ -87,6 +87,7 @@ export const table = {
   nftables: { programs: ['nft'], apt: ['nftables'] },
   iproute: { programs: ['ip'], apt: ['iproute2'] },
   ext4: { paths: ['/sbin/mkfs.ext4'], apt: ['e2fsprogs'] },
+  ssh: { programs: ['ssh', 'ssh-agent', 'ssh-keyscan'], apt: ['openssh-client'] },
   wget: { programs: ['wget'], apt: ['wget'] },
   slurm: {
     programs: ['munged', 'sbatch', 'slurmctld', 'slurmd', 'ps'],

@@ -7,7 +7,7 @@ import { startTestServer } from '@das/testing/http';
 type Lock = Record<string, Record<string, { archives: Array<{ urls: [string]; sha256: string }> }>>;
 
 /** Returns the files that the test runner has downloaded for `needs('mirror')`, by their public names. */
-function listMirroredFiles(): Map<string, string> {
+export function listMirroredFiles(): Map<string, string> {
   const lock = JSON.parse(readFileSync(locateFile('libs/programs/lock.json'), 'utf8')) as Lock;
   const archives = Object.values(lock[process.arch] ?? {}).flatMap((pin) => pin.archives);
   return new Map(

@@ -1,0 +1,119 @@
+// @tier always
+import type { Report } from '@das/contracts';
+import { needs } from '@das/testing/run';
+import { until } from '../harness.js';
+import { HeldItems, hold } from './held-items.js';
+import { SshSite } from './site.js';
+
+needs('ffmpeg', 'python');
+const site = new SshSite({ servers: ['m2'] });
+
+/** Lists all files that bob owns. */
+const listOwnFiles = (): Promise<string> =>
+  site.getServer('m2').run('find / /home /tmp /var/tmp /dev/shm -xdev -user bob | sort -u', 'root');
+
+async function listRunners(): Promise<string[]> {
+  const { nodes } = JSON.parse(await site.laptop.run('das job last --report --json')) as Report;
+  return nodes.flatMap(({ name, items }) => (items > 0 ? name : [])).sort();
+}
+
+// The tests are one story, so each continues where the previous one has ended.
+describe('a server that has only sshd', () => {
+  let filesBefore = '';
+
+  it('runs items of the first job, whose files are those of a serial loop', async () => {
+    const { laptop } = site;
+    const m2 = site.getServer('m2');
+    expect(await m2.shell('type -p das node python3 ffmpeg')).toMatchObject({ stdout: '' });
+    filesBefore = await listOwnFiles();
+    const convert = (from: string, to: string) => `ffmpeg -v error -y -i ${from} -threads 1 -bitexact ${to}`;
+    await laptop.run(`mkdir videos serial; cd videos
+      for n in 1 2 3 4; do
+        ffmpeg -v error -f lavfi -i testsrc=d=0.$n:s=64x64 -c:v mjpeg $n.mov; ${convert('$n.mov', '../serial/$n.mp4')}
+      done`);
+
+    const held = new HeldItems([laptop, m2]);
+    const job = laptop.shell(
+      `cd videos; das run -S 1/m2 '${hold.replace('{}', '{.}')} ${convert('{}', '{.}.mp4')}' ::: *.mov`,
+    );
+    await held.waitOn(job, laptop, m2);
+    // An idle laptop could take the item of the server back.
+    await until(
+      'a video has arrived',
+      async () => (held.release(m2), (await laptop.shell('ls videos/*.mp4')).code === 0),
+    );
+
+    expect(await held.releaseUntil(job)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('m2: uploading das'),
+    });
+    expect(await laptop.run('cd videos; sha256sum *.mp4')).toBe(await laptop.run('cd serial; sha256sum *.mp4'));
+    expect(await listRunners()).toEqual(['m2', 'node-1']);
+  }, 300_000);
+
+  it('needs no port on the server, and none that leads to the laptop', async () => {
+    const ports = "ss -Hltun | awk '{print $5}' | sort";
+    expect(await site.getServer('m2').run(ports, 'root')).toBe('0.0.0.0:22\n[::]:22');
+    expect(await site.laptop.run(`${ports} | grep -v ^127.0.0.1: || true`)).toBe('');
+  });
+
+  it('shows another user of the server neither a socket nor a secret', async () => {
+    const m2 = site.getServer('m2');
+    await m2.run('chmod 755 ~');
+    const folder = await m2.run('echo ~/.cache/das/ssh/nodes/*');
+    const paths = await m2.run(`find ${folder} -type s -o -type f -not -name plan -not -name uses`);
+    const reachable = `while read -r path; do if [ -r "$path" ] || [ -w "$path" ]; then echo "$path"; fi; done <<'E'\n${paths}\nE`;
+
+    expect(paths).toContain('/run/link');
+    expect(await m2.run(reachable, 'eve')).toBe('');
+    expect(await m2.run("ss -Hlx | grep -o '@.*' || true", 'root')).toBe('');
+  });
+
+  it('gets only the jobs that name it, until it is saved', async () => {
+    const { laptop } = site;
+    const askNodes = "das run --sandbox 'sleep 0.1; echo {}' ::: $(seq 20)";
+    await laptop.run(askNodes);
+    expect(await listRunners()).toEqual(['node-1']);
+
+    expect(await laptop.run('das node add 1/m2')).toBe('m2: 1 slot, for all jobs');
+    const held = new HeldItems([laptop, site.getServer('m2')]);
+    const job = laptop.shell(`cd videos; das run '${hold} echo {}' ::: 1 2 3`);
+    await held.waitOn(job, site.getServer('m2'));
+
+    expect(await held.releaseUntil(job)).toMatchObject({ code: 0, stdout: '1\n2\n3\n' });
+    expect(site.readSshdLog('m2', /^Accepted publickey/)).toHaveLength(1);
+  });
+
+  it('stops with the cluster, and connects again with the next job, without an upload', async () => {
+    const { laptop } = site;
+    await laptop.run('das down');
+    await until('no process is left', async () => site.getServer('m2').listProcesses().length === 0);
+
+    const { stdout, stderr } = await laptop.shell('cd videos; das run -S 0/: echo ::: a');
+
+    expect([stdout, await listRunners()]).toEqual(['a\n', ['m2']]);
+    expect(stderr).not.toContain('uploading');
+    expect(await laptop.run('das status')).toContain('hosts   m2: 1 slot, for all jobs');
+  });
+
+  it('runs the calls of a Python executor', async () => {
+    const program = `
+import das_node
+with das_node.Executor(hosts=['0/:', 'm2']) as executor:
+    print(list(executor.map(pow, [2, 3], [5, 2])))`;
+
+    const output = await site.laptop.run(
+      `cd videos; PYTHONPATH=/home/.clone/sdk/python/src python3 -B -c "${program}"`,
+    );
+
+    expect([output, await listRunners()]).toEqual(['[32, 9]', ['m2']]);
+  });
+
+  it('keeps nothing after its removal', async () => {
+    expect(await site.laptop.run('das node remove m2')).toBe('removed m2, and its files on the host');
+
+    await until('no process is left', async () => site.getServer('m2').listProcesses().length === 0);
+    expect(await listOwnFiles()).toBe(filesBefore);
+    expect(await site.laptop.run('das nodes')).not.toContain('m2');
+  });
+});
