@@ -4,12 +4,13 @@
 // xargs on one core. It needs two cores, access to /dev/fuse, ffmpeg, ImageMagick, g++, and scikit-learn for /usr/bin/python3. Run it as an ordinary
 // user, because the nodes of root share no software.
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { median, withFolder } from './lib/cluster.mjs';
+import { withFolder } from './lib/cluster.mjs';
+import { prepare, repeat, runDas, runXargs } from './lib/compare-jobs.mjs';
 import { ordinaryJobs } from './lib/ordinary-jobs.mjs';
-import { createMachine, readCoreMs } from './lib/pinned-machine.mjs';
+import { createMachine } from './lib/pinned-machine.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { findFreePort, openSlowLink } from './lib/slow-link.mjs';
 
@@ -23,38 +24,6 @@ const options = readOptions({
 const links = { far: { latencyMs: 30, megabits: 100 }, poor: { latencyMs: 200, megabits: 2 } };
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
 const settleMs = 2_000;
-
-/** Runs a job into an empty folder. Returns its time, the busy time of each core (s), and a text that stands for all its outputs. */
-async function measure({ laptop }, run) {
-  await laptop.shell('rm -rf out; mkdir -p out/in; sync');
-  const [began, busy] = [performance.now(), [0, 1].map(readCoreMs)];
-  const printed = await run();
-  const seconds = (performance.now() - began) / 1_000;
-  const cores = busy.map((before, core) => (readCoreMs(core) - before) / 1_000);
-  return { seconds, cores, outputs: printed + (await laptop.shell('find out -type f | sort | xargs -r sha1sum')) };
-}
-
-function runXargs(site, { command }, cores) {
-  const line = `printf '%s\\n' "$@" | xargs -P${cores.length} -I{} sh -c '${command}'`;
-  return measure(site, () => site.laptop.shell(`set -- ${listInputs(site).join(' ')}; ${line}`, cores.join()));
-}
-
-const listInputs = ({ laptop }) =>
-  readdirSync(join(laptop.cwd, 'in'))
-    .sort()
-    .map((name) => `in/${name}`);
-
-/** @throws Error if the outputs differ from `expected`. */
-async function runDas(site, { command }, expected, ...flags) {
-  const run = await measure(site, () => site.laptop.das('run', ...flags, command, ':::', ...listInputs(site)));
-  if (run.outputs !== expected.outputs) throw new Error(`the outputs of ${command} differ from the outputs of xargs`);
-  const { nodes = [] } = JSON.parse(await site.laptop.das('job', 'last', '--json'));
-  const { items = 0, fetchedBytes = 0 } = nodes.find(({ node }) => node !== 'node-1') ?? {};
-  console.log(
-    `  ${run.seconds.toFixed(1)} s; cores busy for ${run.cores.join(' and ')} s; the copy: ${items} items, ${Math.round(fetchedBytes / 1e6)} MB`,
-  );
-  return { ...run, fetchedBytes };
-}
 
 /** Joins a machine whose cache is empty, calls `use` with its name, and removes it. With `link`, that is its only way to the cluster. */
 async function withColdNode(site, link, use) {
@@ -79,9 +48,6 @@ async function withColdNode(site, link, use) {
     rmSync(join(site.folder, name), { recursive: true });
   }
 }
-
-const prepare = ({ laptop }, job, count) =>
-  laptop.shell(`rm -rf in; mkdir in; COUNT=${count} END=${job.end}; ${job.prepare}`);
 
 /** Returns the figures of one round with the inputs of the given size. A share is the speed as a part of that of xargs on both cores. */
 async function measureShort(site, job, cases) {
@@ -150,24 +116,6 @@ async function measureProgram(site, name, cases) {
   return { ...(await measureShort(site, job, cases)), ...(await measureLong(site, job, cases)) };
 }
 
-/** Repeats a measurement. Returns the median of each figure, with the number of its runs. */
-async function repeat(name, measureOnce) {
-  const rounds = [];
-  for (let round = 0; round < options.rounds; round += 1) rounds.push(await measureOnce());
-  const summarize = (figure) => ({
-    median: Number(median(rounds.map((one) => one[figure])).toFixed(2)),
-    runs: rounds.length,
-  });
-  const figures = Object.fromEntries(Object.keys(rounds[0]).map((figure) => [figure, summarize(figure)]));
-  console.log(
-    name,
-    Object.entries(figures)
-      .map(([figure, one]) => `${figure} ${one.median}`)
-      .join(', '),
-  );
-  return figures;
-}
-
 const file = getResultPath('second-machine.json');
 const { figures = {} } = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
 const cases = new Set(options.cases.split(','));
@@ -194,9 +142,12 @@ await withFolder(async (folder, signal) => {
       String(site.relayPort),
       '--detach',
     );
-    if (cases.delete('cost')) figures.cost = await repeat('cost', () => measureCost(site));
+    if (cases.delete('cost')) figures.cost = await repeat('cost', options.rounds, () => measureCost(site));
     for (const name of cases.size > 0 ? options.programs.split(',') : []) {
-      figures[name] = { ...figures[name], ...(await repeat(name, () => measureProgram(site, name, cases))) };
+      figures[name] = {
+        ...figures[name],
+        ...(await repeat(name, options.rounds, () => measureProgram(site, name, cases))),
+      };
       if (cases.has('short') && figures[name].firstSpeedUp.median <= 1) process.exitCode = 1;
       await writeReport(file, { figures });
     }
