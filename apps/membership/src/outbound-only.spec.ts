@@ -1,6 +1,6 @@
-import { bootstrapGossip, gossipFrame } from '@das/contracts';
+import { bootstrapGossip, gossipFrame, memberPresence } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { type Stream, VirtualClock } from '@das/memberlist';
+import { type Stream, VirtualClock, formatAddress, parseIp } from '@das/memberlist';
 import { TypedServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';
 import { createBusAddress, decodeAddress, encodeAddress } from './gossip/bus-address.js';
@@ -83,6 +83,43 @@ describe('a node that gossips over the bus', () => {
 
   it('refuses the settings of a gossip port', async () => {
     await expect(cluster.start(a, { ...overBus, DAS_GOSSIP_PORT: '7946' })).rejects.toThrow(/has no gossip port/);
+  });
+});
+
+describe('a node of a loopback cluster', () => {
+  const start = (node: NodeId, env = {}) =>
+    cluster.start(node, { DAS_LOOPBACK: 'true', DAS_HOME: cluster.home(a), ...env });
+
+  it('sends nothing to an address that another node announces, and looks up no name', async () => {
+    const reached: string[] = [];
+    await start(a);
+    for (const host of ['127.0.0.1', '192.168.1.1']) {
+      const address = { addr: parseIp(host)!, port: 631 };
+      const note = () => (reached.push(formatAddress(address)), { onData: jest.fn(), onClosed: jest.fn() });
+      cluster.network
+        .bind(address, new VirtualClock(cluster.time))
+        .listen({ onPacket: note, stream: note, onProblem: jest.fn() });
+    }
+    for (const [node, address] of [
+      [b, '127.0.0.1:631'],
+      [c, '192.168.1.1:631'],
+      [d, 'printer.example:631'],
+    ] as const)
+      cluster.bus.publish(memberPresence, { node, address, startedAt: 1, label: '', edition: 0 });
+    await cluster.pass(3_000);
+    expect([reached, cluster.lookups]).toEqual([[], []]);
+  });
+
+  it('needs the bus only for nodes of other homes', async () => {
+    await start(a);
+    await start(b, { DAS_GOSSIP_PORT: '7946' });
+    await cluster.start(c);
+    await cluster.pass(3_000);
+    expect(await cluster.states(a)).toEqual({ [a]: 'alive', [b]: 'alive', [c]: 'alive' });
+    await cluster.stop(c);
+    await cluster.disconnect(b);
+    await cluster.pass(10_000);
+    expect((await cluster.states(a))[b]).toBe('alive');
   });
 });
 

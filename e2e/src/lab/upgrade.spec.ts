@@ -50,7 +50,7 @@ async function describeHome(): Promise<Record<string, string>> {
   const digests = Object.fromEntries(files.map((file) => [file, hash(readFileSync(join(home, file)))]));
   const dump = (url: string) =>
     startProcess(['psql', '-XAtc', `select schema_to_xml('public', true, false, '')`, url], folder, process.env).ended;
-  const tables = await useHomeDatabase({ home, clock: new SystemClock(), bin: process.env['DAS_PG_BIN'] }, dump);
+  const tables = await useHomeDatabase({ home, clock: new SystemClock(), env: process.env }, dump);
   expect(tables.stdout).toContain(`<version>${versions.next}</version>`);
   return { ...digests, tables: hash(tables.stdout) };
 }

@@ -29,7 +29,7 @@ const draftAgeMsMax = 24 * 3_600_000;
  */
 export async function installPins(pins: readonly Pin[], folder: string, options: InstallOptions): Promise<void> {
   try {
-    await mkdir(folder, { recursive: true });
+    await createFolder(folder);
     await removeOldDrafts(folder);
     const drafts = await mkdtemp(join(folder, draftPrefix));
     try {
@@ -42,6 +42,13 @@ export async function installPins(pins: readonly Pin[], folder: string, options:
     options.signal?.throwIfAborted();
     throw await explainFailure(thrown, pins, folder);
   }
+}
+
+/** The workers and servers of root run as other users, who need access despite the umask. An existing folder keeps its mode. */
+async function createFolder(folder: string): Promise<void> {
+  const first = await mkdir(folder, { recursive: true });
+  if (first === undefined || process.getuid?.() !== 0) return;
+  for (let path = folder; path.startsWith(first); path = dirname(path)) await chmod(path, 0o755);
 }
 
 async function removeOldDrafts(folder: string): Promise<void> {
@@ -76,7 +83,7 @@ async function publish({ id, main, append = {} }: Pin, draft: string, folder: st
     await mkdir(dirname(join(draft, path)), { recursive: true });
     await appendFile(join(draft, path), text, { mode: 0o755 });
   }
-  if (process.getuid?.() === 0) await openToAll(draft);
+  if (process.getuid?.() === 0) await promisify(execFile)('chmod', ['-R', 'a+rX', draft]);
   await promisify(execFile)(join(draft, main), ['--version'], { env: {} }).catch((thrown: unknown) => {
     throw new StartError(`the downloaded ${id} does not run here: ${getErrorMessage(thrown).trim()}`, {
       hint: id.startsWith('nats-server')
@@ -89,12 +96,6 @@ async function publish({ id, main, append = {} }: Pin, draft: string, folder: st
     if (!existsSync(join(folder, id))) throw thrown;
   });
   await flushFolder(folder);
-}
-
-/** The workers and servers of root run as other users, who need access despite the umask. */
-async function openToAll(draft: string): Promise<void> {
-  await promisify(execFile)('chmod', ['-R', 'a+rX', draft]);
-  await chmod(dirname(dirname(draft)), 0o755);
 }
 
 async function explainFailure(thrown: unknown, pins: readonly Pin[], folder: string): Promise<StartError> {

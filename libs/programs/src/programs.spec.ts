@@ -1,5 +1,5 @@
 // @tier always
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { basename, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -32,6 +32,13 @@ it('downloads once for all calls of a process', async () => {
   const { env, requests, isInstalled } = await prepare();
   await Promise.all([1, 2].map(() => installPrograms([pin], { env })));
   expect([isInstalled(), requests.length]).toEqual([true, pin.archives.length]);
+});
+
+it('keeps the mode of a folder that it has not created', async () => {
+  const { env, folder } = await prepare();
+  chmodSync(folder, 0o1777);
+  await installPrograms([pin], { env });
+  expect(statSync(folder).mode & 0o7777).toBe(0o1777);
 });
 
 it('leaves one folder after two installations at once', async () => {

@@ -56,6 +56,7 @@ export class AddressFollower {
     this.stop = watchAddress({
       clock: parts.clock,
       find,
+      isMissing: this.#isMissing,
       onLost: (address) => this.#onLost(parts, address),
       onMoved: (address) => this.#onFound(parts, address, true),
       onReturned: (address) => this.#onFound(parts, address, false),

@@ -1,25 +1,29 @@
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
+import type { Env } from '@das/platform/basics';
 import { claimHome, findSupervisor, identifySelf, getTokenFile, removeState } from './cluster-state.js';
+import { createPostgresSearch } from './postgres/binaries.js';
 import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
 import { nodeRole } from './postgres/role.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
 import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 import { ServerReaper } from './server-reaper.js';
 
-interface Options extends Pick<PostgresOptions, 'bin' | 'settings'> {
+interface Options extends Pick<PostgresOptions, 'settings'> {
+  /** Selects the programs of Postgres. */
+  readonly env: Env;
   readonly home: string;
   readonly clock: Clock;
 }
 
 /**
  * Runs `work` with the URL of the home's own Postgres. If no cluster runs, takes the home and runs only Postgres for this time. Its data
- * folder is created if it is missing. `bin` is DAS_PG_BIN. On a server machine, the URL names all three databases, and nothing is started.
+ * folder is created if it is missing. On a server machine, the URL names all three databases, and nothing is started.
  * @throws HomeInUseError, HomeAccessError; the errors of {@link startPostgres}.
  */
 export async function useHomeDatabase<T>(
-  { home, clock, ...options }: Options,
+  { home, clock, env, ...options }: Options,
   work: (url: string) => Promise<T>,
 ): Promise<T> {
   const servers = await readServerRecord(home);
@@ -30,7 +34,7 @@ export async function useHomeDatabase<T>(
     const socketFolder = encodeURIComponent(await realpath(join(dir, 'socket')));
     return work(`postgres://${nodeRole}:${password}@/postgres?host=${socketFolder}`);
   }
-  return holdHome(home, clock, () => usePostgres({ dir, ...options }, work));
+  return holdHome(home, clock, () => usePostgres({ dir, ...createPostgresSearch(env), ...options }, work));
 }
 
 /** Takes a stopped home while `work` runs. @throws HomeInUseError, HomeAccessError. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Env, StartError, listProgramFolders } from '@das/platform/basics';
+import { type Env, StartError } from '@das/platform/basics';
 import { holdHome, usePostgres } from './home-database.js';
-import { findPostgres, findPostgresOfVersion, readProgramVersion } from './postgres/binaries.js';
+import { createPostgresSearch, findPostgres, findPostgresOfVersion, readProgramVersion } from './postgres/binaries.js';
 import { listDataFolders, readDataVersion, settleConversion, switchToConverted } from './postgres/data-folder.js';
 import { readServerRecord } from './server-record.js';
 
@@ -20,13 +20,11 @@ export interface PostgresConversion {
 
 /** Returns the folder with the programs that can read the data of a home, or those for new data. @throws StartError. */
 export async function findHomePostgres(home: string | undefined, env: Env): Promise<string> {
-  const search = createSearch(env);
+  const search = createPostgresSearch(env);
   const version =
     home && ((await readServerRecord(home))?.postgresVersion ?? (await readDataVersion(join(home, 'postgres'))));
   return version ? findPostgresOfVersion(version, search) : findPostgres(search);
 }
-
-const createSearch = (env: Env) => ({ bin: env['DAS_PG_BIN'], path: env['PATH'], further: listProgramFolders(env) });
 
 /**
  * Returns the conversion that the data of a home needs, if any. It needs one if DAS_PG_BIN has another major version.
@@ -35,7 +33,7 @@ const createSearch = (env: Env) => ({ bin: env['DAS_PG_BIN'], path: env['PATH'],
 export async function planPostgresConversion(home: string, env: Env): Promise<PostgresConversion | undefined> {
   const version = await readDataVersion(join(home, 'postgres'));
   if (version === undefined || !env['DAS_PG_BIN']) return undefined;
-  const search = createSearch(env);
+  const search = createPostgresSearch(env);
   const bin = await findPostgres(search);
   const to = { bin, version: await readProgramVersion(bin) };
   if (to.version === version) return undefined;

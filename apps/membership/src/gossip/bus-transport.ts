@@ -15,11 +15,12 @@ export class BusTransport implements Transport {
   #handler: TransportHandler | undefined;
   #unsubscribe: Cancel | undefined;
 
-  /** `direct`: UDP and TCP. It is undefined if this node has a bus address. */
+  /** `direct`: UDP and TCP. It is undefined if this node has a bus address. Addresses that `mayDial` refuses get frames over the bus. */
   constructor(
     readonly address: Address,
     private readonly direct: Transport | undefined,
     private readonly tools: { readonly bus: ServiceBus; readonly clock: Clock; readonly createId: () => string },
+    private readonly mayDial: (to: Address) => boolean = () => true,
   ) {
     this.#from = encodeAddress(address);
   }
@@ -44,12 +45,12 @@ export class BusTransport implements Transport {
   }
 
   sendPacket(to: Address, bytes: Uint8Array, failed?: (reason: string) => void): void {
-    if (this.direct !== undefined && !isBusAddress(to)) this.direct.sendPacket(to, bytes, failed);
+    if (this.direct !== undefined && !isBusAddress(to) && this.mayDial(to)) this.direct.sendPacket(to, bytes, failed);
     else this.#publish(to, bytes);
   }
 
   dial(to: Address, handler: StreamHandler): Stream {
-    if (this.direct !== undefined && !isBusAddress(to)) return this.direct.dial(to, handler);
+    if (this.direct !== undefined && !isBusAddress(to) && this.mayDial(to)) return this.direct.dial(to, handler);
     const stream = this.#openStream(to, this.tools.createId(), false);
     stream.handler = handler;
     if (!this.tools.bus.connected) stream.failAfter(0, disconnected);

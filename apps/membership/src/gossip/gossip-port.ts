@@ -8,10 +8,16 @@ import { type MembershipConfig, MembershipSettings } from '../config.js';
 import { createBusAddress } from './bus-address.js';
 import { BusTransport } from './bus-transport.js';
 import { type GossipNetwork, type GossipBinding, PortInUseError } from './gossip-network.js';
+import { createOwnPortCheck } from './own-ports.js';
 import { GossipNotes } from '../gossip-notes.js';
 
 /** Injection token of the network that gossip uses. */
 export const GOSSIP_NETWORK = Symbol('GossipNetwork');
+
+/** Nodes announce only IP addresses. A name would let a worker send queries to the name servers of this machine. */
+const noNames: MemberlistPorts['resolver'] = {
+  resolve: (host) => Promise.reject(new Error(`${host} is no IP address`)),
+};
 
 /** The address and port of this node for gossip. */
 @Injectable()
@@ -44,9 +50,17 @@ export class GossipPort {
     const direct = this.#isOutboundOnly ? undefined : ports.transport;
     if (direct === undefined) await ports.transport.close();
     const address = direct?.address ?? createBusAddress(this.common.DAS_NODE);
-    const transport = new BusTransport(address, direct, { bus, createId, clock: ports.clock });
+    const mayDial = this.#isLoopback ? createOwnPortCheck(dirname(this.#portFile), address) : undefined;
+    const transport = new BusTransport(address, direct, { bus, createId, clock: ports.clock }, mayDial);
     await transport.subscribe();
-    return { ...ports, transport };
+    return { ...ports, transport, resolver: noNames };
+  }
+
+  get #isLoopback(): boolean {
+    return this.common.DAS_LOOPBACK === 'true';
+  }
+  get #portFile(): string {
+    return join(this.common.DAS_HOME, 'gossip', `${this.common.DAS_NODE}.port`);
   }
 
   get #isOutboundOnly(): boolean {
@@ -59,10 +73,13 @@ export class GossipPort {
    * @throws StartError if the configured port is in use
    */
   async #openPort(place: GossipBinding): Promise<MemberlistPorts> {
-    if (place.port !== 0 || this.#isOutboundOnly) return this.network.open(place, this.createId);
-    const file = join(this.common.DAS_HOME, 'gossip', `${this.common.DAS_NODE}.port`);
+    const [file, isFixed] = [this.#portFile, place.port !== 0];
+    // In a loopback cluster, the other nodes need the file for a configured port too.
+    if ((isFixed && !this.#isLoopback) || this.#isOutboundOnly) return this.network.open(place, this.createId);
     const last = await readPreviousPort(file);
-    const ports = await this.#openPrevious({ ...place, port: last });
+    const ports = await (isFixed
+      ? this.network.open(place, this.createId)
+      : this.#openPrevious({ ...place, port: last }));
     const { port } = ports.transport.address;
     if (place.advertise?.port === undefined && port !== last) await savePort(file, port);
     return ports;

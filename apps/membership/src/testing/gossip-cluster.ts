@@ -61,6 +61,8 @@ export class GossipCluster implements GossipNetwork {
   readonly presences: BodyOf<typeof memberPresence>[] = [];
   /** IP addresses by host name. */
   readonly hosts = new Map<string, string>();
+  /** The names that gossip has looked up. */
+  readonly lookups: string[] = [];
   readonly #running = new Map<NodeId, { readonly service: RunningService; readonly bus: MemoryBus }>();
   readonly #replaced: RunningService[] = [];
   readonly #others: Memberlist[] = [];
@@ -229,10 +231,13 @@ export class GossipCluster implements GossipNetwork {
 
   #portsAt(address: Address): MemberlistPorts {
     const clock = new VirtualClock(this.time);
-    const resolver = { resolve: (host: string) => Promise.reject(new Error(`getaddrinfo ENOTFOUND ${host}`)) };
+    const resolve = (host: string) => (
+      this.lookups.push(host),
+      Promise.reject(new Error(`getaddrinfo ENOTFOUND ${host}`))
+    );
     try {
       const transport = this.network.bind(address, clock);
-      return { transport, clock, cipher: new NodeCipher(), resolver, rng: createRng(address.port) };
+      return { transport, clock, cipher: new NodeCipher(), resolver: { resolve }, rng: createRng(address.port) };
     } catch (error) {
       throw new PortInUseError(`the gossip port ${address.port} on 127.0.0.1 is in use`, { cause: error });
     }

@@ -14,11 +14,16 @@ jest.mock('@das/authority', () => ({
   revokeNatsKeys: jest.fn(),
 }));
 
-async function startAdmission(methods: object) {
+async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
   const [clock, handlers] = [new FakeClock(), new Map<unknown, (request: object) => Promise<unknown>>()];
   const store = { registerNode: jest.fn(), ...methods } as never;
-  const bus = { handle: handlers.set.bind(handlers) } as never;
-  const settings = { DAS_AUTHORITY: 'authority.json', DAS_HOME: 'home', DAS_NATS_URL: 'nats://127.0.0.1' } as never;
+  const bus = { handle: handlers.set.bind(handlers), publish: jest.fn() } as never;
+  const settings = {
+    DAS_LOOPBACK,
+    DAS_AUTHORITY: 'authority.json',
+    DAS_HOME: 'home',
+    DAS_NATS_URL: 'nats://127.0.0.1',
+  } as never;
   const credential = { current: { natsJwt: 'jwt' } } as never;
   await new Admission(bus, clock, undefined as never, store, settings, credential).onApplicationBootstrap();
   return { clock, handlers };
@@ -30,7 +35,7 @@ it('gives the name of a temporary node to a successor only after the old key is 
     retireNodes: async ({ name }: { name?: string }) => ({ keys: [`old key of ${name}`] }),
   };
   const { clock, handlers } = await startAdmission(store);
-  const request = { name: 'pod', invitation: 'text', clock: clock.now(), version: softwareVersion };
+  const request = { name: 'pod', invitation: 'text', permit: {}, clock: clock.now(), version: softwareVersion };
   const join = () => handlers.get(issueCredential)!(request);
 
   const revoke = jest.mocked(revokeNatsKeys).mockRejectedValueOnce(new Error('no broker'));
@@ -49,4 +54,25 @@ it('treats a node as removed if a restored backup lists its revoked key', async 
     return jest.mocked(renewNodeCredential).mock.lastCall?.[2];
   };
   expect([await findKnown(['other key']), await findKnown(['key of w'])]).toEqual([node, undefined]);
+});
+
+it.each([
+  ['worker', 'accepted'],
+  ['control', 'a loopback cluster admits only workers'],
+])('checks the role %s at the admission and renewal in a loopback cluster', async (role, outcome) => {
+  const store = {
+    admitNode: async () => ({ role }),
+    findNode: async () => ({ node: { role } }),
+    retireNodes: async () => ({ keys: [] }),
+  };
+  const { clock, handlers } = await startAdmission(store, 'true');
+  jest.mocked(readRevokedKeys).mockResolvedValueOnce([]);
+  const request = { name: 'n', invitation: 'text', permit: {}, clock: clock.now(), version: softwareVersion };
+  for (const operation of [issueCredential, forwardRenewal])
+    expect(
+      await handlers.get(operation)!(request).then(
+        () => 'accepted',
+        (error: Error) => error.message,
+      ),
+    ).toBe(outcome);
 });

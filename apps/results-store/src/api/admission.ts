@@ -72,6 +72,7 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     const { name, natsKey, permit, certificateRequest } = request;
     const admission = { name, natsKey, permit, hash: hashToken(request.invitation) };
     const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isTrial: true })).role);
+    this.#checkRole(role);
     if (permit.isReserved === true && role !== 'worker')
       throw new Fault('REQUEST_INVALID', 'only a worker can be reserved, because a control node sees all jobs', {
         field: 'permit.isReserved',
@@ -98,7 +99,18 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     // A backup from before a removal brings the row back.
     const revoked = await readRevokedKeys(join(this.settings.DAS_HOME, 'nats'));
     const known = node && revoked.includes(node.natsKey) ? undefined : node;
-    return renewNodeCredential(await loadAuthority(path), request, known, this.#createTerms());
+    const renewed = await renewNodeCredential(await loadAuthority(path), request, known, this.#createTerms());
+    // Only a request with a valid signature learns the role.
+    this.#checkRole(known?.role);
+    return renewed;
+  }
+
+  /** An invitation or a node can come from a start of this cluster with `--bind`. */
+  #checkRole(role: string | undefined): void {
+    if (role === 'worker' || this.settings.DAS_LOOPBACK !== 'true') return;
+    throw new Fault('REQUEST_INVALID', 'a loopback cluster admits only workers', {
+      hint: 'in the cluster, run das node invite without --role; or run das down, and das up --bind ADDR',
+    });
   }
 
   #createTerms() {

@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { type ServiceBus, requestPages } from '@das/messaging';
-import { BUS, CLOCK, CredentialFile, NODE_ID, readCertificateExpiry } from '@das/platform';
+import { BUS, CLOCK, CommonSettings, CredentialFile, NODE_ID, readCertificateExpiry } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CheckedFacts, isLoopback } from '../core/alerts/cluster-checks.js';
 import { type JudgedSurvival, judgeSurvival } from '../core/alerts/survival.js';
@@ -29,6 +29,7 @@ export class Examiner {
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly view: TelemetryView,
     private readonly credentials: CredentialFile,
+    private readonly common: CommonSettings,
   ) {}
 
   /** Asks the database and all alive nodes. @throws Fault if the store or the membership service does not reply. */
@@ -73,7 +74,9 @@ export class Examiner {
   }
 
   /** Returns the facts of this node. */
-  async examineSelf(addresses: readonly string[]): Promise<ReplyOf<typeof examineNode>> {
+  async examineSelf(announced: readonly string[]): Promise<ReplyOf<typeof examineNode>> {
+    // A loopback cluster needs no connection to another machine, and a worker can announce any address.
+    const addresses = this.common.DAS_LOOPBACK === 'true' ? [] : announced;
     const now = this.clock.now();
     const reached = await Promise.all(addresses.map((address) => canConnect(address).catch(() => false)));
     const { current } = this.credentials;

@@ -26,13 +26,17 @@ export async function findPython(options: {
   /** The configured interpreter. If it is set, no other interpreter is tried. */
   readonly chosen: string | undefined;
   readonly path: string | undefined;
+  /** Folders that are searched last. @default the folders for the environment of this process */
+  readonly further?: readonly string[];
   /** The user ID with which the interpreters are tested. */
   readonly uid: number | undefined;
   readonly clock: Clock;
 }): Promise<FoundPython> {
   const tried: Array<{ path: string; reason: string }> = [];
   const onPath = findProgram('python3', options.path ?? '', []);
-  const installed = listProgramFolders().flatMap((folder) => findProgram('python3', folder, []) ?? []);
+  const installed = (options.further ?? listProgramFolders()).flatMap(
+    (folder) => findProgram('python3', folder, []) ?? [],
+  );
   const candidates =
     options.chosen !== undefined
       ? [options.chosen]

@@ -14,6 +14,8 @@ interface Options {
   readonly onMoved: (address: string) => boolean;
   /** Called when the lost address is back. It returns false to be called again later. */
   readonly onReturned: (address: string) => boolean;
+  /** True if the nodes have started without the address. It then counts as new, even if it is back at the first check. */
+  readonly isMissing?: boolean;
   readonly listOwn?: () => readonly string[];
 }
 
@@ -35,7 +37,7 @@ export async function findBoundAddress(bind: string, used: string | undefined): 
   return addresses.find((address) => address === used && isOwn(address, listOwnAddresses())) ?? addresses[0];
 }
 
-/** Notices when this machine gets another address, for example from DHCP. It calls `find` only while something has changed. */
+/** Notices when this machine gets another address, for example from DHCP. It calls `find` only after a change, and while it has no address. */
 export function watchAddress(options: Options): Cancel {
   const { clock, find, onLost, onMoved, onReturned, listOwn = listOwnAddresses } = options;
   let used: string | undefined;
@@ -47,13 +49,15 @@ export function watchAddress(options: Options): Cancel {
     settled = undefined;
     const found = await find(used);
     if (isCancelled) return;
-    if (isFirst) [used, isFirst] = [found, false];
+    if (isFirst && !(options.isMissing && found !== undefined && isOwn(found, own))) used = found;
+    isFirst = false;
     if (found !== undefined && found !== used && isOwn(found, own)) {
       if (!onMoved(found)) return;
       used = found;
     } else if (isLost && isOwn(used!, own) && !onReturned(used!)) return;
-    // A name often gets its new address later than the machine, so the search continues while the address is lost.
-    if (used === undefined || isOwn(used, own)) settled = own.join();
+    // A name often gets its address later than the machine, so the search continues while the address is unknown or lost.
+    if (used === undefined) return;
+    if (isOwn(used, own)) settled = own.join();
     else if (!isLost) onLost(used);
     isLost = settled === undefined;
   };

@@ -27,6 +27,8 @@ export interface NatsServerOptions {
   readonly renderRoutes?: (() => string) | undefined;
   /** Path of the program. @default `nats-server` on PATH */
   readonly binary?: string;
+  /** Folders that are searched after the PATH. @default the folders for the environment of this process */
+  readonly further?: readonly string[];
 }
 
 /** A NATS server that this process started. */
@@ -47,7 +49,7 @@ const portTriesMax = 5;
  * @throws StartError if the program is not found, the port is in use, or the server does not start. After an error, no process is running.
  */
 export async function startNatsServer(options: NatsServerOptions): Promise<NatsServer> {
-  const binary = options.binary ?? findNatsServer(readEnvironment().PATH);
+  const binary = options.binary ?? findNatsServer(readEnvironment().PATH, options.further);
   const settings = { host: '127.0.0.1', token: createId() + createId(), ...options, binary };
   await mkdir(settings.dir, { recursive: true, mode: 0o700 });
   for (let tries = 1; ; tries += 1) {
@@ -61,7 +63,8 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   }
 }
 
-type Settings = NatsServerOptions & Required<Omit<NatsServerOptions, 'renderAccess' | 'renderRoutes' | 'getHost'>>;
+type Settings = NatsServerOptions &
+  Required<Omit<NatsServerOptions, 'renderAccess' | 'renderRoutes' | 'getHost' | 'further'>>;
 
 class NatsProcess implements NatsServer {
   readonly port: number;

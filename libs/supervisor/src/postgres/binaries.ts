@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { StartError, installCommand, listProgramFolders } from '@das/platform/basics';
+import { type Env, StartError, installCommand, listProgramFolders } from '@das/platform/basics';
 
 /** No suitable Postgres is installed. `version` is the major version that existing data needs. */
 export class PostgresMissingError extends StartError {
@@ -25,10 +25,17 @@ export interface PostgresSearch {
   /** PATH of the process, which is searched after Debian's folders. */
   readonly path?: string | undefined;
   /** Folders that are searched last. @default the folders of other package managers */
-  readonly further?: readonly string[];
+  readonly further?: readonly string[] | undefined;
   /** @default /usr/lib/postgresql */
   readonly installed?: string;
 }
+
+/** Returns the search for these settings. They can be saved ones, which the environment of this process lacks. */
+export const createPostgresSearch = (env: Env) => ({
+  bin: env['DAS_PG_BIN'],
+  path: env['PATH'],
+  further: listProgramFolders(env),
+});
 
 /**
  * Returns the folder with the programs `initdb` and `postgres` for new data. This is `bin`, if it is set. Otherwise it is the first of

@@ -53,6 +53,8 @@ export interface PostgresOptions {
   readonly port?: number;
   /** Folder with `initdb` and `postgres` (DAS_PG_BIN). Data of another version uses its own programs. @default the programs that {@link findPostgres} finds */
   readonly bin?: string | undefined;
+  /** Folders that are searched after the PATH. @default the folders for the environment of this process */
+  readonly further?: readonly string[];
   /** Settings that override the defaults, for example `wal_level` for a server with a standby. */
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Receives the URL of the nodes before the slow steps of the start. Only a server with `socketFolder` knows it so early. */
@@ -124,7 +126,7 @@ class LocalPostgres implements PostgresServer {
     await mkdir(this.options.dir, { recursive: true, mode: 0o711 });
     await settleConversion(this.options.dir);
     const stored = await readDataVersion(this.options.dir);
-    const search = { bin: this.options.bin, path: readEnvironment()['PATH'] };
+    const search = { bin: this.options.bin, path: readEnvironment()['PATH'], further: this.options.further };
     this.#bin = await (stored === undefined ? findPostgres(search) : findPostgresOfVersion(stored, search));
     this.#account = await findPostgresAccount(join(this.#bin, 'postgres'), this.options.dir);
     this.#version = stored ?? (await readProgramVersion(this.#bin));

@@ -48,7 +48,7 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
   const readPassword = async (file: string) => (await readFile(join(dir, file), 'utf8')).trim();
   const label = env['DAS_GOSSIP_LABEL'];
   // Postgres must run once with these settings. Otherwise it refuses to start as a standby, which is how Patroni starts it.
-  return useHomeDatabase({ home, bin: env['DAS_PG_BIN'], clock, settings: walSettings }, async (url) => {
+  return useHomeDatabase({ home, env, clock, settings: walSettings }, async (url) => {
     for (const folder of folders) await founding.copyObjects(url, folder);
     await ensureToken(home, env['DAS_TOKEN'] || undefined);
     const record = {

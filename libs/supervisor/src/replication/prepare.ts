@@ -7,7 +7,7 @@ import { moveIntoPlace } from '@das/durable';
 import { type Env, StartError, replaceFile } from '@das/platform/basics';
 import { isPortFree } from '../nats/probe.js';
 import { type PostgresAccount, findPostgresAccount } from '../postgres/account.js';
-import { findPostgresOfVersion } from '../postgres/binaries.js';
+import { createPostgresSearch, findPostgresOfVersion } from '../postgres/binaries.js';
 import { renderPatroni } from './configuration.js';
 import { type ServerPrograms, findServerPrograms } from './programs.js';
 import { formatDatabaseUrl, listServerFiles, serverPorts } from '../server-record.js';
@@ -33,7 +33,7 @@ export async function prepareServers(
   const files = listServerFiles(home);
   const [programs, bin] = await Promise.all([
     findServerPrograms(env),
-    findPostgresOfVersion(record.postgresVersion, { bin: env['DAS_PG_BIN'], path: env['PATH'] }),
+    findPostgresOfVersion(record.postgresVersion, createPostgresSearch(env)),
   ]);
   await mkdir(files.folder, { recursive: true, mode: 0o711 });
   const account = await findPostgresAccount(programs.patroni, files.folder, bin);

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Authority } from '@das/authority';
+import { listProgramFolders } from '@das/platform/basics';
 import { type ClusterOptions, isLoopbackCluster, loopback } from '../cluster-options.js';
 import type { AddressFollower } from '../follow-address.js';
 import type { HomeRecord } from '../home/home-record.js';
@@ -47,7 +48,7 @@ export async function startOwnBroker(
   const start = async (own: Partial<NatsServerOptions>): Promise<WatchedServer> =>
     new WatchedServer(
       'NATS',
-      await startNatsServer({ dir, host, getHost, renderAccess, ...own }),
+      await startNatsServer({ dir, host, getHost, renderAccess, further: listProgramFolders(options.env), ...own }),
       watch,
       join(dir, 'nats.log'),
     );

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Env } from '@das/platform/basics';
+import { createPostgresSearch } from '../postgres/binaries.js';
 import { startPostgres } from '../postgres/postgres.js';
 import { openSocketFolder } from '../postgres/socket-folder.js';
 import { type WatchOptions, WatchedServer } from '../server-watch.js';
@@ -17,6 +18,6 @@ export async function startOwnPostgres(
   // The services never create the folder for objects, because a missing folder can also mean that a file system is not mounted.
   await mkdir(join(home, 'objects'), { recursive: true, mode: 0o700 });
   const socketFolder = await openSocketFolder(dir);
-  const server = await startPostgres({ dir, socketFolder, bin: env['DAS_PG_BIN'], onUrl });
+  const server = await startPostgres({ dir, socketFolder, ...createPostgresSearch(env), onUrl });
   return new WatchedServer('Postgres', server, watch, join(dir, 'postgres.log'));
 }

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { findProgram } from '@das/platform/basics';
+import { findProgram, listProgramFolders } from '@das/platform/basics';
 import { getStateFile } from '@das/supervisor';
 import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
@@ -39,7 +39,7 @@ async function checkPython({ io, clock }: Context, asRoot: boolean): Promise<Fin
   const uid =
     asRoot && process.getuid?.() === 0 ? getProbeUid(Number(env['DAS_SCRIPT_UID_BASE']) || uidBase) : undefined;
   const chosen = env['DAS_PYTHON'] || undefined;
-  const jobs = await findPython({ chosen, path: env['PATH'], uid, clock });
+  const jobs = await findPython({ chosen, path: env['PATH'], further: listProgramFolders(env), uid, clock });
   const found = `${jobs.version} ${jobs.path} runs scripts`;
   const shell = await findShellPython(env);
   if (chosen !== undefined || shell === undefined || shell === jobs.path)
@@ -59,7 +59,10 @@ async function findShellPython(env: NodeJS.ProcessEnv): Promise<string | undefin
 /** Checks whether bubblewrap is installed on this machine. {@link checkSandboxes} reports which sandbox each node uses. */
 async function checkBubblewrap({ io: { env } }: Context): Promise<Finding> {
   const what = 'bubblewrap';
-  return run(findProgram('bwrap', env['PATH']) ?? 'bwrap', ['--version'], { timeout: programTimeoutMs, env }).then(
+  return run(findProgram('bwrap', env['PATH'], listProgramFolders(env)) ?? 'bwrap', ['--version'], {
+    timeout: programTimeoutMs,
+    env,
+  }).then(
     ({ stdout }): Finding => ({ level: 'ok', what, says: stdout.trim() }),
     (): Finding => ({
       level: 'warning',

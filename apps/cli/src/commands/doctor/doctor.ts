@@ -4,7 +4,7 @@ import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
-import { installCommand } from '@das/platform/basics';
+import { installCommand, listProgramFolders } from '@das/platform/basics';
 import {
   findHomePostgres,
   findNatsServer,
@@ -123,7 +123,11 @@ function checkServers({ options, io }: Context, usesNats: boolean): Promise<Find
     });
   return [
     ...(usesNats
-      ? [check('nats-server', 'DAS_NATS_URL', () => readVersion(findNatsServer(env['PATH']), ['--version'], env))]
+      ? [
+          check('nats-server', 'DAS_NATS_URL', () =>
+            readVersion(findNatsServer(env['PATH'], listProgramFolders(env)), ['--version'], env),
+          ),
+        ]
       : []),
     check('postgres', 'DAS_DATABASE_URL', () => findHomePostgres(resolveOwnHome(options, io), env).catch(addHint)),
   ];

@@ -20,7 +20,7 @@ export async function runOnDatabase<T>(
   const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
   const stopListening = io.onInterrupt(() => abort.abort());
   const run = (found: string) => work(found, abort.signal);
-  const running = url === undefined ? useHomeDatabase({ home, bin: io.env['DAS_PG_BIN'], clock }, run) : run(url);
+  const running = url === undefined ? useHomeDatabase({ home, env: io.env, clock }, run) : run(url);
   return running.finally(stopListening);
 }
 

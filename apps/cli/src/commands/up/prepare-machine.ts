@@ -59,7 +59,7 @@ export async function listMissingPrograms(env: Env, command: Command, home?: str
   const isFound = (name: string): boolean => findProgram(name, path, further) !== undefined;
   const usesPostgres = command !== 'join' && !isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE');
   const isReady = {
-    python: isSet('DAS_PYTHON') || (await hasPython(path)),
+    python: isSet('DAS_PYTHON') || (await hasPython(path, further)),
     bubblewrap: !hasSlots(env) || ['landlock', 'none'].includes(env['DAS_SANDBOX'] ?? '') || isFound('bwrap'),
     'nats-server': command !== 'up' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
   };
@@ -74,11 +74,11 @@ const listMissingPostgres = (env: Env, home: string | undefined): Promise<string
       thrown instanceof PostgresMissingError ? [`postgres-${thrown.version ?? postgresVersion}`] : [],
   );
 
-async function hasPython(path: string): Promise<boolean> {
+async function hasPython(path: string, further: readonly string[]): Promise<boolean> {
   // The sandbox library is imported here, so that other commands do not have to load it.
   const { findPython } = await import('@das/sandbox');
   const isFound = (path: string) =>
-    succeeds(findPython({ chosen: undefined, path, uid: undefined, clock: new SystemClock() }));
+    succeeds(findPython({ chosen: undefined, path, further, uid: undefined, clock: new SystemClock() }));
   // Any Python is enough here. The one of the system comes first, because the PATH may lead to a slow wrapper, such as that of pyenv.
   return (await isFound('')) || isFound(path);
 }

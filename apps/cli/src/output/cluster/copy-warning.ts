@@ -1,5 +1,5 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
-import type { Env } from '@das/platform/basics';
+import { type Env, listProgramFolders } from '@das/platform/basics';
 
 /** Mounts a view as the current user. Returns a warning if the nodes of this machine cannot run jobs on a copy (ADR 83). */
 export async function findCopyWarning(env: Env, clock: Clock): Promise<string | undefined> {
@@ -34,7 +34,8 @@ async function loadView(env: Env, clock: Clock) {
   ]);
   const chosen = env['DAS_PYTHON'] || undefined;
   return {
-    python: (await findPython({ chosen, path: env['PATH'], uid: undefined, clock })).path,
+    python: (await findPython({ chosen, path: env['PATH'], further: listProgramFolders(env), uid: undefined, clock }))
+      .path,
     hidesSockets,
     probeView,
   };
