@@ -30,6 +30,7 @@ export class JobHosts {
     private readonly context: Context,
     private readonly link: HostClient,
     private readonly named: Targets & { readonly ownNodes: readonly string[] },
+    private readonly readyAfterMs: ReadonlyMap<string, number>,
   ) {}
 
   /** See `openJobHosts`. */
@@ -40,12 +41,18 @@ export class JobHosts {
     const isUsed = known.some(({ name, saved }) => saved !== undefined || names.includes(name));
     if (named.targets.length === 0 && named.ownSlots === undefined && !isUsed) return undefined;
     const { caller, ask } = describeCaller(io, mayAsk);
+    const [began, readyAfterMs] = [clock.monotonic(), new Map<string, number>()];
     const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
-      for (const [at, host] of hosts.entries()) for (const text of listHostNotes(before[at], host)) note(text);
+      for (const [at, host] of hosts.entries()) {
+        for (const text of listHostNotes(before[at], host)) note(text);
+        if (host.state === 'ready' && before[at]?.state === 'preparing')
+          readyAfterMs.set(host.name, clock.monotonic() - began);
+      }
     };
     const request = { kind: 'connect', caller, targets: named.targets, names, saves: false } as const;
     const ownNodes = await listOwnNodes((client as CliClient).endpoint, options, io);
-    return new JobHosts(context, await HostClient.open(home, request, { ask, onHosts }, clock), { ...named, ownNodes });
+    const link = await HostClient.open(home, request, { ask, onHosts }, clock);
+    return new JobHosts(context, link, { ...named, ownNodes }, readyAfterMs);
   }
 
   /** Returns the option `hosts` of the job. If only hosts may run items, waits for the first. @throws Error if none can. */
@@ -84,7 +91,8 @@ export class JobHosts {
     const hosts = this.link.hosts?.slice(0, this.named.targets.length) ?? [];
     const busy = job.state === 'succeeded' && hosts.length > 0 ? await listBusyNodes(client, job) : undefined;
     for (const host of hosts.filter(({ name }) => busy?.includes(name) === false)) {
-      const text = explainIdleHost(host);
+      const hasTried = job.nodes?.some(({ node }) => node === host.name) === true;
+      const text = explainIdleHost(host, { hasTried, readyAfterMs: this.readyAfterMs.get(host.name) });
       if (text !== undefined) this.context.note(text);
     }
   }

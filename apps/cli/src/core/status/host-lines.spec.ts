@@ -28,8 +28,15 @@ describe('a host', () => {
   });
 
   it('that ran no item gets a note, unless its failure had one', () => {
-    expect(explainIdleHost(create('preparing'))).toMatch(/^m2 ran no item, because the job ended before its node/);
-    expect(explainIdleHost(create('failed', { obstacle }))).toBeUndefined();
+    const untried = { hasTried: false };
+    expect(explainIdleHost(create('preparing'), untried)).toMatch(
+      /^m2 ran no item, because the job ended before its node/,
+    );
+    expect(explainIdleHost(create('ready'), untried)).toMatch(/too little work for a second machine$/);
+    expect(explainIdleHost(create('ready'), { ...untried, readyAfterMs: 40_000 })).toContain('ready only after 40');
+    expect(explainIdleHost(create('ready'), { hasTried: true })).toContain('`das job last`');
+    expect(explainIdleHost(create('ready', { warnings: ['no FUSE'] }), untried)).toBe('m2 ran no item');
+    expect(explainIdleHost(create('failed', { obstacle }), untried)).toBeUndefined();
   });
 
   it('has a line with its slots and its jobs, or with its obstacle', () => {
