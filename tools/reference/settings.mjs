@@ -22,12 +22,8 @@ const clientConfig = z.object({
   DAS_PROGRAMS_DIR: textSetting('Folder for the programs that `das` downloads.').meta({ isPath: true }),
   DAS_CONDA_MIRROR: textSetting('URL of a mirror of conda-forge.').meta({ isSaved: false }),
   DAS_DEBIAN_MIRROR: textSetting('URL of a mirror of Debian.').meta({ isSaved: false }),
-  DAS_SSH_FOLDER: textSetting(
-    'Folder of a host in which `das run -S` and `das node add` keep their files, in `das-UID`. `das` remembers it for that host. Default: `~/.cache/das/ssh`.',
-  ).meta({ topic: 'network', isSaved: false }),
-  DAS_SSH_SETUP: textSetting(
-    'A line of `sh` that a host runs before its node, such as `. /etc/profile; module load nodejs`. It can export settings of that node. `das` remembers it for that host.',
-  ).meta({ topic: 'network', isSaved: false }),
+  DAS_SSH_FOLDER: textSetting('Folder for the files of `das` on a host.').meta({ isSaved: false }),
+  DAS_SSH_SETUP: textSetting('A line of `sh` that a host runs before its node.').meta({ isSaved: false }),
   DAS_SSH_IDLE_MS: textSetting('Time for which an idle host waits for a new connection.').meta({ isSaved: false }),
   DAS_SERVER_BIN: textSetting('Folder with the programs of a server machine.').meta({ isPath: true }),
 });

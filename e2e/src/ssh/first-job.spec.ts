@@ -109,8 +109,18 @@ with das_node.Executor(hosts=['0/:', 'm2']) as executor:
     expect([output, await listRunners()]).toEqual(['[32, 9]', ['m2']]);
   });
 
-  it('keeps nothing after its removal', async () => {
-    expect(await site.laptop.run('das node remove m2')).toBe('removed m2, and its files on the host');
+  it('keeps nothing after its removal, and the job that has lost it continues on the laptop', async () => {
+    const { laptop } = site;
+    const held = new HeldItems([laptop, site.getServer('m2')]);
+    const job = laptop.start(`cd videos; das run -S 0/: '${hold} echo {}' ::: 1`);
+    await held.waitOn(job.ended, site.getServer('m2'));
+
+    expect(await laptop.run('das node remove m2')).toBe('removed m2, and its files on the host');
+
+    await until('the job has a hint', async () => job.stderr().includes('das retry last -S :'));
+    laptop.signal('SIGINT', /das\.js run /);
+    await job.ended;
+    expect(await held.releaseUntil(laptop.shell('cd videos; das retry last -S :'))).toMatchObject({ stdout: '1\n' });
 
     await until('no process is left', async () => site.getServer('m2').listProcesses().length === 0);
     expect(await listOwnFiles()).toBe(filesBefore);

@@ -25,7 +25,7 @@
 
   is_used() { cat nodes/*/uses* 2>/dev/null | grep -qxF "$1"; }
   remove_unused_programs() {
-    for program in programs/*; do
+    for program in programs/das-* programs/node-* programs/python-*; do
       [ -d "$program" ] && ! is_used "${program#*/}" && mv -T "$program" "$own/part-old" 2>/dev/null || continue
       # Another host with the same home may have chosen the program meanwhile.
       ! is_used "${program#*/}" || mv -T "$own/part-old" "$program" 2>/dev/null

@@ -1,5 +1,6 @@
 import { Fault, type LockHolder, acquireLock, releaseLock } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
+import { hashToken } from '@das/platform/basics';
 import { FakeClock, flushPromises } from '@das/testing';
 import { LockClient, type LockReply, describeHolder } from './lock-client.js';
 
@@ -19,7 +20,7 @@ function setUp(nextReply: () => LockReply | Fault | Promise<LockReply>) {
   const clock = new FakeClock();
   const requests: string[] = [];
   const subscribers = new Map<string, (body: object) => void>();
-  const release = (name: string) => subscribers.get(name)?.({ name });
+  const release = (name: string) => subscribers.get(hashToken(name))?.({ digest: hashToken(name) });
   const bus = {
     subscribe: async (_: unknown, listener: (body: object) => void, { key }: { key: string }) => {
       subscribers.set(key, listener);

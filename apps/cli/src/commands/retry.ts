@@ -56,6 +56,8 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const fields = habits && prepareRetry(habits, old, program);
   const spec = {
     ...withCommandFields(changes, fields),
+    // With `-S :`, the retry has none of the old hosts.
+    ...(namesHosts(options) && { hosts: {} }),
     items: options.all === true ? 'all' : 'failed',
     origin: createOrigin(context, options.script, kept),
   };

@@ -32,7 +32,7 @@ describe('members and gossip keys by REST', () => {
   const nodes: FakeMembership[] = [];
 
   const connectMembership = async (name: string): Promise<TypedServiceBus> => {
-    const connection = await connectNats({ ...nats(), name: `membership of ${name}` });
+    const connection = await connectNats({ url: nats().url, token: nats().token, name: `membership of ${name}` });
     return new TypedServiceBus(
       connection,
       { node: parseNodeId(name), service: 'membership' },

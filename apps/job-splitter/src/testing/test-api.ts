@@ -72,7 +72,7 @@ export async function startTestApi(
   env: Record<string, string> = {},
   api: { leader?: NodeId | undefined } = {},
 ): Promise<TestApi> {
-  const connection = await connectNats({ ...nats, name: 'stand-ins' });
+  const connection = await connectNats({ url: nats.url, token: nats.token, name: 'stand-ins' });
   const clock = new SystemClock();
   const bus = new TypedServiceBus(connection, { node: parseNodeId('node-1'), service: 'stand-in' }, clock, createId);
   api.leader = parseNodeId('node-1');

@@ -2,6 +2,7 @@ import { type JobRecord, eventsAdded, limits } from '@das/contracts';
 import type { ResultStore, StoreOperationName } from '@das/store';
 import { parseJobId } from '@das/kernel';
 import type { CallContext, ServiceBus } from '@das/messaging';
+import { hashToken } from '@das/platform/basics';
 import { FakeClock } from '@das/testing';
 import { ChangeNotifier } from './change-notifier.js';
 import { RetentionTimer } from './retention-timer.js';
@@ -113,7 +114,7 @@ describe('a rejected last commit of split', () => {
 describe('the release of a lock', () => {
   it('is announced to waiting clients only if the client that released the lock held it', async () => {
     for (const [outcome, expected] of [
-      ['released', [{ name: 'stock' }]],
+      ['released', [{ digest: hashToken('stock') }]],
       ['notHeld', []],
     ] as const) {
       const store = { releaseLock: () => Promise.resolve({ outcome }) } as unknown as ResultStore;

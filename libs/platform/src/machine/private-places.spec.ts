@@ -12,7 +12,9 @@ it('counts the started homes as private places until they are deleted', async ()
   };
   for (const name of ['a', 'b', 'b', 'tmp/c']) await start(name);
   rmdirSync(at('a'));
-  expect(await listPrivatePlaces(env)).toEqual(['.ssh', '.config/das', '.local/state/das', 'b'].map(at));
+  expect(await listPrivatePlaces(env)).toEqual(
+    ['.ssh', '.config/das', '.cache/das/ssh/nodes', '.local/state/das', 'b'].map(at),
+  );
   await start('b');
   expect(readdirSync(at('.local/state/das/.homes'))).toHaveLength(1);
 });

@@ -48,6 +48,12 @@ export class JobHosts {
         if (host.state === 'ready' && before[at]?.state === 'preparing')
           readyAfterMs.set(host.name, clock.monotonic() - began);
       }
+      if (
+        named.ownSlots === 0 &&
+        before.some(({ state }) => state === 'ready' || state === 'lost') &&
+        hosts.every(({ state }) => state === 'failed')
+      )
+        note('no machine is left for the job; press Ctrl-C, and continue it on this machine with: das retry last -S :');
     };
     const request = { kind: 'connect', caller, targets: named.targets, names, saves: false } as const;
     const ownNodes = await listOwnNodes((client as CliClient).endpoint, options, io);

@@ -1,6 +1,9 @@
 import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
-import { type StartField, limits, startFields } from '@das/contracts';
+import { type NodePermit, type StartField, labelsSetting, limits, nodePermitSchema, startFields } from '@das/contracts';
+import { type Env, loadConfig } from '@das/platform/basics';
+import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { createValueError, parseInteger } from '../../core/parse.js';
 import { pathSettings } from '../../core/setting-names.js';
@@ -38,4 +41,14 @@ function checkValue(text: string, { name, flag, value }: StartField, { io }: Con
   const path = resolveNodePath(text, io);
   if (path !== '/' && !path.includes(',') && existsSync(path)) return path;
   throw createValueError(path, 'a folder for jobs', flag, 'an existing folder below /, without a comma');
+}
+
+/** Returns the labels and slots with which the node joins. It may later use all its cores without a new invitation. @throws ConfigError. */
+export function planPermit(env: Env): NodePermit {
+  const settings = z.object({
+    DAS_LABELS: labelsSetting,
+    DAS_SLOTS: z.coerce.number().pipe(nodePermitSchema.shape.slots).default(0),
+  });
+  const { DAS_LABELS: labels, DAS_SLOTS: slots } = loadConfig(settings, env);
+  return { labels, slots: Math.min(Math.max(slots, availableParallelism()), limits.slotsMax) };
 }

@@ -3,7 +3,7 @@ import { type Cluster, readHomeCa } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
-import { planPermit } from './permit.js';
+import { planPermit } from './node-settings.js';
 import { runSupervised } from './up-detached.js';
 
 /** The part of `das up` that connects to hosts. Resolves after the signal, when their nodes have stopped. */

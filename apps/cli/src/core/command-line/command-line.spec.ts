@@ -68,7 +68,7 @@ describe('the flags of das run', () => {
     ['run rm_{} --dry-run', '--dry-run must come before'],
     ['run f.py ::: a -o x', '-o must come before'],
     ['run rm ::: a --dryrun', '--dryrun must come before'],
-    ['run --plus -kS host --tmux gzip', 'does not have --plus, -S and --tmux of GNU parallel'],
+    ['run --plus -kJ big --tmux gzip', 'does not have --plus, -J and --tmux of GNU parallel'],
     ['run -n x gzip', '"x" is not valid'],
     ['run --trim x gzip', '"x" is not valid'],
     ['run --wd ... gzip', '"..." is not valid'],

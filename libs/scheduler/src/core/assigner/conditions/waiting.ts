@@ -131,6 +131,7 @@ function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }
   }
   const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
   const suitable = withheld.reduce((rest, node) => rest - countJobSlots(job, node), placed);
+  if (suitable <= 0) return { code: 'slots', text: 'No node offers it a slot now.', used: 0 };
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const [where, priority] =
     suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
