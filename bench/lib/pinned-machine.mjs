@@ -16,7 +16,16 @@ export function readCoreMs(core) {
 export function createMachine(home, core, signal) {
   const cwd = join(home, 'project');
   mkdirSync(cwd, { recursive: true });
-  const env = { HOME: home, PATH: '/usr/bin:/bin', LANG: 'C.UTF-8', DAS_SLOTS: '1', OMP_NUM_THREADS: '1' };
+  // A download of `das` may need these.
+  const network = Object.entries(process.env).filter(([name]) => /_PROXY$|_MIRROR$|^NODE_EXTRA_CA_CERTS$/i.test(name));
+  const env = {
+    ...Object.fromEntries(network),
+    HOME: home,
+    PATH: '/usr/bin:/bin',
+    LANG: 'C.UTF-8',
+    DAS_SLOTS: '1',
+    OMP_NUM_THREADS: '1',
+  };
   const runOn = (cores, words, until = signal) =>
     run(['taskset', '-c', String(cores), ...words], { cwd, env, signal: until });
   return {

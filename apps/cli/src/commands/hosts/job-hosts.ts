@@ -24,6 +24,24 @@ export function requireSupervisedHome(client: ClusterClient): string {
 /** Returns whether a host is ready, or will not become ready by itself. */
 export const isSettled = ({ state }: HostView): boolean => ['ready', 'failed', 'off'].includes(state);
 
+/** Prints the notes about the hosts of a job, and records the time that each has needed to become ready (ms). */
+function followHosts({ clock, note }: Context, runsHere: boolean) {
+  const [began, readyAfterMs] = [clock.monotonic(), new Map<string, number>()];
+  let hadHost = false;
+  const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
+    for (const [at, host] of hosts.entries()) {
+      for (const text of listHostNotes(before[at], host)) note(text);
+      hadHost ||= host.state === 'ready';
+      if (host.state === 'ready' && before[at]?.state === 'preparing')
+        readyAfterMs.set(host.name, clock.monotonic() - began);
+    }
+    if (runsHere || !hadHost || hosts.some(({ state }) => state !== 'failed')) return;
+    hadHost = false;
+    note('no machine is left for the job; press Ctrl-C, and continue it on this machine with: das retry last -S :');
+  };
+  return { onHosts, readyAfterMs };
+}
+
 /** The hosts of one job. While it is open, the person gets their prompts and their notes. */
 export class JobHosts {
   private constructor(
@@ -35,26 +53,13 @@ export class JobHosts {
 
   /** See `openJobHosts`. */
   static async open(context: Context<HostOptions>, client: ClusterClient, names: readonly string[], mayAsk: boolean) {
-    const { io, options, clock, note } = context;
+    const { io, options, clock } = context;
     const [home, named] = [requireSupervisedHome(client), await readTargets(context)];
     const { hosts: known } = await readHostRecords(home);
     const isUsed = known.some(({ name, saved }) => saved !== undefined || names.includes(name));
     if (named.targets.length === 0 && named.ownSlots === undefined && !isUsed) return undefined;
     const { caller, ask } = describeCaller(io, mayAsk);
-    const [began, readyAfterMs] = [clock.monotonic(), new Map<string, number>()];
-    const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
-      for (const [at, host] of hosts.entries()) {
-        for (const text of listHostNotes(before[at], host)) note(text);
-        if (host.state === 'ready' && before[at]?.state === 'preparing')
-          readyAfterMs.set(host.name, clock.monotonic() - began);
-      }
-      if (
-        named.ownSlots === 0 &&
-        before.some(({ state }) => state === 'ready' || state === 'lost') &&
-        hosts.every(({ state }) => state === 'failed')
-      )
-        note('no machine is left for the job; press Ctrl-C, and continue it on this machine with: das retry last -S :');
-    };
+    const { onHosts, readyAfterMs } = followHosts(context, named.ownSlots !== 0);
     const request = { kind: 'connect', caller, targets: named.targets, names, saves: false } as const;
     const ownNodes = await listOwnNodes((client as CliClient).endpoint, options, io);
     const link = await HostClient.open(home, request, { ask, onHosts }, clock);
