@@ -51,11 +51,14 @@ async function time(work) {
   return (performance.now() - began) / 1_000;
 }
 
-/** The times include the end of the command. Each bare host meets a laptop that has not packed its uploads yet. */
+/** Each time lasts from the command until its item starts. Each bare host meets a laptop that has not packed its uploads yet. */
 async function measureStart(site) {
   const { laptop } = site;
   await laptop.shell('rm -rf ~/.local/state/das/*/ssh/uploads');
-  const runOn = (login) => time(() => laptop.das('run', '-S', `0/:,1/${login}`, 'true', ':::', 'a'));
+  const runOn = async (login) => {
+    const began = Date.now();
+    return (Number(await laptop.das('run', '-S', `0/:,1/${login}`, 'date', ':::', '+%s%3N')) - began) / 1_000;
+  };
   const restart = async () => (await laptop.stop(), laptop.das('run', 'true'));
   await restart();
   return withHost(site, { isBare: true }, async (login) => {

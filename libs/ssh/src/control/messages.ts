@@ -9,7 +9,7 @@ const hostViewSchema = z.object({
   login: z.string(),
   isSaved: z.boolean(),
   state: z
-    .enum(['off', 'connecting', 'preparing', 'ready', 'lost', 'failed'])
+    .enum(['off', 'connecting', 'preparing', 'starting', 'ready', 'lost', 'failed'])
     .describe('lost: the supervisor connects again by itself; failed: only for a command'),
   step: z.string().optional().describe('a slow step of the preparation'),
   obstacle: z.object({ cause: z.string(), hint: z.string().optional() }).optional(),

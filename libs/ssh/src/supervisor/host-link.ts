@@ -85,15 +85,14 @@ export class HostLink {
       this.#lostAt ??= clock.monotonic();
       await this.options.onLogin();
       const plan = planPreparation(login.hello, { ...parseLogin(record.login, 'HOST'), slots }, machine());
-      const onStep = (step?: string): void =>
-        this.options.onState({ state: this.#last ? 'lost' : 'preparing', step, obstacle: this.#last, warnings: [] });
+      const onStep = (step?: string): void => this.#reportProgress('preparing', step);
       onStep();
       const idleMs = Number(env['DAS_SSH_IDLE_MS']) || waitForLinkMs.idle;
       const delivery = { dialogue: login.dialogue, uploads, env, onStep };
       const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs });
       // A download or an archive may serve other hosts, so it continues.
       await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
-      onStep();
+      this.#reportProgress('starting');
       return await this.#serve(login, plan.warnings);
     } catch (thrown) {
       // The person may choose another folder next, or never use this host again.
@@ -105,6 +104,11 @@ export class HostLink {
       this.#server = undefined;
       await login.ssh.close();
     }
+  }
+
+  /** An outage lasts until the host is ready again. */
+  #reportProgress(state: 'preparing' | 'starting', step?: string): void {
+    this.options.onState({ state: this.#last ? 'lost' : state, step, obstacle: this.#last, warnings: [] });
   }
 
   async #serve({ ssh, dialogue }: Login, warnings: readonly string[]): Promise<Obstacle> {

@@ -24,6 +24,8 @@ export function requireSupervisedHome(client: ClusterClient): string {
 /** Returns whether a host is ready, or will not become ready by itself. */
 export const isSettled = ({ state }: HostView): boolean => ['ready', 'failed', 'off'].includes(state);
 
+const hasNode = ({ state }: HostView): boolean => state === 'starting' || state === 'ready';
+
 /** Prints the notes about the hosts of a job, and records the time that each has needed to become ready (ms). */
 function followHosts({ clock, note }: Context, runsHere: boolean) {
   const [began, readyAfterMs] = [clock.monotonic(), new Map<string, number>()];
@@ -31,8 +33,8 @@ function followHosts({ clock, note }: Context, runsHere: boolean) {
   const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
     for (const [at, host] of hosts.entries()) {
       for (const text of listHostNotes(before[at], host)) note(text);
-      hadHost ||= host.state === 'ready';
-      if (host.state === 'ready' && before[at]?.state === 'preparing')
+      hadHost ||= hasNode(host);
+      if (host.state === 'ready' && before[at]?.state === 'starting')
         readyAfterMs.set(host.name, clock.monotonic() - began);
     }
     if (runsHere || !hadHost || hosts.some(({ state }) => state !== 'failed')) return;
@@ -114,11 +116,10 @@ export class JobHosts {
   }
 
   async #waitForFirst(): Promise<void> {
-    const isReady = ({ state }: HostView): boolean => state === 'ready';
     const hosts = await this.link.waitFor(({ hosts: all = [] }) =>
-      all.some(isReady) || all.every(isSettled) ? all : undefined,
+      all.some(hasNode) || all.every(isSettled) ? all : undefined,
     );
-    if (hosts.some(isReady)) return;
+    if (hosts.some(hasNode)) return;
     const names = formatList(hosts.map(({ name }) => name));
     throw new Error(`no item ran, because 0/: excludes this machine, and ${names} can take no part`);
   }

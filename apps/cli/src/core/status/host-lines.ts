@@ -4,7 +4,7 @@ import { formatDuration } from '@das/kernel';
 /** The fields of a host that these sentences need. */
 interface Host {
   readonly name: string;
-  readonly state: 'off' | 'connecting' | 'preparing' | 'ready' | 'lost' | 'failed';
+  readonly state: 'off' | 'connecting' | 'preparing' | 'starting' | 'ready' | 'lost' | 'failed';
   readonly isSaved: boolean;
   readonly step?: string | undefined;
   readonly obstacle?: { readonly cause: string; readonly hint?: string | undefined } | undefined;
@@ -48,7 +48,8 @@ export function explainIdleHost({ name, state, warnings }: Host, idleness: Idlen
   if (state === 'ready' && warnings.length > 0) return `${name} ran no item`;
   const reason = {
     connecting: 'the job ended before the login; `das status` shows the outcome',
-    preparing: 'the job ended before its node was ready; the next job can use it',
+    preparing: 'the job ended before its node had its programs; the next job can use it',
+    starting: 'the job ended before its node was ready; the next job can use it',
     lost: 'its connection was lost',
     ready: explainReadyHost(idleness),
   };
@@ -61,7 +62,8 @@ export function describeHost(host: Host): string {
   const text = {
     off: 'not connected',
     connecting: 'logging in',
-    preparing: step ?? 'starting its node',
+    preparing: step ?? 'checking its programs',
+    starting: 'starting its node',
     ready: `${slots} ${slots === 1 ? 'slot' : 'slots'}, for ${isSaved ? 'all jobs' : 'jobs that name it with -S'}`,
     lost: `connecting again; ${explain(host)}`,
     failed: explain(host),
