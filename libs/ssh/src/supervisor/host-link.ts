@@ -80,6 +80,8 @@ export class HostLink {
   async #connect(): Promise<Obstacle> {
     const { record, slots, logins, uploads, clock } = this.options;
     const env = this.options.getEnv();
+    // The digest of the build is computed during the login. Its next use reports a failure.
+    uploads.findBuild().catch(() => undefined);
     const login = await logins.open(record, env, this.#stopped.signal);
     try {
       this.#lostAt ??= clock.monotonic();

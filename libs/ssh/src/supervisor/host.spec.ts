@@ -22,6 +22,7 @@ function start(record: HostRecord, obstacle: Obstacle) {
     clock: new FakeClock(),
     client: { call: async () => ({ nodes: [] }) },
     logins: { open: () => ((logins += 1), Promise.reject(obstacle)) },
+    uploads: { findBuild: async () => undefined },
     save: async () => undefined,
     onChange: ({ view }: Host) => view.state === 'failed' && onFailure(),
   };
