@@ -51,6 +51,11 @@ describe('a server that has only sshd', () => {
     expect(await listRunners()).toEqual(['m2', 'node-1']);
   }, 300_000);
 
+  it('gets the fastest of the permitted ciphers', () => {
+    const commands = site.laptop.listProcesses().map(({ command }) => command);
+    expect(commands).toContainEqual(expect.stringMatching(/^ssh .* Ciphers=aes128-gcm@\S*,chacha20/));
+  });
+
   it('needs no port on the server, and none that leads to the laptop', async () => {
     const ports = "ss -Hltun | awk '{print $5}' | sort";
     expect(await site.getServer('m2').run(ports, 'root')).toBe('0.0.0.0:22\n[::]:22');

@@ -7,6 +7,7 @@ import { explainPrompt } from '../core/obstacles.js';
 import { parseLogin } from '../core/targets.js';
 import { Dialogue } from './dialogue.js';
 import type { HostRecord } from './host-records.js';
+import { preferFastCipher } from './prefer-cipher.js';
 import { SshProcess } from './ssh-process.js';
 
 /** A shared jump host begins to drop connections at 10 open logins (MaxStartups in sshd_config(5)). */
@@ -41,10 +42,11 @@ export class Logins {
   /** Logs in with the variables of a command. The signal ends ssh, also later. @throws Obstacle; no process is left then. */
   open(record: HostRecord, env: Env, signal: AbortSignal): Promise<Login> {
     return this.#limit(async () => {
-      signal.throwIfAborted();
       const { cluster, clock } = this.options;
       const [target, ticket] = [parseLogin(record.login, 'HOST'), createId()];
-      const ssh = new SshProcess(target, { env: this.#addAskpass(env, ticket), cwd: record.cwd }, clock);
+      const tuned = await preferFastCipher(target, { env, cwd: record.cwd });
+      signal.throwIfAborted();
+      const ssh = new SshProcess(tuned, { env: this.#addAskpass(env, ticket), cwd: record.cwd }, clock);
       const dialogue = new Dialogue(ssh, target, clock);
       const close = (): void => void ssh.close();
       signal.addEventListener('abort', close);
