@@ -5,6 +5,7 @@ import type { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-nodes.js';
 import type { Context } from '../context.js';
 import { createClusterUnknownError } from '../errors.js';
+import { findOutsideUrl } from '../output/cluster/join-command.js';
 import { type HostOptions, namesHosts } from './hosts/host-options.js';
 import { openJobHosts } from './hosts/open-hosts.js';
 
@@ -16,9 +17,10 @@ export async function open(context: Context<HostOptions & { readonly credentials
   if (context.options.credentials) return context.io.out(`${JSON.stringify(await describeCredentials(context))}\n`);
   const client = await context.createClient();
   const { ticket } = await client.call(api.createTicket, {});
-  const url = `${client.current}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;
-  await context.print({ url }, url);
   const { DISPLAY, WAYLAND_DISPLAY } = context.io.env;
+  const base = DISPLAY || WAYLAND_DISPLAY ? client.current : findOutsideUrl(client);
+  const url = `${base}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;
+  await context.print({ url }, url);
   if (DISPLAY || WAYLAND_DISPLAY) await startBrowser(context, url);
   context.note(
     'this address signs in once, within ten minutes; paste it into a browser if no page opens, and do not share it',

@@ -4,6 +4,7 @@ import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords, formatTable } from '../../core/format.js';
 import { parseDuration } from '../../core/parse.js';
+import { findOutsideUrl } from '../../output/cluster/join-command.js';
 import { formatWithSecret } from '../../output/secret-words.js';
 
 interface CreateOptions extends GlobalOptions {
@@ -32,12 +33,13 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const created = await client.call(api.createToken, { user, scopes, validMs, note, natsKey: forNats?.natsKey });
   const { nodes } = await client.call(api.listNodes, {}).catch(() => ({ nodes: [] }));
   // A node that listens on all addresses has a loopback address in the home, which is useless on another machine.
-  const { port, protocol } = new URL(client.current);
+  const outside = findOutsideUrl(client);
+  const { port, protocol } = new URL(outside);
   const announced = nodes.flatMap(({ restUrl }) =>
     restUrl?.startsWith(protocol) && restUrl.endsWith(`:${port}`) ? restUrl : [],
   );
-  const isReplaced = created.token.includes('.') && /\/\/(127\.0\.0\.1|\[::1\]):/.test(client.current);
-  const url = (isReplaced ? announced[0] : undefined) ?? client.current;
+  const isReplaced = created.token.includes('.') && /\/\/(127\.0\.0\.1|\[::1\]):/.test(outside);
+  const url = (isReplaced ? announced[0] : undefined) ?? outside;
   await context.print({ ...created, url }, formatWithSecret(created.token, formatShellWords(['das', 'login', url])));
   context.note(`this line is shown only once; \`das token revoke ${created.id}\` makes the token invalid`);
   await issue?.(created);

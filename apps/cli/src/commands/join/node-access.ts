@@ -5,7 +5,12 @@ import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/
 import { findSupervisedHome, hasHosts } from '../../client/find-hosts.js';
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
-import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/cluster/join-command.js';
+import {
+  findOutsideUrl,
+  formatJoinCommand,
+  formatServerCommand,
+  isLoopback,
+} from '../../output/cluster/join-command.js';
 import { trustLines } from '../../output/cluster/trust-lines.js';
 import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
 
@@ -31,8 +36,8 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   const start = home?.startedBy === 'up' ? (await readHomeRecord(home.path)).up : undefined;
   const command =
     role === 'server'
-      ? formatServerCommand(client.current, invited.invitation)
-      : formatJoinCommand({ settings: {}, ...start, ...start?.options }, client.current, invited.invitation);
+      ? formatServerCommand(findOutsideUrl(client), invited.invitation)
+      : formatJoinCommand({ settings: {}, ...start, ...start?.options }, findOutsideUrl(client), invited.invitation);
   const url = /https:\S+/.exec(command)?.[0] ?? '';
   if (isLoopback(new URL(url).hostname) && start?.options.relayPort === undefined)
     context.note('only this machine can reach that address; for other machines, start the cluster with --bind ADDR');

@@ -1,4 +1,5 @@
 import { hostname, networkInterfaces } from 'node:os';
+import type { ClusterClient } from '@das/client';
 import { formatAddress, toLocalHost } from '@das/kernel';
 import { formatShellWords } from '../../core/format.js';
 import { formatWithSecret } from '../secret-words.js';
@@ -11,6 +12,13 @@ export interface Reach {
 }
 
 export const isLoopback = (address: string): boolean => /^(127\.|localhost$|\[?::1\]?$)/.test(address);
+
+/** Returns the address of the client's node for other machines. A command reaches a node of its own home through loopback. */
+export function findOutsideUrl({ current, urls }: Pick<ClusterClient, 'current' | 'urls'>): string {
+  const { hostname: host, port } = new URL(current);
+  const isOutside = (url: URL): boolean => url.port === port && !isLoopback(url.hostname);
+  return (isLoopback(host) && urls.find((url) => isOutside(new URL(url)))) || current;
+}
 
 /** Returns whether other machines can reach the API, directly or through the relay. */
 export const isReachable = ({ bind, relayPort }: Omit<Reach, 'settings'>): boolean =>

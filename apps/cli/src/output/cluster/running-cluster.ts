@@ -4,7 +4,7 @@ import { getErrorMessage } from '@das/kernel';
 import { isPortFree, readServerRecord } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
-import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
+import { type Reach, findOutsideUrl, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
 import type { Context } from '../../context.js';
 import { warnOfNoexec } from './noexec-warning.js';
 import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
@@ -64,7 +64,7 @@ async function inviteServers(context: Context<StartOptions>, home: string): Prom
   if (context.options.supervised === true || (await readServerRecord(home))?.members.length !== 1) return [];
   const client = await openHome(context, home);
   const invite = async () =>
-    formatServerCommand(client.current, (await client.call(api.inviteNode, { role: 'server' })).invitation);
+    formatServerCommand(findOutsideUrl(client), (await client.call(api.inviteNode, { role: 'server' })).invitation);
   return Promise.all(Array.from({ length: limits.serverMachines - 1 }, invite)).catch((thrown: unknown) => {
     context.note(`run \`das node invite --role server\` to add servers; it has failed now: ${getErrorMessage(thrown)}`);
     return [];
