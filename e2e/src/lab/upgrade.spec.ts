@@ -41,11 +41,14 @@ async function startJob(gate: Gate): Promise<string> {
   return job;
 }
 
-/** Returns the digests of the files of the stopped home and of its tables. Every start of Postgres and NATS changes their own files. */
+/**
+ * Returns the digests of the files of the stopped home and of its tables. Every start of Postgres and NATS changes their own files, and
+ * a node derives its credential from the token of that start.
+ */
 async function describeHome(): Promise<Record<string, string>> {
   const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
   const files = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => !/^(postgres\/data|nats)\/|\.log$/.test(file) && lstatSync(join(home, file)).isFile(),
+    (file) => !/^(postgres\/data|nats|credentials)\/|\.log$/.test(file) && lstatSync(join(home, file)).isFile(),
   );
   const digests = Object.fromEntries(files.map((file) => [file, hash(readFileSync(join(home, file)))]));
   const dump = (url: string) =>
