@@ -196,6 +196,9 @@ const others = [
   '--unordered',
   '--quiet',
   '--watch',
+  // These need a host, so the tests in ssh/ have them.
+  '--sshlogin',
+  '--sshloginfile',
 ];
 
 it('has a case for every option of das run', () => {
