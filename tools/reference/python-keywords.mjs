@@ -44,7 +44,7 @@ const ownKeywords = [
   [
     'hosts',
     'str | Sequence[str]',
-    "Machines that also run the calls, as for `das run -S`: `['lab1', '8/bob@lab2']`. They need only SSH.",
+    "Machines that also run the calls, as for `das run -S HOSTS`: `['lab1', '8/bob@lab2']`. They need only SSH.",
   ],
   [
     'modules',

@@ -53,7 +53,7 @@ export async function providePortableProgram(
 ): Promise<PortableProgram> {
   const pin = findPin(name);
   if (pin === undefined)
-    throw new StartError(`das has no download of ${name} for ${process.platform} on ${process.arch}`, {
+    throw new StartError(`there is no download of ${name} for ${process.platform} on ${process.arch}`, {
       hint: `install ${name} on the other machine`,
     });
   await installPrograms([pin], options);

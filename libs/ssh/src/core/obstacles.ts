@@ -66,7 +66,7 @@ export const explainPrompt = (prompt: string): Obstacle =>
   new Obstacle(
     'needsLogin',
     `it needs a login, and ssh got no answer to: ${prompt.trim().split('\n').at(-1)}`,
-    'run das on a terminal; or log in once with ssh, and load your key with ssh-add',
+    'repeat the command on a terminal; or log in once with ssh, and load your key with ssh-add',
   );
 
 const folderHint = 'set DAS_SSH_FOLDER to another folder of that host';

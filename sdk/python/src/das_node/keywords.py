@@ -20,7 +20,8 @@ class Options(TypedDict, total=False):
         sandbox: With True, calls have only what you send (default: the policy `sandbox` of the cluster).
         include: Paths that other machines may read, or with :rw change. A sandbox gets them in its working
             directory.
-        hosts: Machines that also run the calls, as for `das run -S`: `['lab1', '8/bob@lab2']`. They need only SSH.
+        hosts: Machines that also run the calls, as for `das run -S HOSTS`: `['lab1', '8/bob@lab2']`. They need only
+            SSH.
         modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
             `()` sends none.
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`

@@ -29,7 +29,7 @@ export async function installMissing(
   // A node runs without bubblewrap, so its absence does not prevent the other downloads.
   if (offered.length === 0 || others.some((name) => name !== 'bubblewrap'))
     throw new StartError(
-      `this machine lacks ${formatPrograms(others)}, and das has no such download for ${process.arch}`,
+      `this machine lacks ${formatPrograms(others)}, and there is no such download for ${process.arch}`,
       {
         hint: `use the package manager of your system, or put links to the programs into ${join(folder, 'bin')}`,
       },
