@@ -1,5 +1,6 @@
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type JoinReply, type NodeView, api, softwareVersion } from '@das/contracts';
+import { splitPin } from '@das/platform/basics';
 import { Obstacle } from '../core/obstacles.js';
 import { type Enrolment, sshLabel } from '../link.js';
 
@@ -34,7 +35,7 @@ export async function admit(client: ClusterClient, applicant: Applicant): Promis
   const join = (): Promise<JoinReply> =>
     client.call(api.joinNode, {
       ...request,
-      invitation: invitation.replace(/\..*/, ''),
+      invitation: splitPin(invitation).token,
       permit: { slots: permit.slots, labels: { ...permit.labels, ...sshLabel }, isReserved },
     });
   try {

@@ -1,5 +1,5 @@
 import { createReadStream, readFileSync } from 'node:fs';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, formatShellWords } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { createId } from '@das/platform/basics';
 import { Obstacle, explainBootError, explainExit, explainSilence } from '../core/obstacles.js';
@@ -10,14 +10,12 @@ import type { SshProcess } from './ssh-process.js';
 const replyMs = 60_000;
 /** Time in which a host must take the next bytes of an upload, unpack it, or delete many files (ms). */
 const slowMs = 600_000;
-/** Maximum output of a host before its link begins, including that of its profile (bytes). */
+/** Maximum output of a host before its link begins, including the output of its profile (bytes). */
 const outputBytesMax = 1 << 20;
 const lineCharsMax = 2_000;
 
 /** The variables of scripts/boot.sh that come from the caller. */
 export type BootVariables = Readonly<Record<'NODE' | 'FOLDER' | 'SETUP', string>>;
-
-const quote = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 /** Returns the oldest supported Node.js as a number: 20019. */
 function readNodeMinimum(): string {
@@ -50,7 +48,7 @@ export class Dialogue {
   async greet(given: BootVariables): Promise<string> {
     const variables = Object.entries({ ...given, MARK: this.#mark, NODE_JS_MIN: readNodeMinimum() });
     const script = readFileSync(locateFile('libs/ssh/scripts/boot.sh'), 'utf8').trimEnd();
-    const text = [...variables.map(([name, value]) => `${name}=${quote(value)}`), script].join('\n');
+    const text = [...variables.map(([name, value]) => `${name}=${formatShellWords([value])}`), script].join('\n');
     return (await this.ask(text)).replace(/^hello /, '');
   }
 

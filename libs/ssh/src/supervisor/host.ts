@@ -2,6 +2,7 @@ import type { ClusterClient } from '@das/client';
 import { type JoinReply, api } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
+import pLimit from 'p-limit';
 import type { Caller, HostView } from '../control/messages.js';
 import { type Wish, chooseSlots, mayLogIn } from '../core/host-rules.js';
 import { Obstacle } from '../core/obstacles.js';
@@ -28,7 +29,7 @@ export class Host {
   /** Whether the host may join although the cluster does not list it. Only a command that names the host undoes a removal. */
   #mayJoin = false;
   #isStopped = false;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = pLimit(1);
 
   constructor(
     readonly record: HostRecord,
@@ -101,12 +102,6 @@ export class Host {
     await this.#link?.stop();
     this.#link = undefined;
     this.#setState(off);
-  }
-
-  #enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => undefined);
-    return done;
   }
 
   /** Keeps the settings of a command that names the host. They take effect at the next login. */

@@ -1,6 +1,7 @@
 import type { ClusterClient } from '@das/client';
 import { api } from '@das/contracts';
 import type { Env } from '@das/platform/basics';
+import pLimit from 'p-limit';
 import type { Request } from '../control/messages.js';
 import type { Wish } from '../core/host-rules.js';
 import { chooseName, parseLogin } from '../core/targets.js';
@@ -13,7 +14,7 @@ type Connect = Extract<Request, { kind: 'connect' }>;
 export class Hosts {
   readonly #byName = new Map<string, Host>();
   readonly #parts: Surroundings;
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = pLimit(1);
 
   constructor(
     private readonly home: string,
@@ -73,11 +74,9 @@ export class Hosts {
   }
 
   #save(): Promise<void> {
-    const write = (): Promise<void> =>
-      writeHostRecords(this.home, { ...this.records, hosts: this.all.map(({ record }) => record) });
-    const saved = this.#saving.then(write);
-    this.#saving = saved.catch(() => undefined);
-    return saved;
+    return this.#enqueue(() =>
+      writeHostRecords(this.home, { ...this.records, hosts: this.all.map(({ record }) => record) }),
+    );
   }
 }
 
