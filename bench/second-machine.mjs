@@ -49,7 +49,7 @@ async function withColdNode(site, link, use) {
   }
 }
 
-/** Returns the figures of one round with the inputs of the given size. A share is the speed as a part of that of xargs on both cores. */
+/** Returns the figures of one round with the inputs of the given size. A share is the speed divided by the speed of xargs on both cores. */
 async function measureShort(site, job, cases) {
   if (!cases.has('short') && !cases.has('poor')) return {};
   await prepare(site, job, Math.round(options.shortSeconds / job.itemSeconds));

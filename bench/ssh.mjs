@@ -90,7 +90,7 @@ async function measureSpeed(site, job, expected) {
   }
 }
 
-/** On slow links, the time is that of the logins and the uploads. Hosts that waited for each other would need eight times as long. */
+/** On slow links, the logins and the uploads take most of the time. Hosts that waited for each other would need eight times as long. */
 async function measureEight(site) {
   const add = (count, logins = []) =>
     count === 0

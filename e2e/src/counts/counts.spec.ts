@@ -35,7 +35,7 @@ async function countCommand(): Promise<Record<'chunks' | 'bytes' | 'requests' | 
 
 it('an idle second costs no more than recorded', async () => {
   const end = performance.now() + idleMs;
-  const calls = await countCalls(running, () => until('the time is over', async () => performance.now() > end));
+  const calls = await countCalls(running, () => until('the period has ended', async () => performance.now() > end));
   expectCounts('an idle second', divideBySeconds(calls));
 });
 

@@ -21,7 +21,7 @@ async function listRunners(): Promise<string[]> {
 describe('a server that has only sshd', () => {
   let filesBefore = '';
 
-  it('runs items of the first job, whose files are those of a serial loop', async () => {
+  it('runs items of the first job, which writes the same files as a serial loop', async () => {
     const { laptop } = site;
     const m2 = site.getServer('m2');
     expect(await m2.shell('type -p das node python3 ffmpeg')).toMatchObject({ stdout: '' });

@@ -5,7 +5,7 @@ import { type HostOptions, namesHosts } from './host-options.js';
 import type { JobHosts } from './job-hosts.js';
 
 /**
- * Connects the hosts of `-S`, the saved hosts, and the hosts with these `names`. Returns undefined if there are none.
+ * Connects the hosts of `-S`, the saved hosts, and the hosts with these `names`. Returns undefined if the job has no host.
  * The caller must close the result. @throws UsageError.
  */
 export async function openJobHosts(

@@ -67,7 +67,7 @@ export const schedulingHabits: readonly Habit[] = [
   },
   {
     names: '--controlmaster -M --filter-hosts',
-    meaning: 'No effect: each host always has one connection, and a job goes on without a host that fails.',
+    meaning: 'No effect: each host always has one connection, and a job continues without a host that fails.',
     translate: () => ({}),
   },
   {
