@@ -61,6 +61,10 @@ export class InProcessBus implements MessageBus {
     return this.bus.onConnection(listener);
   }
 
+  flush(): Promise<void> {
+    return this.bus.flush();
+  }
+
   publish(message: BusMessage): Promise<void> {
     return this.bus.publish(message);
   }

@@ -22,6 +22,7 @@ export function createPriorityBus(
       return main.servers;
     },
     onConnection: (listener) => main.onConnection(listener),
+    flush: () => main.flush(),
     publish: (message) => main.publish(message),
     request: (message, options) => main.request(message, options),
     subscribe: (filter, options, handler) => (isUrgent(filter) ? reserved : main).subscribe(filter, options, handler),

@@ -8,7 +8,9 @@ import {
   getJob,
   jobIdSchema,
   listJobs,
+  putObjectPage,
   readItems,
+  readObjectPage,
   requireReadable,
 } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
@@ -21,9 +23,12 @@ export interface JobWithCounts {
   readonly counts: JobCounts | undefined;
 }
 
+/** One page of 1 MiB occupies a slow link for seconds. NATS drops a client for which 64 MB wait. */
+const pageWindow = { first: 1, max: 32 };
+
 /** Sends requests to the results-store, and repeats them while the store is unavailable. */
 export class StoreClient {
-  /** Each part needs one of each of these requests, so their number grows with the slots of the cluster. */
+  /** Each part needs these requests, so their number grows with the slots of the cluster. */
   readonly #windows: ReadonlyMap<string, RequestWindow>;
 
   /** @param timeoutMs the timeout of one request. It must be long enough for the bus to repeat a lost message. */
@@ -32,11 +37,14 @@ export class StoreClient {
     private readonly clock: Clock,
     private readonly timeoutMs = 10_000,
   ) {
-    this.#windows = new Map([readItems, commitPart].map(({ name }) => [name, new RequestWindow(clock)]));
+    this.#windows = new Map([
+      ...[readItems, commitPart].map(({ name }) => [name, new RequestWindow(clock)] as const),
+      ...[readObjectPage, putObjectPage].map(({ name }) => [name, new RequestWindow(clock, pageWindow)] as const),
+    ]);
   }
 
   /**
-   * Sends one request. Reads of items and commits take turns while the store is slow, and are not sent if `signal` is aborted until then.
+   * Sends one request. Reads of items, commits and pages take turns while replies are slow, and are not sent if `signal` is aborted until then.
    * @throws the store's faults. After a transient fault, it is unknown whether the store has performed the request. The request can then be
    * repeated.
    */

@@ -1,5 +1,4 @@
 import { type ErrorCode, type Fault, readObjectPage } from '@das/contracts';
-import pLimit from 'p-limit';
 import { type DirectPages, ObjectClient } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
 import type { StoreClient } from '@das/store-client';
@@ -10,8 +9,6 @@ import { NodeIncompatibleError } from '@das/workers';
  * longer, because the storage may only be busy.
  */
 const waitMs: Partial<Record<ErrorCode, number>> = { OBJECTS_UNAVAILABLE: 2_000, REQUEST_TIMEOUT: 20_000 };
-/** Number of pages (1 MiB each) that a node requests at the same time. More requests would only compete for the network and time out. */
-const pagesMax = 32;
 
 /**
  * Returns a client that reads the code and the input files of attempts. While the database is unavailable, each request waits. If only the
@@ -23,11 +20,10 @@ export function connectForInput(
   signal: AbortSignal,
   direct?: DirectPages,
 ): ObjectClient {
-  const limit = pLimit(pagesMax);
   // Time of the first failed request since the last successful one. All requests share this time, so that they give up together.
   let failingSince: number | undefined;
   return new ObjectClient(
-    (operation, body, raw) => {
+    async (operation, body, raw) => {
       const isRead = operation.name === readObjectPage.name;
       const endIfAway = ({ code, message }: Fault): void => {
         if (!isRead || waitMs[code] === undefined) return;
@@ -39,11 +35,9 @@ export function connectForInput(
           'the job continues when the storage is available again',
         );
       };
-      return limit(async () => {
-        const reply = await store.askUntilReply(operation, body, signal, raw, endIfAway);
-        if (isRead) failingSince = undefined;
-        return reply;
-      });
+      const reply = await store.askUntilReply(operation, body, signal, raw, endIfAway);
+      if (isRead) failingSince = undefined;
+      return reply;
     },
     createId,
     direct,

@@ -76,6 +76,11 @@ class MqttMessageBus implements MessageBus {
     void connection.ended.then(() => this.#reconnect());
   }
 
+  /** The client library has no ping on demand, but a broker also confirms the end of a subscription that does not exist. */
+  async flush(): Promise<void> {
+    await this.#getConnection().unsubscribe('das/flush');
+  }
+
   async publish(message: BusMessage): Promise<void> {
     this.#getConnection().publish(message);
   }

@@ -64,6 +64,11 @@ export class NatsMessageBus implements MessageBus {
     return this.#status.add(listener);
   }
 
+  async flush(): Promise<void> {
+    if (!this.connected) throw createBusUnavailableFault('not connected');
+    await this.connection.flush();
+  }
+
   async publish(sent: BusMessage): Promise<void> {
     const message = joinRaw(sent);
     const headers = this.#createHeaders(message);

@@ -68,6 +68,12 @@ export interface MessageBus {
    * subscription.
    */
   subscribe(subject: string, options: { readonly queue?: string }, handler: BusHandler): Promise<Subscription>;
+  /**
+   * Makes a round trip to the server. A connection keeps its order, so all messages that were under way in either direction have arrived
+   * afterwards.
+   * @throws if the connection is lost.
+   */
+  flush(): Promise<void>;
   /** Whether the connection is up. `onConnection` reports each change. */
   readonly connected: boolean;
   onConnection(listener: (connected: boolean) => void): Cancel;

@@ -54,7 +54,7 @@ export interface ServiceBus {
   readonly servers?: readonly string[] | undefined;
   /**
    * Sends a request. If a try brings no reply, sends the request again with the same ID, until `timeoutMs` have passed. Each try waits for
-   * at most `tryMs`.
+   * `tryMs`, and longer while the connection still carries earlier messages.
    * @throws Fault of the responding service, or SERVICE_UNAVAILABLE | REQUEST_TIMEOUT | BUS_UNAVAILABLE | BUS_FORBIDDEN | PAYLOAD_TOO_LARGE.
    */
   request<Request, Reply>(

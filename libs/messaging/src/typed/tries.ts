@@ -30,12 +30,13 @@ export class Tries {
     });
   }
 
-  /** Returns the next result of any try, or undefined if none arrives within `timeoutMs`. */
-  async waitForNext(timeoutMs: number): Promise<Outcome | undefined> {
+  /** Returns the next result of any try, or undefined if none arrives within `timeoutMs`, or before `until` has resolved. */
+  async waitForNext(timeoutMs: number, until?: Promise<unknown>): Promise<Outcome | undefined> {
     if (this.#arrived.length === 0) {
       await new Promise<void>((resolve) => {
         const cancel = this.clock.callAfter(timeoutMs, resolve);
         this.#notify = () => (cancel(), resolve());
+        void until?.then(this.#notify);
       });
       this.#notify = () => undefined;
     }

@@ -7,7 +7,7 @@ import {
   insertKey,
   insertNode,
 } from '@das/contracts';
-import type { Cancel, Clock, NodeId } from '@das/kernel';
+import { type Cancel, type Clock, type NodeId, succeeds } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
 import { createTimeoutFault } from '../bus-faults.js';
 import { decodeBody, encodeBody, encodeJson } from '../codec.js';
@@ -160,9 +160,11 @@ export class TypedServiceBus implements ServiceBus {
     tries: Tries,
   ): Promise<BusMessage | undefined> {
     const subject = this.#router.findSubject(operation, this.node, this.clock.monotonic());
-    if (subject === undefined) return undefined;
+    // The broker would report that a worker has no such service, but only after the whole request has crossed the link.
+    if (subject === undefined || this.#findSenders(operation) === undefined) return undefined;
     tries.add(this.#try({ ...message, subject: this.#address(subject) }, timeoutMs));
-    const { reply, fault } = await this.#waitForOutcome(tries, message, Math.min(tryMs, timeoutMs / 2));
+    const waitMs = Math.min(tryMs, timeoutMs / 2);
+    const { reply, fault } = (await tries.waitForNext(waitMs)) ?? toTimeout(message, waitMs);
     if (fault === undefined) return reply;
     if (fault.code === 'BUS_UNAVAILABLE') return undefined;
     if (!this.#router.skipAfterFault(operation.name, fault.code, this.clock.monotonic())) throw fault;
@@ -179,7 +181,9 @@ export class TypedServiceBus implements ServiceBus {
     for (let made = 1; ; made += 1) {
       const leftMs = deadline - this.clock.monotonic();
       tries.add(this.#try(message, leftMs));
-      const outcome = await this.#waitForOutcome(tries, message, Math.min(tryMs, leftMs));
+      const first = await tries.waitForNext(Math.min(tryMs, leftMs));
+      const arrived = first ?? (once ? undefined : await this.#waitForLink(tries, deadline, tryMs));
+      const outcome = arrived ?? toTimeout(message, Math.min(tryMs, leftMs));
       if (outcome.fault === undefined) return outcome.reply;
       const next = planRetry(outcome.fault.code, made, deadline - this.clock.monotonic());
       if (once || !next.again || this.#closed) throw outcome.fault;
@@ -188,10 +192,19 @@ export class TypedServiceBus implements ServiceBus {
     }
   }
 
-  /** Returns the next result of any try. If no result arrives in time, returns a timeout fault. */
-  async #waitForOutcome(tries: Tries, message: BusMessage, timeoutMs: number): Promise<Outcome> {
-    const first = await tries.waitForNext(timeoutMs);
-    return first ?? { reply: message, fault: createTimeoutFault(message.subject, timeoutMs) };
+  /**
+   * Waits for a request or a reply that is still on a slow link, where a repetition would only add to the queue. The link is empty after a
+   * round trip. If that was slow, the request may have only just arrived, so the service gets up to `tryMs` again.
+   */
+  async #waitForLink(tries: Tries, deadline: number, tryMs: number): Promise<Outcome | undefined> {
+    const from = this.clock.monotonic();
+    if (from >= deadline) return undefined;
+    let isFlushed = false;
+    const flushing = succeeds(this.bus.flush()).then((hasSucceeded) => (isFlushed = hasSucceeded));
+    const arrived = await tries.waitForNext(deadline - from, flushing);
+    const now = this.clock.monotonic();
+    const againMs = isFlushed ? Math.min(now - from, tryMs, deadline - now) : 0;
+    return arrived ?? (againMs > 0 ? tries.waitForNext(againMs) : undefined);
   }
 
   async #try(message: BusMessage, timeoutMs: number): Promise<Outcome> {
@@ -214,6 +227,11 @@ export class TypedServiceBus implements ServiceBus {
     return `${insertNode(subject, receiver)}.${this.node}`;
   }
 
+  /** Returns the filter for the senders of a message. Returns undefined if this node may not receive it. */
+  #findSenders(message: Operation<unknown, unknown> | Announcement<unknown>): string | undefined {
+    return findSenderFilter(message, this.role === 'worker' ? 'worker' : 'authority', this.node);
+  }
+
   /** A worker runs the same services as other nodes, and omits some subscriptions. For other roles, a refusal is an error in the log. */
   async #subscribe(
     message: Operation<unknown, unknown> | Announcement<unknown>,
@@ -221,7 +239,7 @@ export class TypedServiceBus implements ServiceBus {
     { queue, from }: { readonly queue?: string | undefined; readonly from?: NodeId | undefined },
     handler: BusHandler,
   ): Promise<Cancel> {
-    const sender = findSenderFilter(message, this.role === 'worker' ? 'worker' : 'authority', this.node);
+    const sender = this.#findSenders(message);
     if (sender === undefined) return () => undefined;
     const filter = `${insertNode(subject, this.node)}.${from ?? sender}`;
     const subscription = await this.bus.subscribe(filter, queue === undefined ? {} : { queue }, handler);
@@ -236,6 +254,11 @@ export class TypedServiceBus implements ServiceBus {
       this.#log.warn({ announcement: name, err: fault }, 'could not publish an announcement');
   }
 }
+
+const toTimeout = (message: BusMessage, timeoutMs: number): Outcome => ({
+  reply: message,
+  fault: createTimeoutFault(message.subject, timeoutMs),
+});
 
 async function closeQuietly(subscription: Subscription, log: BusLog): Promise<void> {
   try {

@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import { parseErrorReply } from '../../rpc.js';
-import { type Bench, bytes, getFaultCode, message, decodePayload } from './tools.contract.js';
+import { type Bench, bytes, collector, getFaultCode, message, decodePayload } from './tools.contract.js';
 
 /** The contract tests for requests. A request gets one reply, or a fault with the reason. */
 export function requestsContract(bench: Bench): void {
@@ -23,6 +23,14 @@ export function requestsContract(bench: Bench): void {
     const texts = Array.from({ length: 300 }, (_, n) => `n${n}`);
     const replies = await Promise.all(texts.map((t) => caller.request(message('r.many', t), { timeoutMs: 10_000 })));
     expect(replies.map(decodePayload)).toEqual(texts);
+  });
+
+  it('has received all that the server had for it after a flush', async () => {
+    const [bus, received] = [await bench().connect(), collector()];
+    await bus.subscribe('r.earlier', {}, received.handler);
+    await bus.publish(message('r.earlier', 'x'.repeat(500_000)));
+    await bus.flush();
+    expect(received.got).toHaveLength(1);
   });
 
   it('fails at once if there is no subscriber', async () => {

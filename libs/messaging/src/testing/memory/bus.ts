@@ -39,6 +39,10 @@ export class MemoryBus implements MessageBus {
     });
   }
 
+  async flush(): Promise<void> {
+    this.#requireOpen();
+  }
+
   async publish(message: BusMessage): Promise<void> {
     this.#requireOpen();
     this.hub.publish(message);
