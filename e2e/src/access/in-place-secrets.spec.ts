@@ -63,12 +63,11 @@ describe('a cluster that das run has started', () => {
     }
   });
 
-  it('erases the variables of a detached job also if the next job is a sandbox job', async () => {
-    const job = await user.run(`${withSecret} das run --detach --range 0:1 --command -- true {}`);
-    await waitForEnd((await user.stealToken()).rest, job);
+  it('erases the variables of a detached job after its end, without another command', async () => {
+    await user.run(`rm -f go; ${withSecret} das run --detach --range 0:1 --command '${hold}; true {}'`);
     expect(await findFiles(secret)).toContain(user.proofs);
-    await user.run('das run --sandbox --range 0:1 --command -- true {}');
-    expect(await findFiles(secret)).toBe('');
+    await user.run('touch go');
+    await until('the variables are erased', async () => (await findFiles(secret)) === '');
   });
 });
 

@@ -1,3 +1,5 @@
+import { succeeds } from '@das/kernel';
+import { sleep } from '@das/platform/basics';
 import { findSupervisor, readState } from '@das/supervisor';
 import { ProofFolder } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
@@ -7,6 +9,7 @@ import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { findOwnProof } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
+import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
@@ -14,8 +17,8 @@ const checkMs = 500;
 const lockWaitMs = 2_000;
 
 /**
- * `das serve-files JOB WORKSPACE`: the file service of a job whose submitter has left, or is a Python program. Ends with the job, with its
- * proof, and with the nodes of the home that it uses.
+ * `das serve-files JOB WORKSPACE`: the file service of a job whose submitter has left, or is a Python program. Ends with the job, whose
+ * variables it erases, with its proof, and with the nodes of the home that it uses.
  */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
   const { io, options, clock, note } = context;
@@ -35,7 +38,13 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
   try {
     await client.learn(stop.signal);
     const served = { client, job, proof, proofs, note, isTrusted: await isTrusted(context, client, proof.cluster) };
-    await serveJob(served, stop.signal, lockWaitMs);
+    if (!(await serveJob(served, stop.signal, lockWaitMs))) return;
+    // A token without the scopes for a copy ends the service before the job.
+    while (!stop.signal.aborted) {
+      await succeeds(tidyJobs(client, proofs, proof));
+      if (await isWanted()) await sleep(clock, tidyEveryMs, stop.signal);
+      else stop.abort();
+    }
   } finally {
     for (const cancel of cancels) cancel();
   }

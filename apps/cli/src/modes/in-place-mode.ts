@@ -85,7 +85,7 @@ export class InPlaceMode implements JobMode {
     const accepted = { ...proof, job: job.id, continues: retryOf ?? resumed?.job };
     this.#housework = Promise.allSettled([this.#proofs.replace(accepted), tidying]);
     const served = { client, job: job.id, proof, proofs: this.#proofs, note: this.note };
-    if (mayCopy) this.#service = new ForegroundService({ ...served, isTrusted: true });
+    this.#service = new ForegroundService({ ...served, isTrusted: mayCopy });
     for (const note of this.#resumption.listNotes(job)) this.note(note);
     return job;
   }

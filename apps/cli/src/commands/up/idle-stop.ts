@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import { api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
+import { type Cluster, readHomeCa } from '@das/supervisor';
+import { CliClient } from '../../client/cli-client.js';
 
 /** A cluster that a command has started stops after this time without work (ms). */
 export const idleStopMs = 600_000;
@@ -25,6 +27,10 @@ export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home
 /** Reports that a command uses the cluster. Has no effect on a cluster of `das up`, which has no marker. */
 export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>
   utimes(getMarker(home), clock.now() / 1000, clock.now() / 1000).catch(() => undefined);
+
+/** Returns a client with which the supervisor calls its own nodes. @throws file system errors. */
+export const connectToOwnCluster = async ({ urls, token, home }: Cluster, clock: Clock): Promise<CliClient> =>
+  new CliClient({ urls, token, ca: await readHomeCa(home) }, clock);
 
 /** Returns the numbers of open and of ended jobs. A paused job is not open: it stays stored, and `das job set` starts the cluster. @throws the errors of the client. */
 export async function countJobs(client: ClusterClient): Promise<{ readonly open: number; readonly ended: number }> {

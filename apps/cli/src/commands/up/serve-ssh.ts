@@ -1,16 +1,15 @@
 import { serveHosts, serveNode } from '@das/ssh';
-import { type Cluster, readHomeCa } from '@das/supervisor';
-import { CliClient } from '../../client/cli-client.js';
+import type { Cluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { connectToOwnCluster } from './idle-stop.js';
 import { planPermit } from './node-settings.js';
 import { runSupervised } from './up-detached.js';
 
 /** The part of `das up` that connects to hosts. Resolves after the signal, when their nodes have stopped. */
 export async function superviseHosts(context: Context, cluster: Cluster, stop: AbortSignal): Promise<void> {
   const { io, clock, options } = context;
-  const { home, urls, token } = cluster;
-  const client = new CliClient({ urls, token, ca: await readHomeCa(home) }, clock);
+  const [{ home }, client] = [cluster, await connectToOwnCluster(cluster, clock)];
   const connectsSaved = !('stopWhenIdle' in options);
   const openTunnel: Cluster['openTunnel'] = (target) => cluster.openTunnel(target);
   await serveHosts({ home, env: io.env, client, clock, openTunnel, connectsSaved, log: io.err }, stop);

@@ -11,14 +11,14 @@ import {
   removeState,
   startCluster,
 } from '@das/supervisor';
-import { CliClient } from '../../client/cli-client.js';
-import { readHomeCa, resolveHomes } from '../../client/endpoint.js';
+import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { confirmOtherToken, confirmSecondCluster } from '../safety/confirm-start.js';
-import { countJobs, watchIdleCluster } from './idle-stop.js';
+import { serveHome } from './home-duties.js';
+import { connectToOwnCluster, countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
 import { adaptToPostgres } from './postgres-version.js';
@@ -26,7 +26,6 @@ import { prepareMachine } from './prepare-machine.js';
 import { parseRelayOptions } from './relay-options.js';
 import { convertHome, withServerOptions } from './replicas.js';
 import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
-import { serveAllocators } from './serve-allocators.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, findBindWarning, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
@@ -151,11 +150,11 @@ export async function serve(
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
     for (const node of nodes) void node.retirement.then(retire);
-    const allocating = command === 'up' ? serveAllocators(context, cluster, abort.signal) : undefined;
+    const serving = command === 'up' ? serveHome(context, cluster, abort.signal) : undefined;
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
     io.err('stopping …');
     abort.abort();
-    if (allocating) await withTimeout(clock, cancelAllocationsMs, allocating, () => undefined);
+    if (serving) await withTimeout(clock, cancelAllocationsMs, serving, () => undefined);
     await hosting;
     await cluster.stop();
     if (refusal) throw refusal;
@@ -169,10 +168,8 @@ export async function serve(
 }
 
 async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortController): Promise<void> {
-  const { home, token } = cluster;
-  const count = async () =>
-    countJobs(new CliClient({ urls: cluster.urls, token, ca: await readHomeCa(cluster.home) }, clock));
-  const endWatch = await watchIdleCluster({ home, clock, count, onIdle: () => abort.abort() });
+  const count = async () => countJobs(await connectToOwnCluster(cluster, clock));
+  const endWatch = await watchIdleCluster({ home: cluster.home, clock, count, onIdle: () => abort.abort() });
   if (abort.signal.aborted) endWatch();
   else abort.signal.addEventListener('abort', endWatch);
 }

@@ -71,10 +71,19 @@ describe('the file service in the background', () => {
     expect([whileLocked, whenFree, await tries()]).toEqual([false, true, false]);
   });
 
-  it('ends with its job, and reports other refusals', async () => {
+  it.each([
+    [409, 'JOB_ENDED'],
+    [403, 'SCOPE_MISSING'],
+  ])('ends with its job, and erases its variables: %d %s', async (status, code) => {
     await submit();
-    refusePolls(409, 'JOB_ENDED');
+    refusePolls(status, code);
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('succeeded')));
     expect(await serve()).toMatchObject({ code: 0, err: '' });
+    expect(await new ProofFolder(getEnv()).list('open')).toEqual([]);
+  });
+
+  it('reports other refusals', async () => {
+    await submit();
     refusePolls(403, 'WORKSPACE_KEY_MISSING');
     expect((await serve()).err).toContain('refused with WORKSPACE_KEY_MISSING');
   });

@@ -11,7 +11,9 @@ export class ForegroundService {
   #running: Promise<void> | undefined;
 
   constructor(readonly served: ServedJob) {
-    this.#cancelStart = served.client.clock.callAfter(startAfterMs, () => void (this.#running = this.#run()));
+    // The nodes of an untrusted cluster request nothing. Its job needs only the successor of this service, which erases the variables.
+    const start = (): void => void (served.isTrusted && (this.#running = this.#run()));
+    this.#cancelStart = served.client.clock.callAfter(startAfterMs, start);
   }
 
   /** Resolves when another process can serve the job. Never throws. */

@@ -11,12 +11,12 @@ const needlessCodes = ['JOB_ENDED', 'JOB_NOT_FOUND', 'SCOPE_MISSING'];
 
 /**
  * Answers the requests of the nodes that run a job on a copy (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits up
- * to `lockWaitMs` while another process serves the job.
+ * to `lockWaitMs` while another process serves the job, and returns false if that process continues.
  * @throws ProblemError if the cluster refuses the service, for example because its token has expired; the error of the lock.
  */
-export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitMs = Infinity): Promise<void> {
+export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitMs = Infinity): Promise<boolean> {
   const unlock = await waitForLock(served, signal, lockWaitMs);
-  if (unlock === undefined) return;
+  if (unlock === undefined) return false;
   const streams = new NodeStreams(served);
   try {
     while (!signal.aborted) await poll(served, streams, signal);
@@ -25,6 +25,7 @@ export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitM
   } finally {
     await streams.close().finally(unlock);
   }
+  return true;
 }
 
 /** Waits for nodes that want a stream, and opens it. @throws ProblemError if the cluster refuses the poll. */
