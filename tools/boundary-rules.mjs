@@ -125,7 +125,7 @@ function createFolderBlocks([project, table]) {
 
 /** Matches the values that the code in `src/core` may import from `contracts` and `client`. The code gets all other values as arguments. */
 const coreValues =
-  '^(?:limits|timelineLimits|file(?:Block|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|parsePartId|stopGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|hasBegunItems|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
+  '^(?:limits|timelineLimits|file(?:Block|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|hasBegunItems|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
 
 /**
  * Returns the rules for the folder `src/core` of a project. Its code must not use I/O, a clock, random values or a package at run time. It

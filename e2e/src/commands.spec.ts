@@ -53,7 +53,7 @@ describe('a job that is a command', () => {
     const results = parseLines(await running.node(1).results(job.id));
     expect(results[3]).toEqual({ stdout: '<3>\n', stderr: '', exitCode: 0 });
     expect(results[7]).toMatchObject({
-      $error: { item: 7, message: 'the command ended with exit code 9: no sevens' },
+      $error: { item: 7, message: 'the command ended with exit code 9 after printing: no sevens' },
     });
   });
 

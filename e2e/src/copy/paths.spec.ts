@@ -13,6 +13,6 @@ it('a retry keeps the grants of its items, and das job lists the other folders t
     await site.run(`mkdir -p ~/retry/{p,data,refs}; cd ~/retry/p; echo a > ../data/a; echo b > ../refs/b.bib
 das run --node lab-2 --include '../ref*' 'test -e go && cat {} && cd .. && cat refs/b.bib' ::: ../data/a
 touch go; das retry last; das job last`);
-  expect(output).toMatch(/^a\nb\n[^]*^also read +lab-2: .*\/retry\/refs/m);
-  expect(output).not.toMatch(/also read.*retry\/(data|p)/);
+  expect(output).toMatch(/^a\nb\n[^]*^has read +lab-2: .*\/retry\/refs/m);
+  expect(output).not.toMatch(/has read.*retry\/(data|p)/);
 });

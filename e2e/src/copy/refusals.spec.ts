@@ -37,7 +37,9 @@ describe('an item that fails on a copy runs again in place', () => {
       release();
     }
     const outcome = await ended;
-    expect(readNotes()).toMatch(/lab-2 returned a part, because item \d+ failed there and succeeded here/);
+    expect(readNotes()).toMatch(
+      /lab-2 differs from your machine.* item \d+ failed there, but succeeded on your machine/,
+    );
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);

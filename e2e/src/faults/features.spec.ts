@@ -34,9 +34,7 @@ it('a lock is released before its TTL expires if the node of its holder is kille
   const job = await running.node(victim).submit({ code: script(holding), params: { path } });
   await until('the script holds the lock', async () => readFile(path));
   const { problem } = await getRejection(rest.call(api.acquireLock, lock));
-  expect(problem.detail).toContain(
-    `is held by attempt 1 of main:0-1 of job ${job.id} of "admin" on node-${victim} until`,
-  );
+  expect(problem.detail).toContain(`is held by main of job ${job.id} of "admin" on node-${victim} until`);
   await running.cluster.getNode(`node-${victim}`).kill('SIGKILL');
   // This client and the next attempt of the script both request the lock. One of them gets it first, and the other one waits.
   const next = await rest.call(api.acquireLock, { ...lock, wait: 30 });

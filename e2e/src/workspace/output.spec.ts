@@ -104,7 +104,7 @@ das results last -o out.csv 2> /dev/null; cat out.csv
 das run --resume -o ../first ${command} ::: bytes large; cmp ../first <(printf '\\377'; seq 300000)
 das run --resume ${command} ::: large bytes 2> ../note | cmp - <(seq 300000; printf '\\377'); grep -c 'resumed 2 of 2' ../note`);
   const [error, bytes] = [
-    '"code":"COMMAND_FAILED","message":"the command ended with exit code 3: b"',
+    '"code":"COMMAND_FAILED","message":"the command ended with exit code 3 after printing: b"',
     '{"$bytes":1,"base64":"/w=="}',
   ];
   expect(printed.split('\n')).toEqual([
@@ -114,7 +114,7 @@ das run --resume ${command} ::: large bytes 2> ../note | cmp - <(seq 300000; pri
     `{"stdout":${bytes},"stderr":"","exitCode":0}`,
     '"output":{"stdout":"a\\n","stderr":"b\\n","exitCode":3}}}',
     'item,result,exitCode,stderr,$error',
-    'text,a,3,b,the command ended with exit code 3: b',
+    'text,a,3,b,the command ended with exit code 3 after printing: b',
     'bytes,"{""$bytes"":1,""base64"":""/w==""}",0,,',
     '1',
     '',

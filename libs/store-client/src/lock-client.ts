@@ -5,6 +5,7 @@ import {
   type ReplyOf,
   type RequestOf,
   acquireLock,
+  describePart,
   lockReleased,
   releaseLock,
   renewLock,
@@ -156,5 +157,5 @@ export function describeHolder(name: string, { by, expiresAt, leftMs }: HeldRepl
 
 function describeOwner(by: LockOwner): string {
   if (by.kind === 'client') return `a client of "${by.user}"`;
-  return `attempt ${by.attempt} of ${by.part} of job ${by.job} of "${by.user}" on ${by.node}`;
+  return `${describePart(by.part)} of job ${by.job} of "${by.user}" on ${by.node}`;
 }

@@ -12,7 +12,8 @@ export function toJobProgress({ committed, failed, items, sealed, running, waiti
     total: items,
     final: sealed,
     running,
-    waiting: waiting?.text,
+    // A job that has slots does not wait, although no item runs while its workers start.
+    waiting: waiting?.code === 'slots' && waiting.used ? undefined : waiting?.text,
     isFetching: waiting?.code === 'fetch',
     etaMs,
   };

@@ -73,3 +73,9 @@ it.each([
     steps.map((step) => expect.stringContaining(step)),
   );
 });
+
+it('adds the flag of the hint to the command that continues a job', () => {
+  const failure = { code: 'COPY_REFUSED', message: 'an item reads a', hint: "To send it, add --include ~/'my refs'" };
+  const items = { total: 3, committed: 0, failed: 1, final: true };
+  expect(formatNextSteps({ ...job, items, failure }).at(-1)).toMatch(/das retry j-1 --include ~\/'my refs'$/);
+});

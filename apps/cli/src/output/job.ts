@@ -6,6 +6,7 @@ import {
   describePart,
   getOption,
   getOptionName,
+  isJobEnded,
   optionFields,
   optionUnits,
   nameItem,
@@ -38,7 +39,10 @@ export function formatOutcome(job: JobView): string[] {
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
-export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobView, outputDir = 'DIR'): string[] {
+export function formatNextSteps(
+  { id, items, outputFiles, outputFormat, failure }: JobView,
+  outputDir = 'DIR',
+): string[] {
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
   const steps = [
@@ -48,9 +52,13 @@ export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobVie
   return [
     ...(steps.length > 0 || outputFormat === 'text' ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
-    ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
+    ...(items.final ? [`  to run only what is missing: das retry ${id}${findAdvisedFlag(failure)}`] : []),
   ].slice(0, 2);
 }
+
+/** Returns the flag with which a hint ends, because a retry without it would fail in the same way. */
+const findAdvisedFlag = (failure: Failure | undefined): string =>
+  /\badd( --include .+)$/i.exec(failure?.hint ?? '')?.[1] ?? '';
 
 /** Returns a warning if some parts ran without the full sandbox. */
 function formatSandboxWarning({ sandboxes }: JobView): string[] {
@@ -130,20 +138,19 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ['kept', formatMixedResults(job)],
     ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],
     ['state', job.state],
-    ['items', hasItems(job) ? formatItems(job.items) : undefined],
+    ['items', hasItems(job) ? formatItems(job) : undefined],
     [
       'outcome',
       job.decision && `${job.decision.outcome} (${job.decision.decidedAt}); ${describeHook(job, job.decision)}`,
     ],
-    ['waiting', job.waiting?.text],
+    [job.waiting?.used ? 'slots' : 'waiting', job.waiting?.text],
     ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],
-    ['open parts', job.openParts > 0 ? formatNumber(job.openParts) : undefined],
     ['code', job.code && formatCode(job.code)],
     ['process', job.command && formatCommandRun(job.command)],
     ['runs', job.workspace && 'in the environment of its submitter'],
     ['nodes', job.nodes?.map(formatParticipant).join(`\n${' '.repeat(12)}`) || undefined],
     [
-      'also read',
+      'has read',
       job.foldersRead &&
         Object.entries(job.foldersRead)
           .map(formatFoldersRead)
@@ -151,11 +158,11 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
-    ['functions', defined.map(([name]) => name).join(', ')],
+    ['defines', job.outputFormat === 'text' ? undefined : defined.map(([name]) => name).join(', ')],
     ['options', formatChangeable(job)],
     ['limits', formatLimits(job.limits)],
     ['sandbox', describeSandboxes(job.sandboxes)],
-    ['contact', job.contact],
+    ['sent to', job.contact],
     ['generation', job.generation > 1 ? String(job.generation) : undefined],
     ['created', job.createdAt],
     ['deadline', job.finishedAt === undefined ? job.deadlineAt : undefined],
@@ -229,5 +236,5 @@ function formatLimit(limit: string, value: number): string {
   return limit.endsWith('Ms') ? formatDuration(value) : formatNumber(value);
 }
 
-const formatItems = ({ committed, failed, total, final }: JobView['items']): string =>
-  `${formatNumber(committed)} done, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final ? '' : ' so far'}`;
+const formatItems = ({ state, items: { committed, failed, total, final } }: JobView): string =>
+  `${formatNumber(committed)} done, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final || isJobEnded(state) ? '' : ' so far'}`;

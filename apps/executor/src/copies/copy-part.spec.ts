@@ -361,7 +361,9 @@ it('lets the other parts continue after a refusal, and writes one note for each 
   for (const { part } of [refused, running]) await part.noteRefusal();
   expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
   expect(machines.notes).toEqual([
-    expect.stringMatching(/^lab-2 returned items .* because an item reads ~\/notes.*--include/),
+    expect.stringMatching(
+      /^lab-2 cannot run items .* because an item reads ~\/notes.*Your machine takes over.*--include/,
+    ),
   ]);
 });
 

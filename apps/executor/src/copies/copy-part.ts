@@ -185,10 +185,8 @@ export class CopyPart {
     if (cause === undefined || !isRefusal(failure) || job.causes.size >= causesMax) return;
     job.causes.add(cause);
     const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
-    await note(
-      topic,
-      `${node} returned ${describePart(assignment.part)} to your machine, because ${appendHint(failure)}`,
-    );
+    const message = `${node} cannot run ${describePart(assignment.part)}, because ${failure.message}. Your machine takes over`;
+    await note(topic, appendHint({ message, hint: failure.hint }));
   }
 
   /**

@@ -67,8 +67,8 @@ export class Copies implements Environments {
       if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', error.message, '');
       if (hasBegunItems(spec.workspace, assignment))
         throw createRefusal(
-          'the earlier job has begun its items on your files',
-          'They run on a node that shares your files',
+          'the earlier job has begun these items on your machine',
+          'Let your machine finish them, or run all items again with das retry --all',
         );
       return this.#openCopy(spec, await this.#createPart(spec, assignment, signal), firstPage);
     }

@@ -29,5 +29,5 @@ export function toNodeLostEvent(
   mayBeOutdated = false,
 ): SchedulerEvent {
   const unlessHeard = mayBeOutdated || state === 'dead';
-  return { kind: 'nodeLost', node, reason: `membership reports it as ${state}`, unlessHeard };
+  return { kind: 'nodeLost', node, reason: state === 'dead' ? 'it does not respond' : 'it has stopped', unlessHeard };
 }

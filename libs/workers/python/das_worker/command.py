@@ -118,7 +118,7 @@ class Command:
         errors = split_lines(run.tail)
         lines = errors or ([] if b'\0' in output else split_lines(output))
         words = choose_headline(errors)
-        message = 'the command %s%s' % (how_it_ended(run.exit), ': ' + words if words else '')
+        message = 'the command %s%s' % (how_it_ended(run.exit), ' after printing: ' + words if words else '')
         failure = failures.by_limit(self._limit_of(run), message)
         if failure is None:
             # The reason is unknown. For example, a process that the kernel killed for its memory use prints no message.
@@ -130,7 +130,7 @@ class Command:
                 failure['retry'] = 'memory'
             if run.exit == NOT_EXECUTABLE and self._noexec_hint:
                 failure['hint'] = failures.scrub(self._noexec_hint)
-        if len(lines) > (1 if errors else 0):
+        if len(lines) > (1 if words else 0):
             failure['traceback'] = failures.scrub('\n'.join(lines[-FAILURE_LINES:]))
         return failure
 

@@ -12,6 +12,7 @@ COLOR = re.compile(rb'\x1b\[[0-9;]*[mK]')
 ERROR_WORDS = re.compile(
     r"(error|exception)\b|fatal|panic|invalid|cannot|can't|could not|unable|no such|not found|denied|read-only", re.I
 )
+WARNING = re.compile(r'(^|: |\[)\w*(warn(ing)?|note|notice|info)( messages?)?[:\]]', re.I)
 
 
 def split_lines(tail: bytes) -> list[str]:
@@ -27,7 +28,9 @@ def shorten(line: bytes) -> bytes:
 
 def choose_headline(lines: list[str]) -> str:
     """Returns the line for the message of a failure. The last line is often useless: `Execution halted`, a marker of a
-    compiler, or a frame of a stack. Indented lines are details, and a line like `1 error` only counts earlier ones."""
+    compiler, or a frame of a stack. Indented lines are details, and a line like `1 error` only counts earlier ones.
+    A warning would look like the cause, so there may be no such line."""
+    lines = [line for line in lines if not WARNING.search(line)]
     statements = [line for line in lines if not line[0].isspace() and not re.match(r'\d+ (error|warning)', line)]
     errors = [line for line in statements if ERROR_WORDS.search(line)]
     return (errors or statements or lines or [''])[-1].strip()

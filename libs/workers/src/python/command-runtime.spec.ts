@@ -130,7 +130,7 @@ describe('a command', () => {
     const late = `o=; while read x; do [ $x = 57 ] && { echo "no $x" >&2; exit 3; }; o="$o$x\n"; done; printf "$o"`;
     for (const text of [atOnce, late]) {
       const output = await ran(text, mapRange(0, 100));
-      expect(messages(output)).toEqual([[57, 'the command ended with exit code 3: no 57']]);
+      expect(messages(output)).toEqual([[57, 'the command ended with exit code 3 after printing: no 57']]);
       expect(output.lines.length).toBe(99);
     }
   });
@@ -230,7 +230,7 @@ describe('a command', () => {
     const shell = await ran('no-such-tool', mapRange(0, 1));
     expect(shell.failures[0]).toMatchObject({
       code: 'COMMAND_NOT_RUN',
-      message: expect.stringMatching(/exit code 127: .*no-such-tool: command not found/),
+      message: expect.stringMatching(/exit code 127 after printing: .*no-such-tool: command not found/),
     });
   });
 
@@ -267,8 +267,16 @@ describe('a command', () => {
     ['reading\\ntoo short\\n  at f', 'too short'],
   ])('has the line that states its error in the message: %s', async (text, line) =>
     expect(messages(await ran(`printf '${text}' >&2; exit 1`, mapRange(0, 1)))).toEqual([
-      [0, `the command ended with exit code 1: ${line}`],
+      [0, `the command ended with exit code 1 after printing: ${line}`],
     ]),
+  );
+
+  it.each(['Warning: failed to launch javaldx', 'a.py:3: UserWarning: cannot cache', '[WARN] unable to log'])(
+    'does not present a warning as its cause, but shows it: %s',
+    async (text) =>
+      expect((await ran(`echo '${text}' >&2; exit 1`, mapRange(0, 1))).failures).toMatchObject([
+        { message: 'the command ended with exit code 1', traceback: text },
+      ]),
   );
 
   it('has the last 20 lines of its standard error in a failure, however long they are', async () => {

@@ -86,7 +86,7 @@ export class Watch {
     for (const effect of effects) {
       this.#checkTakeBacks(effect);
       const hasLostNodes =
-        effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('node lost'));
+        effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('no heartbeat'));
       if (!hasLostNodes) continue;
       const connectedMs = this.time.now - machine.hearsSinceMs;
       if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)

@@ -15,5 +15,5 @@ export function formatCopyNote({ node, workFolders }: CopyStart, home: string): 
   const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
   const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
-  return `${node} runs items on a copy: it fetches the files that they read, and returns those that they write. It can read your software, settings and variables. It can change the paths that items name${writes}.`;
+  return `${node} now runs items too. It can read your software, settings and variables, and change the paths that items name${writes}.`;
 }

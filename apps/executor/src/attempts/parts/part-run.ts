@@ -40,6 +40,9 @@ import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
+const takePartHint =
+  'Only your machine can run this item. Omit --node, or give your machine slots with das up --slots N or das join';
+
 /** Receives the output of a worker for one part. */
 export class PartRun extends PartCommits implements WorkSink {
   readonly output: Output;
@@ -132,7 +135,8 @@ export class PartRun extends PartCommits implements WorkSink {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
     if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
-    const failure = { code: 'COPY_REFUSED', message: `${message}, and no node shares your files`, hint, item: from };
+    const text = `${message}, and your machine takes no part in the job`;
+    const failure = { code: 'COPY_REFUSED', message: text, hint: hint || takePartHint, item: from };
     const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
     return this.commit({ done: [], failures, unfinished: [] }, 0);
   }

@@ -5,6 +5,7 @@ import {
   type RunningDetail,
   type RunningList,
   api,
+  describePart,
   isJobEnded,
   listNodeItems,
   takeStack,
@@ -60,7 +61,7 @@ export class RunningController {
     });
     const [shown] = await this.#addInputs(found === undefined ? [] : [found]);
     if (shown !== undefined) return shown;
-    const what = query.item === undefined ? query.part && `part ${query.part}` : nameItem(query.item);
+    const what = query.item === undefined ? query.part && describePart(query.part) : nameItem(query.item);
     const message = what === undefined ? `no item of job ${job} is running` : `${what} of job ${job} is not running`;
     throw new Fault('ITEM_NOT_RUNNING', `${message} at the moment`, { hint: `das job ${job} lists the running items` });
   }

@@ -1,4 +1,11 @@
-import type { AttemptFinished, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
+import {
+  type AttemptFinished,
+  type Failure,
+  type JobRecord,
+  type NewPart,
+  type OpenPart,
+  describePart,
+} from '@das/contracts';
 import { type JobId, type NodeId, type PartId, assertNever } from '@das/kernel';
 import {
   type AssignerState,
@@ -269,7 +276,7 @@ function returnPart(
     if (hasOtherNode(state, job, live.node))
       applyFit(state, job, live.node, { kind: 'returned', attempt: toAttemptKey(live.ref), reason: cause }, now);
     if (part.returned >= state.config.returnsMax) {
-      const message = `${part.part} was returned ${part.returned} times. Last reason: ${reason}`;
+      const message = `no node could run ${describePart(part.part)} in ${part.returned} tries. The last reason: ${reason}`;
       const failure = { ...cause, message, part: part.part };
       if (part.kind === 'hook') job.hookFailure ??= failure;
       else job.fatal ??= failure;

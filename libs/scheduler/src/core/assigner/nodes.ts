@@ -225,7 +225,7 @@ export function expireSilentNodes(state: AssignerState, now: number): void {
     const silentMs = now - node.lastHeartbeat;
     if (node.reportedLost !== undefined && silentMs > heardMs) removeNode(state, node.node, node.reportedLost, now);
     else if (silentMs > state.config.lostMs && now >= state.graceUntil)
-      removeNode(state, node.node, `node lost: no heartbeat for ${Math.round(silentMs)} ms`, now);
+      removeNode(state, node.node, `no heartbeat for ${Math.round(silentMs / 1_000)} s`, now);
   }
 }
 
@@ -307,7 +307,8 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   const ended = [...node.live.values()].filter((live) => !mayReturn(state, live, now));
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
-  for (const job of jobs) state.notes.push({ job, message: `${name}: ${reason}; its parts go to other nodes` });
+  for (const job of jobs)
+    state.notes.push({ job, message: `${name} is lost (${reason}). Its unfinished items run on another node` });
   if (node.slots > 0)
     for (const { ref } of node.live.values())
       state.notes.push({

@@ -6,25 +6,22 @@ const folders = { home: '/home/ann', folder: '/home/ann/video' };
 it.each<[CopyRefusal, string]>([
   [
     { kind: 'read', path: '/home/ann/.reportrc' },
-    'an item reads ~/.reportrc, which stays on this machine. To send it, add --include ~/.reportrc',
+    'an item reads ~/.reportrc, which other machines may not read. To send it, add --include ~/.reportrc',
   ],
   [
     { kind: 'write', path: '/home/ann/reports/a.txt' },
-    'an item writes ~/reports/a.txt, which a copy may not change. To permit it, add --include ~/reports:rw',
+    'an item writes ~/reports/a.txt, which other machines may not change. To permit it, add --include ~/reports:rw',
   ],
-  [
-    { kind: 'read', path: '/home/ann/.config/das/login', detail: 'hidden' },
-    'which never leaves this machine. Such items',
-  ],
+  [{ kind: 'read', path: '/home/ann/.config/das/login', detail: 'hidden' }, 'which never leaves your machine. .'],
   [
     { kind: 'read', path: '/home/ann/video/.env', detail: 'credential' },
     'which can contain credentials. To give these credentials to other machines, add --include .env',
   ],
-  [{ kind: 'write', path: '/home/ann/video/.git/index' }, '.git/index, which no copy may change. Such items'],
+  [{ kind: 'write', path: '/home/ann/video/.git/index' }, '.git/index, which only your machine may change. .'],
   [{ kind: 'write', path: '/home/ann/x' }, 'add --include ~/x:rw'],
   [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, "add --include ~/'my refs'"],
   [{ kind: 'read', path: '/home/ann/a/b', detail: 'folder' }, 'add --include ~/a/b'],
-  [{ kind: 'read', path: '/home/ann', detail: 'folder' }, 'which stays on this machine. Such items'],
+  [{ kind: 'read', path: '/home/ann', detail: 'folder' }, 'which other machines may not read. .'],
   [{ kind: 'shared', path: '/home/ann/video/run.log' }, 'an item locks run.log, and other machines cannot see'],
   [{ kind: 'shared', path: '/a', detail: 'open' }, 'an item overwrites /a, which another process has open'],
   [{ kind: 'submitterDisk', path: '/a', detail: 'EACCES' }, 'you lack the right to change /a (EACCES). Check its mode'],
@@ -34,7 +31,7 @@ it.each<[CopyRefusal, string]>([
   [{ kind: 'untrusted' }, 'das login --trust for this cluster. Run it, or use --sandbox'],
 ])('explains %j', (refusal, text) => {
   const { message, hint } = explainRefusal(refusal, folders);
-  expect(`${message}. ${hint}`).toContain(text);
+  expect(`${message}. ${hint}.`).toContain(text);
 });
 
 it('shows the whole path while the home is unknown', () => {

@@ -3,7 +3,7 @@ import { formatShellWords } from '@das/kernel';
 import { contains, listAncestors, shortenPath } from '../path-names.js';
 import { isNeverWritable, sharedInHome, temporaryFolders } from './zones.js';
 
-/** `message` completes "The part runs in place, because". */
+/** `message` completes "The node cannot run the item, because". `hint` is empty if only the submitter's machine can run it. */
 export interface RefusalText {
   readonly message: string;
   readonly hint: string;
@@ -17,7 +17,7 @@ function abbreviate(path: string, { folder, home }: Folders): string {
   return shortenPath(path, home);
 }
 
-const inPlace = 'Such items need a node that shares your files';
+const noRemedy = '';
 
 /** Returns the folder that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
 function findNeededPlace(path: string, isFolder: boolean, home: string): string | undefined {
@@ -33,15 +33,15 @@ function findNeededPlace(path: string, isFolder: boolean, home: string): string 
 /** Explains a read or a write beyond the table. `detail` is `folder`, or that of `PathFacts.secret`. */
 function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folders): readonly [string, string] {
   const event = `an item ${kind}s ${abbreviate(path, folders)}`;
-  if (detail === 'hidden') return [`${event}, which never leaves this machine`, inPlace];
-  if (kind === 'write' && isNeverWritable(path)) return [`${event}, which no copy may change`, inPlace];
+  if (detail === 'hidden') return [`${event}, which never leaves your machine`, noRemedy];
+  if (kind === 'write' && isNeverWritable(path)) return [`${event}, which only your machine may change`, noRemedy];
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
   const [, tilde = '', rest = ''] = /^(~\/)?(.*)/s.exec(abbreviate(place ?? '/', folders))!;
   const option = `add --include ${tilde}${formatShellWords([rest])}${kind === 'write' ? ':rw' : ''}`;
   if (detail === 'credential')
     return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
-  const [reason, aim] = kind === 'write' ? ['a copy may not change', 'permit'] : ['stays on this machine', 'send'];
-  return [`${event}, which ${reason}`, place === undefined ? inPlace : `To ${aim} it, ${option}`];
+  const [verb, aim] = kind === 'write' ? ['change', 'permit'] : ['read', 'send'];
+  return [`${event}, which other machines may not ${verb}`, place === undefined ? noRemedy : `To ${aim} it, ${option}`];
 }
 
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
@@ -55,15 +55,15 @@ export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder
     shared:
       detail === 'open'
         ? [`an item overwrites ${shown}, which another process has open`, 'Give each item its own file']
-        : [`an item locks ${shown}, and other machines cannot see that lock`, inPlace],
+        : [`an item locks ${shown}, and other machines cannot see that lock`, noRemedy],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
-    unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, inPlace],
+    unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, noRemedy],
     untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],
     submitterDisk: /^E(ACCES|PERM|ROFS)$/.test(detail)
       ? [`you lack the right to change ${shown} (${detail})`, 'Check its mode and its owner, and those of its folder']
       : [
-          `this machine cannot store ${shown} (${detail})`,
-          /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on the disk' : inPlace,
+          `your machine cannot store ${shown} (${detail})`,
+          /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on your disk' : noRemedy,
         ],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
   };

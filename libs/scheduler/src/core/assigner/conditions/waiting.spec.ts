@@ -14,7 +14,7 @@ describe('the reason why a job waits', () => {
     const cluster = Scenario.withNode(8);
     cluster.load(createJobRecord('first', 10, { spec: { options: { ...options, priority: 300 } } }));
     cluster.load(createJobRecord('second', 10, { spec: { options } }));
-    const text = 'All 8 slots are busy. This job has 0; its priority gives it 2 of 8.';
+    const text = 'Other jobs use all 8 slots. It gets 2 slots as their items end.';
     expect(find(cluster)).toEqual({ code: 'slots', text, used: 0 });
   });
 

@@ -125,25 +125,29 @@ function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
     const [own, text] = [
       findAbsentPlace(state, job, now),
-      'Its next items must run in place, and no slot is free there.',
+      'Only your machine can run its next items, and all slots there are busy.',
     ];
-    return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn([own]);
+    return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn(job, [own]);
   }
   const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
   const suitable = withheld.reduce((rest, node) => rest - countJobSlots(job, node), placed);
   if (suitable <= 0) return { code: 'slots', text: 'No node offers it a slot now.', used: 0 };
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
-  const [where, priority] =
-    suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
-  const all = suitable === 1 ? `The only slot${where} is` : `All ${suitable} slots${where} are`;
   // Attempts that wait for their commit are live too.
   const used = Math.min(Math.ceil(liveSlots), suitable);
-  const own = `It runs in ${suitable === 1 ? 'the only slot' : `all ${suitable} slots`}${where}.`;
-  return {
-    code: 'slots',
-    text: used > 0 && used === suitable ? own : `${all} busy. This job has ${used}${priority}.`,
-    used,
-  };
+  return { code: 'slots', text: describeSlotUse(used, suitable, suitable < slots ? undefined : share), used };
+}
+
+/** `share`: the slots that the priority of the job gives it. Undefined if some nodes do not fit the job. */
+function describeSlotUse(used: number, all: number, share: number | undefined): string {
+  const where = share === undefined ? ' of the nodes that fit' : '';
+  const every = `${all === 1 ? 'the only slot' : `all ${all} slots`}${where}`;
+  if (used === all) return `It runs in ${every}.`;
+  const now =
+    used === 0
+      ? `Other jobs use ${every}.`
+      : `It runs in ${used} of ${all} slots${where}, and other jobs use the rest.`;
+  return share === undefined || share <= used ? now : `${now} It gets ${count(share, 'slot')} as their items end.`;
 }
 
 /** Explains that the next part of the job starts after a pause. Returns undefined if no part is in a pause. */
@@ -174,7 +178,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const { verdict, limited } = job.fits;
   const refusal = [...limited.values()].find((fit) => 'reason' in fit);
   const delay = state.requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
-  if (verdict?.kind === 'awaitReturn') return describeReturn(verdict.away);
+  if (verdict?.kind === 'awaitReturn') return describeReturn(job, verdict.away);
   if (verdict?.kind === 'awaitHosts') {
     const text = `It waits for the connection to ${formatList(verdict.away)}.`.slice(0, 300);
     return { code: 'placement', text, until: epochMs + verdict.until! - now };

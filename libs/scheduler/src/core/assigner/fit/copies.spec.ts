@@ -239,7 +239,8 @@ describe('a command that runs once', () => {
 });
 
 describe('a failure on trial', () => {
-  const note = 'lab returned a part, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
+  const note =
+    'lab differs from your machine, whose result counts: item 7 failed there, but succeeded on your machine: SIGILL: illegal instruction';
   beforeEach(() => {
     startTrial();
     giveBack('lab', failed);
@@ -260,7 +261,7 @@ describe('a failure on trial', () => {
     }
     expect(listNotes()).toEqual([
       note,
-      expect.stringMatching(/^lab left the job, because 3 of its parts .* item 7 failed/),
+      expect.stringMatching(/^lab left the job, because it could not run its items 3 times .* item 7 failed/),
     ]);
     expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
     cluster.wait(awayMs);
@@ -326,7 +327,10 @@ describe('a refusal on a copy', () => {
   it('lets the job wait if its own node is down', () => {
     start({ lab: 1 });
     giveBack('lab', refused);
-    expect([findFailure(), findWaiting()?.text]).toEqual([undefined, 'It waits for the return of own.']);
+    expect([findFailure(), findWaiting()?.text]).toEqual([
+      undefined,
+      'It waits for own on your machine. Start it there with das up or das join.',
+    ]);
   });
 });
 
@@ -363,7 +367,7 @@ describe('a part that goes home', () => {
     startTrial();
     for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
     expect(listNotes()).toEqual([]);
-    const message = `lab left the job, because 3 of its parts in a row had to run in place. In the last one, an item reads ~/.rc. Add --include ~/.rc`;
+    const message = `lab left the job, because it could not run its items 3 times in a row. The last time, an item reads ~/.rc. Add --include ~/.rc`;
     expect([sendHome().notes, listLive('lab')]).toMatchObject([[{ message }], []]);
   });
 

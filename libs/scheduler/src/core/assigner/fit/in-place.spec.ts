@@ -97,7 +97,11 @@ describe('a job in place', () => {
     report('lab');
     cluster.load(createRecord(['own'], { options: { ...options, ...more } }));
     if (!('cpus' in more)) refuse('lab');
-    expect(waitLong()).toEqual({ code: 'workspace', text: 'It waits for the return of own.', wantsNodes: false });
+    expect(waitLong()).toEqual({
+      code: 'workspace',
+      text: 'It waits for own on your machine. Start it there with das up or das join.',
+      wantsNodes: false,
+    });
     expect(listNotes().filter((note) => note.includes('It waits'))).toHaveLength(1);
     expect(report('own', { slots: 2 }).attempts[0]).toMatchObject({ node: 'own' });
   });
@@ -110,7 +114,9 @@ describe('a job in place', () => {
     lose('nfs');
     cluster.do({ kind: 'jobsStale', jobs: [createRecord().spec.job] });
     cluster.load(createRecord());
-    expect(waitLong()).toMatchObject({ text: 'It waits for the return of nfs.' });
+    expect(waitLong()).toMatchObject({
+      text: expect.stringMatching(/^It has lost nfs, and waits until a node starts.*das cancel j$/),
+    });
     refuse('nfs');
     expect(findFailure()).toMatchObject(failure);
   });

@@ -110,7 +110,8 @@ export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: A
   const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
   if (commit.failed.length > 0 || isOpen) return;
   const reason = describeDisproof(suspicion);
-  if (job.fits.scores.addDisproof(node) === 1) notify(state, job, `${node} returned a part, because ${reason.message}`);
+  if (job.fits.scores.addDisproof(node) === 1)
+    notify(state, job, `${node} differs from your machine, whose result counts: ${reason.message}`);
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }
 

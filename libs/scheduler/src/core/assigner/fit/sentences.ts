@@ -35,12 +35,12 @@ export const unnamedCopy: Failure = {
 
 export const describeDisproof = ({ item, message }: NonNullable<Pin['suspicion']>): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
-  message: `${item === undefined ? 'the script' : nameItem(item)} failed there and succeeded here: ${message}`,
+  message: `${item === undefined ? 'the script' : nameItem(item)} failed there, but succeeded on your machine: ${message}`,
 });
 
 export const describeStrikes = ({ message, hint }: Failure): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
-  message: `${repeatsMax} of its parts in a row had to run in place. In the last one, ${message}`.slice(
+  message: `it could not run its items ${repeatsMax} times in a row. The last time, ${message}`.slice(
     0,
     limits.messageChars,
   ),
@@ -61,7 +61,7 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
     if (cause === 'files') return others.some(lacksFiles) ? undefined : describeMissingFiles(job);
     if (cause !== 'returns') return isHeld(before) ? undefined : `${node} cannot run this job: ${reason.message}`;
     const isThird = returns === returnsMax && before.kind === 'paused';
-    return isThird ? `${node} returned ${returns} parts of this job in a row: ${reason.message}` : undefined;
+    return isThird ? `${node} could not run its items ${returns} times in a row: ${reason.message}` : undefined;
   }
   const noted = others.filter(({ kind }) => kind === after.kind).length;
   const [what, why] = after.kind === 'left' ? ['left the job', ', because'] : ['cannot run this job', ':'];
@@ -84,16 +84,21 @@ export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): 
   return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
 }
 
-export const describeReturn = (away: readonly NodeId[]): Waiting => ({
-  code: 'workspace',
-  text: `It waits for the return of ${formatList(away)}.`.slice(0, 300),
-});
+/** A node of another machine may never return, like a deleted pod. So the text promises only what can end the wait. */
+export function describeReturn(job: TrackedJob, away: readonly NodeId[]): Waiting {
+  const own = away.filter((node) => listOwnNodes(job).includes(node));
+  const text =
+    own.length > 0
+      ? `It waits for ${formatList(own)} on your machine. Start it there with das up or das join.`
+      : `It has lost ${formatList(away)}, and waits until a node starts that can run it. To give up, run: das cancel ${job.record.spec.job}`;
+  return { code: 'workspace', text: text.slice(0, 300) };
+}
 
 const listReasons = (refusals: readonly Refusal[]): string =>
   refusals.map(({ node, reason }) => `${node}: ${reason.message}`).join('; ');
 
 export function describeWaitNote(state: AssignerState, job: TrackedJob, { kind, away, refusals }: Verdict): string {
-  if (kind === 'awaitReturn') return `no node can run this job now. ${describeReturn(away).text}`;
+  if (kind === 'awaitReturn') return `no node can run this job now. ${describeReturn(job, away).text}`;
   const lost = away.length === 0 ? '' : ` (unavailable: ${away.slice(-listedNodesMax).join(', ')})`;
   const reasons = listReasons(refusals) || explainNoneSuitable(state, job);
   return `no node can run this job now. It waits up to ${awayMs / 60_000} minutes for a suitable node${lost}. ${reasons}`;

@@ -21,10 +21,18 @@ export function reviewFits(state: AssignerState, job: TrackedJob, now: number): 
   const before = job.fits.verdict;
   const verdict = (job.fits.verdict = decideVerdict(state, job, now));
   if (verdict === undefined) return;
-  if (verdict.kind === 'failUnsuitable' || verdict.kind === 'failWorkspace')
+  if (verdict.kind === 'failUnsuitable' || verdict.kind === 'failWorkspace') {
     failJob(job, describeFailure(state, job, verdict));
-  else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable'))
+    dropRefusalNotes(state, job, verdict);
+  } else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable'))
     notify(state, job, describeWaitNote(state, job, verdict));
+}
+
+/** The failure states each refusal, so a note that is not yet sent would repeat it. */
+function dropRefusalNotes({ notes }: AssignerState, { record }: TrackedJob, { refusals }: Verdict): void {
+  const isRepeat = ({ job, message }: (typeof notes)[number]): boolean =>
+    job === record.spec.job && refusals.some(({ reason }) => message.includes(reason.message));
+  notes.splice(0, notes.length, ...notes.filter((note) => !isRepeat(note)));
 }
 
 /** Decides between waiting and failing. Returns undefined while an available node may run the job. */
