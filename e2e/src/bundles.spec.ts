@@ -205,3 +205,24 @@ describe('a bundle', () => {
     expect(await running.node(1).results(again.id)).toBe('3\n4\n');
   });
 });
+
+describe('a command on a cluster whose policy is the sandbox', () => {
+  beforeAll(() => files('speeches', { 'a.txt': 'one two\n', 'b c.txt': 'three\n' }));
+  const items = [':::', 'speeches/a.txt', './speeches/b c.txt'];
+
+  it('gets the files that its items name, at the same paths', async () => {
+    expect(await das('run', 'wc', '-w', ...items)).toMatchObject({
+      code: 0,
+      stdout: '2 speeches/a.txt\n1 ./speeches/b c.txt\n',
+      stderr: expect.stringContaining('gets the 2 files that its items name'),
+    });
+  });
+
+  it('gets other files with the option that its error names', async () => {
+    await files('.', { 'head.txt': 'Dear reader,\n' });
+    const failed = await das('run', '--retries', '1', 'cat', 'head.txt', ...items);
+    expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/2 items failed.*add --include FILE/) });
+    const { stdout } = await das('run', '--include', 'head.txt', 'cat', 'head.txt', ...items);
+    expect(stdout).toBe('Dear reader,\none two\nDear reader,\nthree\n');
+  });
+});

@@ -2,7 +2,7 @@ export { type Bundle, createBundle, toInvalidCodeFault, packChunks, sha256 } fro
 export { type BundleFile, InvalidBundleError, countBytes } from './core/manifest.js';
 export { chooseEntry } from './core/entry.js';
 export { parseRequirements, requirementsFile } from './core/requirements.js';
-export { findCaseConflicts } from './core/paths.js';
+export { findCaseConflicts, findPathProblem } from './core/paths.js';
 export { readUploadedArchive } from './archive/uploaded-archive.js';
 export { escapeTarNames } from './archive/tar-names.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';

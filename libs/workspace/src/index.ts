@@ -41,6 +41,7 @@ export {
 export { JournalFolder } from './proofs/journal-folder.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
+export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
 export type { ListedRecord } from './proofs/part-record.js';
 export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';

@@ -8,6 +8,7 @@ import { formatCount, formatNumber } from '../core/format.js';
 import { createItemRenderer } from '../core/items/render-item.js';
 import { parseRange } from '../core/parse.js';
 import { parsePlacement } from '../core/placement.js';
+import { withItemFiles } from '../input/command/item-files.js';
 import type { Work } from '../input/command/open-values.js';
 import { describeCommand } from '../input/command/place-items.js';
 import { readAllItems } from '../input/command/read-items.js';
@@ -43,7 +44,8 @@ export async function printDryRun(
   const chosen = (found.isExecutable === true && found.fallback) || found;
   // Only a node can say which functions a file defines.
   if (chosen !== found) context.note(`if ${found.code.filename} defines map, that function gets the items instead`);
-  const { program, upload: opened } = await openWork(context, { ...chosen, shown: options.script }, named);
+  const work = await openWork(context, { ...chosen, shown: options.script }, named);
+  const { program, upload: opened } = sandbox ? await withItemFiles(context, work) : work;
   const upload = opened ?? (isCommand(program) ? undefined : await openScriptPipe(context));
   const printsAll = isCommand(program) && options.json !== true && io.isOutputTerminal !== true;
   const { commands, count } = await listCommands(context, { program, upload }, sample, printsAll).finally(

@@ -1,6 +1,7 @@
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type JobOptions, type JobView, jobDefaults } from '@das/contracts';
 import type { Context } from '../context.js';
+import type { Work } from '../input/command/open-values.js';
 import type { Upload } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { JobMode } from '../modes/mode.js';
@@ -30,7 +31,7 @@ interface Run {
  */
 export async function submitRun(run: Run, given: Program, named: NamedInput): Promise<JobView> {
   const { context, interrupt } = run;
-  const { program, upload } = await interrupt.waitFor(openWork(context, given, named));
+  const { program, upload } = await openCompleteWork(run, given, named);
   run.onInput?.(upload);
   try {
     return await submit(
@@ -49,6 +50,16 @@ export async function submitRun(run: Run, given: Program, named: NamedInput): Pr
     if (program.isExecutable !== true)
       context.note(`${program.code.filename} defines no map or main, so it runs as a program`);
     return submitRun(run, program.fallback, named);
+  }
+}
+
+async function openCompleteWork({ context, mode, interrupt }: Run, given: Program, named: NamedInput): Promise<Work> {
+  const work = await interrupt.waitFor(openWork(context, given, named));
+  try {
+    return mode.completeWork ? await interrupt.waitFor(mode.completeWork(work)) : work;
+  } catch (thrown) {
+    work.upload?.close?.();
+    throw thrown;
   }
 }
 

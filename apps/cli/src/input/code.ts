@@ -39,6 +39,8 @@ export interface Code {
   /** The language of the bundle. Undefined if the entry file determines it. */
   readonly language?: Language;
   readonly bundle?: LocalBundle;
+  /** For a command: the files from which the bundle was made. */
+  readonly sources?: readonly FoundFile[];
   readonly entry?: string;
   /** Notes for the user, which are not errors. */
   readonly remarks?: readonly string[];
@@ -123,12 +125,19 @@ export async function withIncludedFiles(
 ): Promise<Code> {
   if (include === undefined && program === undefined) return code;
   const remarks: string[] = [];
-  const read = async (): Promise<LocalBundle> => {
+  const find = async (): Promise<readonly FoundFile[]> => {
     const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
     const named = [folder, program?.full ?? [], include ?? []].flat().map((name) => resolve(folder, name));
-    return readBundle(await listSentFiles(files, program, { env, named }));
+    return listSentFiles(files, program, { env, named });
   };
-  return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command', remarks };
+  return { ...(await withFiles(code, await withUsageError('--include', find, '--include'), '--include')), remarks };
+}
+
+/** Adds files to the bundle of a command. The caller has checked that they may be sent. `field` has selected them. @throws UsageError. */
+export async function withFiles(code: Code, files: readonly FoundFile[], field: string): Promise<Code> {
+  const sources = [...files, ...(code.sources ?? [])];
+  const bundle = await withUsageError(field, () => readBundle(sources), field);
+  return { ...code, bundle, sources, language: 'command' };
 }
 
 /** Returns whether `path` is an existing folder. */

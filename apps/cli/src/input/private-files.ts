@@ -1,7 +1,7 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
-import { findCredentials, isCredentialFile, listAncestors } from '@das/workspace';
+import { findCredentials, findLinkedFiles, isCredentialFile, listAncestors, toInodeKey } from '@das/workspace';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 
@@ -27,10 +27,27 @@ export async function checkSentFiles(
   field: string,
   search?: Search,
 ): Promise<void> {
+  const findRefusal = await createSendingTest(env, search);
+  for (const path of paths) {
+    const refusal = findRefusal(path);
+    if (refusal === undefined) continue;
+    throw new UsageError(refusal, {
+      field,
+      hint: 'leave the file out; if the job needs it, copy it to another folder, and send the copy',
+    });
+  }
+}
+
+/** Returns the rule of {@link checkSentFiles} as a function. It returns why a file may not be sent, or else undefined. */
+export async function createSendingTest(
+  env: ProcessIo['env'],
+  search?: Search,
+): Promise<(path: string | Buffer) => string | undefined> {
   const places = new Set(Object.values(await findCredentials(env)).flat());
   const hidden = `${followLinks(getUserFolder(env))}/.`;
   const isStray = search && createStrayTest(getUserFolder(env), search);
-  for (const path of paths) {
+  const isHardLink = search?.packages && createHardLinkTest([...places]);
+  return (path) => {
     const real = followLinks(path);
     // Data is not searched, because a false match would stop the job.
     const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
@@ -38,17 +55,23 @@ export async function checkSentFiles(
     const hasKeys =
       privatePattern.test(real) ||
       listAncestors(resolve(real)).some((place) => places.has(place)) ||
-      (isSearched && !isNamed && isCredentialFile(real));
-    if (!hasKeys && !isStray?.(String(path), real)) continue;
+      (isSearched && !isNamed && (isCredentialFile(real) || isHardLink?.(real)));
+    if (!hasKeys && !isStray?.(String(path), real)) return undefined;
     const subject = real === String(path) ? real : `${String(path)} leads to ${real}, which`;
     const reason = hasKeys
       ? 'is never sent, because it can contain credentials'
       : 'is hidden in your home folder, so it is not sent through a link that you have not named';
-    throw new UsageError(`${subject} ${reason}`, {
-      field,
-      hint: 'leave the file out; if the job needs it, copy it to another folder, and send the copy',
-    });
-  }
+    return `${subject} ${reason}`;
+  };
+}
+
+/** Returns a test for files that have another hard link in one of these places. */
+function createHardLinkTest(places: readonly string[]): (path: string) => boolean {
+  let linked: ReadonlySet<string> | undefined;
+  return (path) => {
+    const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+    return stats !== undefined && stats.nlink > 1 && (linked ??= findLinkedFiles(places)).has(toInodeKey(stats));
+  };
 }
 
 /** Returns a test for files in a hidden entry of the home, such as `.mozilla`, to which no named path leads. */

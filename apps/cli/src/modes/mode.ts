@@ -3,6 +3,7 @@ import type { CommandSpec, JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { formatCount } from '../core/format.js';
+import type { Work } from '../input/command/open-values.js';
 import type { FileList } from '../input/list-files.js';
 import type { CommandOptions, Program } from '../input/program.js';
 
@@ -27,6 +28,8 @@ export type OldCommand = Pick<CommandSpec, 'run' | 'words'>;
 export interface JobMode {
   /** Reads the script, program or command. */
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program>;
+  /** Adds to a program what its items need in this mode. */
+  completeWork?(work: Work): Promise<Work>;
   /** For a retry: returns how the command of the old job runs. `stored` comes from the cluster. */
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined;
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;

@@ -10,11 +10,13 @@ import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
 import { formatCount } from '../core/format.js';
 import { createCodeParts } from '../input/code.js';
+import { withItemFiles } from '../input/command/item-files.js';
+import type { Work } from '../input/command/open-values.js';
 import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
 import { listVariableNotes } from '../output/sandbox/variable-notes.js';
-import { type Draft, type JobMode, type OldCommand, formatResumed, toFileInput } from './mode.js';
+import { type Draft, type JobMode, type ModeOptions, type OldCommand, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
@@ -22,12 +24,16 @@ export class SandboxMode implements JobMode {
   readonly headers = {};
   #housework: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly context: Pick<Context, 'io' | 'note'>) {}
+  constructor(private readonly context: Pick<Context<ModeOptions & Context['options']>, 'io' | 'note' | 'options'>) {}
 
   async resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
     const program = await resolveProgram(words, options, this.context.io);
     for (const remark of program.code.remarks ?? []) this.context.note(remark);
     return program;
+  }
+
+  completeWork(work: Work): Promise<Work> {
+    return withItemFiles(this.context, work);
   }
 
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined {

@@ -28,7 +28,7 @@ const changingMax = 16;
 /** Other tasks of the process run after this much of the file `items` (bytes). It exceeds the longest line. */
 const batchBytes = 256 * 1024;
 
-const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
+export const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
 /**
  * The places of one job. They are resolved before the first node can write, and are stored. So no link, rename or marker file of a node
@@ -133,7 +133,7 @@ export class JobRules {
   }
 }
 
-function findLinkedFiles(places: readonly string[]): Set<string> {
+export function findLinkedFiles(places: readonly string[]): Set<string> {
   const linked = places
     .flatMap((place) => [place, ...(tryRead(() => readdirSync(place)) ?? []).map((name) => join(place, name))])
     .flatMap((path) => tryRead(() => lstatSync(path, { bigint: true, throwIfNoEntry: false })) ?? [])

@@ -1,16 +1,19 @@
 import { type Failure, type JobView, detectLanguage, getMode } from '@das/contracts';
 
 const hint =
-  'a sandbox job has only what you send (--include, --read, --env, --network, --set venv); --no-sandbox runs it in your own environment';
+  'the job ran in a sandbox, which has only what you send: add --include FILE for a missing file, --env NAME for a variable, or --network';
 
 /** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
 const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED', 'COMMAND_NOT_RUN']);
 
-/** Returns the failure of a job. If the code of a sandbox job has failed without a hint, adds what such a job lacks. */
+/** Returns the failure of a job. If the code of a sandbox job has failed, adds what such a job lacks. */
 export function withSandboxHint(job: JobView): Failure | undefined {
   const { failure, code } = job;
   // A WebAssembly module has no files and no network in any mode.
   if (failure === undefined || getMode(job) === 'inPlace' || detectLanguage(code?.entry ?? '') === 'wasm')
     return failure;
-  return failure.hint === undefined && codes.has(failure.code) ? { ...failure, hint } : failure;
+  // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
+  const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
+  if (hasRemedy || !codes.has(failure.code)) return failure;
+  return { ...failure, hint: [failure.hint, hint].filter(Boolean).join('; ') };
 }
