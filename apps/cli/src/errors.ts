@@ -4,6 +4,7 @@ import { DasError, getErrorMessage } from '@das/kernel';
 import { type ErrorText, type FieldFlag, toCliError } from './core/cli-errors.js';
 import { formatShellWords } from './core/format.js';
 import { UsageError } from './core/parse.js';
+import { isLoopbackUrl, restoreTunnel } from './core/status/tunnel.js';
 import { OutputClosedError, OutputError } from './process-io.js';
 
 /**
@@ -55,8 +56,10 @@ export function createClusterUnknownError(home: Home | undefined): NoClusterErro
 /** No node has responded since the command started. `home` is the home that contains the addresses of the nodes. */
 export function createClusterSilentError(urls: readonly string[], reason: string, home?: Home): NoClusterError {
   const where = `${urls.join(', ')} (${reason})`;
-  if (home === undefined)
-    return new NoClusterError(`no cluster at ${where}; start one with \`das up\`, or set DAS_URL`);
+  if (home === undefined) {
+    const tunnel = urls.every(isLoopbackUrl) ? `, or ${restoreTunnel}` : '';
+    return new NoClusterError(`no cluster at ${where}; check the address in DAS_URL or --url${tunnel}`);
+  }
   const next = home.isSupervised === true ? suggestStatus(home) : suggestRestart(home);
   return new NoClusterError(`the cluster of ${home.path} does not respond at ${where}; ${next}`);
 }

@@ -16,9 +16,18 @@ describe('the client of a command', () => {
     closeTestServers();
     await expect(createClient(unreachable).call(api.listNodes, {})).rejects.toThrow(NoClusterError);
     await expect(createClient(unreachable).call(api.listNodes, {})).rejects.toThrow(
-      `no cluster at ${unreachable} (connection refused); start one with \`das up\`, or set DAS_URL`,
+      `no cluster at ${unreachable} (connection refused); check the address in DAS_URL or --url, or start the program`,
     );
     await expect(createClient().call(api.listNodes, {})).rejects.toThrow(/no cluster runs on this machine; start one/);
+  });
+
+  it('names the tunnel of a login to this machine, and does not suggest another cluster', async () => {
+    const url = await serve(() => undefined);
+    closeTestServers();
+    const client = new CliClient({ urls: [url], token: 'x', isLogin: true }, new SystemClock());
+    await expect(client.call(api.listNodes, {})).rejects.toMatchObject({
+      details: { hint: expect.stringMatching(/^(?!.*das up).*kubectl port-forward/) },
+    });
   });
 
   it('names the source of a rejected token', async () => {

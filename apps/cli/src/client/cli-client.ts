@@ -1,6 +1,7 @@
 import { type HttpInit, type Reply, ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp } from '@das/platform/basics';
+import { isLoopbackUrl, restoreTunnel } from '../core/status/tunnel.js';
 import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
 import { type Endpoint, resolveEndpoint } from './endpoint.js';
 
@@ -49,8 +50,8 @@ export class CliClient extends ClusterClient {
 
   protected override createNoClusterError(reason: string): NoClusterError {
     const { home, isLogin } = this.endpoint;
-    const hint =
-      'these addresses come from `das login`, and `das status` shows the next step; to use a cluster on this machine, run `das up` or `das logout`';
+    const next = this.urls.every(isLoopbackUrl) ? restoreTunnel : '`das status` shows the next step';
+    const hint = `the address comes from \`das login\`; ${next}. To leave that cluster, run \`das logout\``;
     if (isLogin) return new NoClusterError(`no cluster at ${this.urls.join(', ')} (${reason})`, { hint });
     return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);
   }

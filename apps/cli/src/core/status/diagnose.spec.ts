@@ -114,6 +114,11 @@ describe('the diagnosis of a cluster', () => {
       { unreachable: probes('refused', 'silent') },
       /^fault unreachable: .*m2 .*m3 .*switch on/,
     ],
+    [
+      'a tunnel that has ended',
+      { unreachable: [{ name: 'https://127.0.0.1:8080', reach: 'refused' }] },
+      /→ start the program .* kubectl port-forward(?!.*das up)/,
+    ],
     ['a node that hangs', { unreachable: probes('open') }, /does not reply → run `das status` on that machine/],
     ['the bus', { reasons: ['bus: not connected'] }, /^fault bus: .*on the first machine/],
     [

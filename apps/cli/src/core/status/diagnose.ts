@@ -1,6 +1,7 @@
 import { formatList, limits } from '@das/contracts';
 import { formatCount } from '../format.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Probe, Trouble } from './facts.js';
+import { isLoopbackUrl, restoreTunnel } from './tunnel.js';
 
 /* Turns the facts of an outage into causes and next steps. A cause hides its consequences, so that the first step is the right one. */
 
@@ -160,7 +161,7 @@ export function diagnoseCluster(
         `no node replies: ${describe(unreachable)}`,
         machine
           ? readLogs
-          : `${suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
+          : `${unreachable.every(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
       ),
     ];
   const next = hasServers ? readLogs : askServers;
