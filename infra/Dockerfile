@@ -20,6 +20,8 @@ RUN install -d -o node -g node /data /setup /setup/db \
 USER node
 VOLUME /data
 ENV NODE_ENV=production DAS_HOME=/data DAS_BIND=0.0.0.0 DAS_REST_PORT=8080
+# A node waits for its servers without a limit. Only Compose or Kubernetes gives up.
+ENV DAS_CONNECT_TIMEOUT_MS=0
 EXPOSE 8080
 # A worker has only DAS_HEALTH_PORT. The request stays in the container and contains no secret, so it accepts any certificate.
 HEALTHCHECK --interval=5s --timeout=10s --start-period=120s --retries=3 CMD ["node", "-e", "\

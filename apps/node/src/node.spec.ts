@@ -90,6 +90,16 @@ describe('a built node', () => {
     await exited;
   }, 30_000);
 
+  it('says why it waits if its start has no time limit', async () => {
+    const nats = { DAS_NATS_URL: 'nats://127.0.0.1:1', DAS_CONNECT_TIMEOUT_MS: '0', DAS_NATS_TOKEN: 'x' };
+    const child = spawn(process.execPath, [program], {
+      env: { ...env, ...nats, DAS_NODE: 'node-1', DAS_HOME: home, DAS_TOKEN: 'x'.repeat(20) },
+    });
+    let log = '';
+    for await (const chunk of child.stderr) if ((log += String(chunk)).includes('trying again')) child.kill('SIGKILL');
+    expect(log).toMatch(/NATS does not reply: .*; trying again/);
+  }, 30_000);
+
   it.each([
     [{ DAS_NODE: 'a.b' }, 2, /^error: .*DAS_NODE/],
     [{ DAS_NODE_SERVICES: 'gateway' }, 2, /^error: DAS_NODE_SERVICES/],

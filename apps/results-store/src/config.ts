@@ -39,8 +39,8 @@ export const storeConfig = z.object({
     'Maximum number of Postgres connections of one results-store. The sum for all results-stores must be below max_connections. `das up` starts at most five results-stores.',
   ),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
-    { min: 100, max: 600_000, default: 10_000 },
-    'Time for which a starting results-store tries to connect to Postgres (ms).',
+    { min: 0, max: 600_000, default: 10_000 },
+    'Time for which a starting results-store tries to connect to Postgres (ms). 0 means no limit.',
   ),
   DAS_OBJECTS: z
     .string()

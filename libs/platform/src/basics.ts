@@ -14,6 +14,7 @@ export { countCores } from './machine/cores.js';
 export { findProgram, findShellProgram, listProgramFolders } from './machine/find-program.js';
 export { getInstallFolder, installCommand } from './machine/install-folder.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
+export { isInPod } from './machine/pod.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/durable';
@@ -21,6 +22,7 @@ export { type Trust, requestHttp, startHttpRequest } from './http/request-http.j
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { freeMemory } from './free-memory.js';
+export { createStartWait, waitsWithoutLimit } from './start-wait.js';
 export { sleep } from './sleep.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';
 export { unlessAborted } from './unless-aborted.js';

@@ -114,8 +114,8 @@ export const commonConfig = z.object({
     .meta({ isSaved: false }),
   DAS_TLS_NAMES: textSetting('Further host names and addresses for the certificate of this node, separated by commas.'),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
-    { min: 100, max: 600_000, default: 10_000 },
-    'Time for which a starting service tries to connect to the message bus (ms). After the first connection, it reconnects without a limit.',
+    { min: 0, max: 600_000, default: 10_000 },
+    'Time for which a starting service tries to connect to the message bus (ms). With 0, a node and `das join` wait without a limit, as they do in the image. After the first connection, it reconnects without a limit.',
   ),
   DAS_LOG_LEVEL: z
     .enum(['debug', 'info', 'warn', 'error'])

@@ -287,7 +287,8 @@ describe('a local cluster', () => {
     expect(await readState(options().home)).toBeUndefined();
   });
 
-  it('reports what a node is waiting for if it does not become ready in time', async () => {
+  /** Starts a node that never becomes ready, and lets a minute pass. */
+  function startSlowNode(more: Partial<ClusterOptions> = {}): Promise<Cluster> {
     const asked = join(folder, 'asked');
     const overtime: (() => void)[] = [];
     class Hurried extends SystemClock {
@@ -296,9 +297,20 @@ describe('a local cluster', () => {
       }
     }
     const nodeEnv = () => ({ FAKE: 'waits', FAKE_ASKED: asked });
-    const starting = startCluster(options({ nodes: ['node-1'], nodeEnv, clock: new Hurried() }));
+    const starting = startCluster(options({ nodes: ['node-1'], nodeEnv, clock: new Hurried(), ...more }));
     void become(async () => existsSync(asked)).then(() => overtime.forEach((ring) => ring()));
-    await expect(starting).rejects.toThrow('node-1 did not start: not ready after 60 s: leader: none is known');
+    return starting;
+  }
+
+  it('reports what a node is waiting for if it does not become ready in time', async () => {
+    await expect(startSlowNode()).rejects.toThrow('node-1 did not start: not ready after 60 s: leader: none is known');
+  });
+
+  it('keeps waiting for a slow node in a container', async () => {
+    const abort = new AbortController();
+    const note = (message: string): void => void (message.includes('still waiting') && abort.abort());
+    const env = { ...options().env, DAS_CONNECT_TIMEOUT_MS: '0' };
+    await expect(startSlowNode({ env, note, signal: abort.signal })).rejects.toThrow(StartAbortedError);
   });
 
   it('stops everything when its start is interrupted', async () => {

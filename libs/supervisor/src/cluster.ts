@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { ServerRecord } from '@das/contracts';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
-import { type CredentialError, type Gpu, SystemClock, findGpus } from '@das/platform/basics';
+import { type CredentialError, type Gpu, SystemClock, findGpus, waitsWithoutLimit } from '@das/platform/basics';
 import type { Cluster } from './cluster-handle.js';
 import {
   type ClusterOptions,
@@ -151,11 +151,11 @@ export class LocalCluster implements Cluster {
     await this.#save();
   }
 
-  /** The other server machines may need this one for their majority. So its servers keep running while its nodes cannot start. */
+  /** The other server machines may need this one for their majority, so it keeps running while its nodes cannot start. So does a container. */
   async #startNodes(database: Promise<void> | undefined): Promise<void> {
-    const machine = this.#machine?.isAlone === false ? this.#machine : undefined;
-    const starts = this.nodes.map((node) => (machine ? node.startUntilReady(this.#onWaiting) : node.start(database)));
-    await Promise.race([Promise.all([database, ...starts]), ...(machine ? [this.refusal.then(raise)] : [])]);
+    const retries = this.#machine?.isAlone === false || (this.#joined && waitsWithoutLimit(this.options.env));
+    const starts = this.nodes.map((node) => (retries ? node.startUntilReady(this.#onWaiting) : node.start(database)));
+    await Promise.race([Promise.all([database, ...starts]), ...(retries ? [this.refusal.then(raise)] : [])]);
   }
 
   readonly #onWaiting = (): void => {
@@ -311,6 +311,7 @@ export class LocalCluster implements Cluster {
       logFile,
       onBrokers,
       joined: this.#joined,
+      isPatient: waitsWithoutLimit(this.options.env),
       ...this.#watchOptions,
     });
   }

@@ -59,6 +59,8 @@ export interface NodeOptions extends WatchOptions {
   /** Returns the environment for each start, because the addresses of the servers can change. */
   readonly createEnv: () => Readonly<Record<string, string | undefined>>;
   readonly logFile: string;
+  /** If true, a start may take any time, because an orchestrator watches it. */
+  readonly isPatient?: boolean;
   /** Receives the addresses that the NATS servers have announced to the node. They are not validated. */
   readonly onBrokers?: (addresses: unknown) => void;
   /** For a node that has joined. `prepare` runs before each start, and renews the credential while `needsRenewal` is true. */
@@ -165,7 +167,7 @@ export class NodeProcess implements NodeHandle {
   }
 
   async #startOnce(database?: Promise<void>): Promise<void> {
-    const { clock, joined } = this.options;
+    const { clock, joined, isPatient } = this.options;
     this.#setState('starting');
     if (joined) await this.#prepare();
     const child = this.#spawn(database ? ['--wait-for-database'] : []);
@@ -179,9 +181,11 @@ export class NodeProcess implements NodeHandle {
     // Postgres has its own time limit, so the time of the node begins when Postgres runs.
     if (database) await Promise.race([announceDatabase(child, database), started.then(() => failed)]);
     const probe = new ReadyProbe(clock);
-    const cancel = clock.callAfter(readyWithinMs, () =>
-      child.emit('error', new Error(`not ready after ${readyWithinMs / 1000} s: ${probe.waitsFor}`)),
-    );
+    const cancel = clock.callAfter(readyWithinMs, () => {
+      const message = `not ready after ${readyWithinMs / 1000} s: ${probe.waitsFor}`;
+      if (isPatient) this.options.note(`${this.name} is ${message}; still waiting (log: ${this.logFile})`);
+      else child.emit('error', new Error(message));
+    });
     try {
       await Promise.race([started.then(() => this.#waitUntilReady(probe)), failed]);
       this.fault = undefined;
@@ -262,7 +266,8 @@ export class NodeProcess implements NodeHandle {
   }
 
   async #waitUntilReady(probe: ReadyProbe): Promise<void> {
-    if (this.rest !== undefined) await probe.waitUntilReady(this.rest, readyWithinMs);
+    if (this.rest !== undefined)
+      await probe.waitUntilReady(this.rest, this.options.isPatient ? Infinity : readyWithinMs);
   }
 
   #onExit(livedMs: number, exit: number | string | null): void {

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Logger, StartError, sleep } from '@das/platform';
+import { type Logger, StartError, createStartWait } from '@das/platform';
 import { DatabaseClient, migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
@@ -10,8 +10,6 @@ import { entities } from './entities.js';
 import { getErrorCode } from './database.js';
 import { PrimaryPool } from './primary-pool.js';
 
-/** Pause before another try to connect to Postgres, in milliseconds. */
-const againMs = 250;
 /** Maximum duration of one statement in milliseconds, including the time that it waits for locks. */
 const statementTimeoutMs = 30_000;
 /**
@@ -79,7 +77,7 @@ export async function connectDatabase(
   clock: Clock,
   log: Pick<Logger, 'warn'>,
 ): Promise<Connected> {
-  const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
+  const wait = createStartWait(clock, { timeoutMs: config.DAS_CONNECT_TIMEOUT_MS }, (text) => log.warn({}, text));
   const hosts = parseHosts(config.DAS_DATABASE_URL);
   const settings = createPoolSettings(config);
   for (;;) {
@@ -97,8 +95,8 @@ export async function connectDatabase(
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
       if (thrown instanceof StartError) throw thrown;
-      if (!canRetry(thrown) || clock.monotonic() + againMs > deadline) throw createStartError(config, thrown);
-      await sleep(clock, againMs);
+      const error = createStartError(config, thrown);
+      if (!canRetry(thrown) || !(await wait(error.message))) throw error;
     }
   }
 }
@@ -115,7 +113,7 @@ function createPoolSettings(config: StoreConfig): PoolConfig {
   return {
     Client: DatabaseClient,
     max: config.DAS_DATABASE_POOL,
-    connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS),
+    connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS || Infinity),
     application_name: 'das-results-store',
     types,
     statement_timeout: statementTimeoutMs,

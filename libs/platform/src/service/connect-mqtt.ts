@@ -4,15 +4,12 @@ import { type BusLog, type MessageBus, MqttConnectError, type MqttOptions, conne
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { createId } from '../ids.js';
-import { sleep } from '../sleep.js';
+import { createStartWait } from '../start-wait.js';
 import { StartError } from '../start-error.js';
 import { getTunnelSocket } from '../http/tunnel-sockets.js';
 
 /** The settings of a node that uses an MQTT broker. */
 export type MqttConfig = CommonConfig & { readonly DAS_MQTT_URL: string };
-
-/** Pause before the service tries again to connect to the broker (ms). */
-const connectAgainMs = 250;
 
 /**
  * Connects to the MQTT broker. Tries again for up to DAS_CONNECT_TIMEOUT_MS while the broker is unreachable.
@@ -33,14 +30,14 @@ export async function connectToMqtt(
     createId,
     log,
   };
-  const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
+  const wait = createStartWait(clock, { timeoutMs: config.DAS_CONNECT_TIMEOUT_MS }, (text) => log?.warn({}, text));
   for (;;) {
     try {
       return await connectMqtt(options);
     } catch (error) {
       if (!(error instanceof MqttConnectError)) throw error;
-      if (error.kind !== 'unreachable' || clock.monotonic() + connectAgainMs > deadline) throw explain(error, config);
-      await sleep(clock, connectAgainMs);
+      if (error.kind !== 'unreachable' || !(await wait(`the MQTT broker does not reply: ${error.message}`)))
+        throw explain(error, config);
     }
   }
 }

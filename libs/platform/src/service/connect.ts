@@ -2,7 +2,7 @@ import { type NodeCredential, limits } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type NatsMessageBus, type NatsOptions, connectNats } from '@das/messaging';
 import { readFileSync } from 'node:fs';
-import { sleep } from '../sleep.js';
+import { createStartWait } from '../start-wait.js';
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
@@ -10,8 +10,6 @@ import type { Logger } from '../logging.js';
 import { CredentialError, StartError, findClusterHint } from '../start-error.js';
 import { getTunnelSocket } from '../http/tunnel-sockets.js';
 
-/** Pause before the service tries again to connect to NATS (ms). */
-const connectAgainMs = 250;
 /** Matches the error of a NATS server that rejects the token. In this case, the service does not try again to connect. */
 const tokenRejected = /authorization|authentication/i;
 /**
@@ -72,7 +70,7 @@ export async function connectToNats(
 ): Promise<NatsMessageBus> {
   const options = readNatsOptions(config, credential);
   const url = [options.url, options.fallbackUrl].filter(Boolean).join(',');
-  const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
+  const wait = createStartWait(clock, { timeoutMs: config.DAS_CONNECT_TIMEOUT_MS }, (text) => log.warn({}, text));
   for (;;) {
     try {
       const bus = await connectNats({ ...options, name, log });
@@ -86,9 +84,8 @@ export async function connectToNats(
       if (refusal) throw refusal;
       if (tokenRejected.test(reason)) throw createRejectedTokenError(url, reason);
       if (notTrusted.test(reason)) throw createUntrustedServerError(url, reason);
-      if (clock.monotonic() + connectAgainMs > deadline)
+      if (!(await wait(`NATS does not reply: ${reason}`)))
         throw createUnreachableError(url, reason, config.DAS_CONNECT_TIMEOUT_MS, credential?.current);
-      await sleep(clock, connectAgainMs);
     }
   }
 }

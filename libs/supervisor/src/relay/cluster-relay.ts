@@ -1,7 +1,15 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { StartError, type Trust, createRandomKey, getTunnelSocket, replaceFile, sleep } from '@das/platform/basics';
+import {
+  StartError,
+  type Trust,
+  createRandomKey,
+  getTunnelSocket,
+  replaceFile,
+  sleep,
+  waitsWithoutLimit,
+} from '@das/platform/basics';
 import type { Route } from '../core/routes.js';
 import type { Servers } from './broker-link.js';
 import { Relay } from './relay.js';
@@ -108,7 +116,7 @@ async function waitForRoute(
   { clock, env }: Pick<Options, 'clock' | 'env'>,
   isStopped = (): boolean => false,
 ): Promise<void> {
-  const waitMs = Number(env['DAS_CONNECT_TIMEOUT_MS']) || connectTimeoutMs;
+  const waitMs = waitsWithoutLimit(env) ? Infinity : Number(env['DAS_CONNECT_TIMEOUT_MS']) || connectTimeoutMs;
   const deadline = clock.monotonic() + waitMs;
   while (relay.route === null && !isStopped()) {
     if (clock.monotonic() >= deadline)

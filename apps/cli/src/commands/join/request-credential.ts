@@ -1,6 +1,14 @@
+import { NoClusterError, ProblemError } from '@das/client';
 import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { PinMismatchError, StartError, type Trust, fetchPinnedCa } from '@das/platform/basics';
+import {
+  PinMismatchError,
+  StartError,
+  type Trust,
+  createStartWait,
+  fetchPinnedCa,
+  waitsWithoutLimit,
+} from '@das/platform/basics';
 import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
@@ -8,11 +16,14 @@ import { parseRelayOptions } from '../up/relay-options.js';
 import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 
+/** Pause between two tries to join (ms). */
+const joinAgainMs = 1_000;
+
 /**
- * Verifies the cluster by the pin, and then sends the invitation and the public keys.
+ * Verifies the cluster by the pin, and then sends the invitation and the public keys. In a container, it waits for the cluster.
  * @throws PinMismatchError; ProblemError; StartError if the cluster cannot be reached.
  */
-export function requestCredential(
+export async function requestCredential(
   { options, io, clock }: Context<StartOptions>,
   invitation: Invitation,
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
@@ -27,8 +38,22 @@ export function requestCredential(
     });
   };
   const { via } = parseRelayOptions(options);
-  return via ? withApiTunnel({ name, via, clock, env: io.env }, send) : send(invitation.url);
+  const wait = createStartWait(clock, { timeoutMs: 0, pauseMs: joinAgainMs }, io.err);
+  for (;;) {
+    try {
+      return await (via ? withApiTunnel({ name, via, clock, env: io.env }, send) : send(invitation.url));
+    } catch (thrown) {
+      if (!waitsWithoutLimit(io.env) || !isOutage(thrown)) throw thrown;
+      await wait(getErrorMessage(thrown));
+    }
+  }
 }
+
+/** Returns whether a later request can succeed. A refused invitation and a foreign CA are final. */
+const isOutage = (thrown: unknown): boolean =>
+  thrown instanceof ProblemError
+    ? thrown.status >= 500
+    : thrown instanceof NoClusterError || thrown instanceof StartError;
 
 /** Returns a client for a cluster that has the CA of the invitation. @throws PinMismatchError, StartError. */
 export const openCluster = async (
