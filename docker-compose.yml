@@ -21,8 +21,8 @@ x-das: &das
 
 x-node: &node
   <<: [*das, *server]
-  # The profile lets bubblewrap create sandboxes: docs/reference/security.md, "Containers".
-  security_opt: ['no-new-privileges:true', 'seccomp=infra/das-seccomp.json']
+  # These options let bubblewrap create sandboxes, each with its own /proc: docs/reference/security.md, "Containers".
+  security_opt: ['no-new-privileges:true', 'seccomp=infra/das-seccomp.json', 'systempaths=unconfined']
   # A container cannot create control groups, so these limits apply to a node and its scripts together.
   mem_limit: ${DAS_NODE_MEMORY:-4g}
   pids_limit: 2048

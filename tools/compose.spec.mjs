@@ -43,3 +43,8 @@ it('gives each secret only to the containers that need it', () => {
   assert.deepEqual(listReaders('db-setup'), ['setup', 'db']);
   assert.deepEqual(listReaders('invitation'), ['invite', 'worker']);
 });
+
+it('lets the sandboxes of all nodes mount /proc, without which `diff <(a) <(b)` fails', () => {
+  for (const name of ['node-1', 'node-2', 'node-3', 'worker'])
+    assert.ok(compose.services[name].security_opt.includes('systempaths=unconfined'), name);
+});

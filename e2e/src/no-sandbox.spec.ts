@@ -1,6 +1,11 @@
 // @tier slice
 // @also split
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { api } from '@das/contracts';
+import { findProgram } from '@das/platform/basics';
+import { createTestFolder } from '@das/testing/folder';
+import { runDas } from './command-line.js';
 import { script, clusterForTests, until } from './harness.js';
 
 describe('a cluster without a sandbox', () => {
@@ -21,5 +26,20 @@ describe('a cluster without a sandbox', () => {
       async () => (await running.node(1).nodes())[0]?.cgroupLimits,
     );
     expect(['memory', 'processes']).toEqual(expect.arrayContaining(cgroupLimits));
+  });
+});
+
+describe('a cluster whose sandbox cannot mount /proc', () => {
+  const folder = createTestFolder();
+  // A node first tries the sandbox with /proc, which fails in most containers.
+  const program = `#!/bin/sh\nmkdir ${folder}/tried 2> /dev/null && exit 1\nexec ${findProgram('bwrap')} "$@"\n`;
+  writeFileSync(join(folder, 'bwrap'), program, { mode: 0o755 });
+  const running = clusterForTests({ nodes: 1, sandbox: true, env: { PATH: `${folder}:${process.env['PATH']}` } });
+
+  it('warns in each job, and in das doctor', async () => {
+    const warning = /on node-1, the sandbox has no \/proc.*systempaths=unconfined/;
+    const { stdout, stderr } = await runDas(running, folder, 'run', 'cat <(echo {}) || echo failed', ':::', 'a');
+    expect([stdout, stderr]).toEqual(['failed\n', expect.stringMatching(warning)]);
+    expect((await runDas(running, folder, 'doctor')).stdout).toMatch(warning);
   });
 });

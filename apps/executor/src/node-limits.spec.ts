@@ -1,5 +1,7 @@
+import process from 'node:process';
+import { createTestFolder } from '@das/testing/folder';
 import { executorConfig } from './config.js';
-import { type Machine, toNodeLimits } from './node-limits.js';
+import { type Machine, readNodeLimits, toNodeLimits } from './node-limits.js';
 
 const gib = 2 ** 30;
 const getLimits = (env: object, machine: Partial<Machine> = {}) =>
@@ -26,6 +28,13 @@ describe('the limits of a node', () => {
     [512, 504],
   ])('leave the node a reserve of %d GiB of memory: workers get %d GiB', (all, usable) => {
     expect(getLimits({}, { memoryBytes: all * gib }).memoryBytes).toBe(usable * gib);
+  });
+
+  it('stay below the memory of a container, because Kubernetes kills all its processes if one exceeds it', () => {
+    const limit = jest.spyOn(process, 'constrainedMemory').mockReturnValue(gib);
+    const limits = readNodeLimits(executorConfig.parse({}), createTestFolder());
+    limit.mockRestore();
+    expect([limits.memoryBytes, limits.total.memoryBytes]).toEqual([gib / 2, gib / 2]);
   });
 
   it('are lowered by the settings of the operator', () => {

@@ -29,7 +29,7 @@ import {
 } from '@das/workers';
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import type { ServiceContext } from '@das/platform';
+import { type ServiceContext, isInPod } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
 import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
@@ -169,6 +169,7 @@ async function openSandboxFor(
   return openSandbox({
     choice,
     isOptional: isSandboxOptional(config),
+    isPod: isInPod(context.env),
     python,
     loadModules: getWorkerModules,
     root,
@@ -190,8 +191,10 @@ function logSandbox(
   else log.warn(fields, warning);
 }
 
-/** Returns why scripts do not run in the strongest sandbox. Returns undefined if they do. */
-function describeWeakSandbox({ layer, refused, advice }: Sandbox): string | undefined {
+/** Returns why scripts do not run in the complete sandbox. Returns undefined if they do. */
+function describeWeakSandbox({ layer, lacksProc, refused, advice }: Sandbox): string | undefined {
+  if (lacksProc)
+    return `the sandbox has no /proc, so <(…), /dev/stdout and Java fail in it, and results can be wrong. To change this, ${advice}`;
   if (layer === 'bwrap') return undefined;
   if (layer === 'none') return 'scripts run without a sandbox (DAS_SANDBOX=none)';
   if (refused.length === 0) return 'scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)';

@@ -44,3 +44,4 @@ export { listSystemSettings } from './modes/system-settings.js';
 export { type ToolSandbox, runTool } from './launch/run-tool.js';
 export { spawnProcess } from './launch/spawn-process.js';
 export { formatLauncherInstall, withNamespaceLauncher } from './launch/namespace-launcher.js';
+export { podRemedy, suggestProcFix } from './core/refusals.js';

@@ -46,7 +46,7 @@ describe('das job', () => {
     expect(formatJob(job)).not.toContain('sandbox');
     for (const state of ['succeeded', 'failed'] as const) {
       const [warning] = formatOutcome({ ...job, state, sandboxes: ['landlock', 'none'] }).slice(-1);
-      const weaker = 'a weaker sandbox (landlock; docs/reference/security.md)';
+      const weaker = 'a weaker sandbox that hides /proc (landlock; docs/reference/security.md)';
       expect(warning).toBe(`warning: some work of the job ran with ${weaker}, and with ${none}`);
       expect(formatOutcome({ ...job, state }).join()).not.toContain('sandbox');
     }

@@ -68,7 +68,7 @@ function formatSandboxWarning({ sandboxes }: JobView): string[] {
 
 function describeSandboxes(sandboxes: JobView['sandboxes'] = []): string | undefined {
   const descriptions = {
-    landlock: 'a weaker sandbox (landlock; docs/reference/security.md)',
+    landlock: 'a weaker sandbox that hides /proc (landlock; docs/reference/security.md)',
     none: 'no sandbox (DAS_SANDBOX=none)',
   };
   return sandboxes.length === 0 ? undefined : sandboxes.map((mode) => descriptions[mode]).join(', and with ');

@@ -145,7 +145,7 @@ export class AttemptResources {
   }
 
   #createEnvironments(
-    { folders, python }: ScriptWorkers,
+    { folders, python, sandbox, sandboxWarning }: ScriptWorkers,
     variables: ScriptVariables,
     limits: AttemptContext['limits'],
     cluster: string | undefined,
@@ -153,7 +153,8 @@ export class AttemptResources {
     const { node, clock, env, settings, logs, common } = this;
     const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
     const own = { node, limits, note: logs.note.bind(logs) };
-    const sandboxes: Environments = new Sandboxes(variables, folders);
+    const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
+    const sandboxes: Environments = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const proofs = new ProofFolder(env);
     const workspaces = new Workspaces({ ...own, env, proofs, checker: new ProofChecker(proofs, cluster, clock) });
     const copies = new Copies(workspaces, {

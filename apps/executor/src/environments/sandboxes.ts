@@ -1,5 +1,6 @@
 import process from 'node:process';
 import type { JobSpec } from '@das/contracts';
+import type { JobId } from '@das/kernel';
 import { createThreadEnvironment } from '@das/sandbox';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { ScriptVariables } from '../variables/script-variables.js';
@@ -14,10 +15,13 @@ export class Sandboxes implements Environments {
   constructor(
     private readonly variables: ScriptVariables,
     private readonly folders: Pick<FolderAccess, 'grant'>,
+    /** Is called for each attempt if the sandbox lacks something that can change a result. */
+    private readonly warn?: (job: JobId) => Promise<void> | undefined,
   ) {}
 
   async open(spec: JobSpec): Promise<JobEnvironment> {
     const { network = false, venv, cpus, read, write } = spec.options;
+    await this.warn?.(spec.job);
     const { env, mask } = this.variables.open(spec);
     const grantFolders = (read ?? write) && (() => this.folders.grant(spec.job, { read, write }));
     return {

@@ -7,7 +7,7 @@ export type SandboxMode = z.infer<typeof sandboxSchema>;
 export const sandboxWarningSchema = z
   .string()
   .optional()
-  .describe('why the node does not use bwrap; omitted if it does');
+  .describe('why the node does not use bwrap, or what its sandbox lacks; omitted for the complete sandbox');
 
 /** Resources that a node limits with control groups. Such a limit applies to a worker and its child processes together. */
 export const cgroupLimitsSchema = z.array(z.enum(['memory', 'processes']));

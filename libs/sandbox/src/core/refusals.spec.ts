@@ -30,6 +30,11 @@ describe('the reasons for rejected sandbox modes', () => {
     expect(suggestFix([`bwrap: ${reason}`])).toContain(advice);
   });
 
+  it.each([denied, 'Failed to make / slave: Permission denied', 'pivot_root: Operation not permitted'])(
+    'name the chart in a pod: %s',
+    (reason) => expect(suggestFix([reason], true)).toMatch(/^set the value worker.copies.device/),
+  );
+
   it('have no suggestion if they are unknown', () => {
     expect(suggestFix(['bwrap: the disk is on fire'])).toBeUndefined();
   });

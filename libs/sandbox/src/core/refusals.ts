@@ -22,6 +22,9 @@ export function formatRefusals(refusals: readonly RefusedSandbox[]): string[] {
   return [...modes].map(([shortReason, names]) => `${names.join(', ')}: ${shortReason}`);
 }
 
+/** A person cannot change a pod from within, and the flags of Docker do not apply to it. */
+export const podRemedy =
+  'set the value worker.copies.device of the Helm chart (docs/guides/cluster/kubernetes.md, "Run copies")';
 const inContainer = 'in a container, use `seccomp=infra/das-seccomp.json`';
 /**
  * Error messages of bubblewrap 0.4 to 0.11, each with a suggestion for the user. The first pattern that matches applies. See
@@ -45,5 +48,11 @@ const advices: ReadonlyArray<readonly [RegExp, string]> = [
 ];
 
 /** Returns what a user can change so that the sandbox mode works, or undefined if no suggestion applies. */
-export const suggestFix = (reasons: readonly string[]): string | undefined =>
-  advices.find(([pattern]) => reasons.some((reason) => pattern.test(reason)))?.[1];
+export function suggestFix(reasons: readonly string[], isPod = false): string | undefined {
+  const advice = advices.find(([pattern]) => reasons.some((reason) => pattern.test(reason)))?.[1];
+  return isPod && advice?.includes('in a container') ? podRemedy : advice;
+}
+
+/** Returns how a container gets the right to mount /proc. */
+export const suggestProcFix = (isPod = false): string =>
+  isPod ? podRemedy : 'in a container, add --security-opt systempaths=unconfined';

@@ -2,7 +2,7 @@ import process from 'node:process';
 import type { SandboxMode } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { findProgram } from '@das/platform/basics';
-import { type RefusedSandbox, suggestFix, formatRefusals } from '../core/refusals.js';
+import { type RefusedSandbox, suggestFix, suggestProcFix, formatRefusals } from '../core/refusals.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import { DirectLauncher } from '../launch/direct-launcher.js';
 import { NoSandboxError } from '../launch/errors.js';
@@ -20,6 +20,8 @@ export interface SandboxOptions {
   readonly choice: SandboxChoice;
   /** With `auto`, the mode `none` is the last candidate. @default false */
   readonly isOptional?: boolean;
+  /** True in Kubernetes, where the advice differs. @default false */
+  readonly isPod?: boolean;
   readonly python: FoundPython;
   /** The modules of Python workers. */
   readonly loadModules: ModuleLoader;
@@ -39,6 +41,8 @@ export interface SandboxOptions {
 export interface Sandbox {
   readonly layer: SandboxMode;
   readonly launcher: Launcher;
+  /** True if /proc is empty for scripts, so that /dev/fd and /dev/stdout do not work either. */
+  readonly lacksProc: boolean;
   /** Folders that scripts may read. Undefined if only file permissions apply. */
   readonly readable: readonly string[] | undefined;
   /** The modes that were rejected, with the reasons. */
@@ -53,6 +57,7 @@ type Opened = Pick<Sandbox, 'launcher' | 'close'>;
 interface CandidateMode {
   readonly layer: SandboxMode;
   readonly name: string;
+  readonly lacksProc?: boolean;
   readonly open: () => Opened;
 }
 
@@ -62,7 +67,7 @@ interface CandidateMode {
  */
 export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
   const refusals: RefusedSandbox[] = [];
-  for (const { layer, name, open } of listCandidateModes(options)) {
+  for (const { layer, name, lacksProc = false, open } of listCandidateModes(options)) {
     const opened = open();
     try {
       await options.probe(opened.launcher);
@@ -72,8 +77,9 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
         ...opened,
         launcher,
         layer,
+        lacksProc,
         refused,
-        advice: suggestFix(refused),
+        advice: lacksProc ? suggestProcFix(options.isPod) : suggestFix(refused, options.isPod),
         readable: listReadable(layer, options),
       };
     } catch (error) {
@@ -84,7 +90,7 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
     }
   }
   const refused = formatRefusals(refusals);
-  throw new NoSandboxError(options.choice, refused, suggestFix(refused));
+  throw new NoSandboxError(options.choice, refused, suggestFix(refused, options.isPod));
 }
 
 function listReadable(layer: SandboxMode, { python, shared }: SandboxOptions): readonly string[] | undefined {
@@ -98,7 +104,7 @@ function listCandidateModes(options: SandboxOptions): CandidateMode[] {
     choice === layer || (choice === 'auto' && (isOptional || layer !== 'none'));
   const all: CandidateMode[] = [
     { layer: 'bwrap', name: 'bwrap', open: () => openBubblewrap(options, true) },
-    { layer: 'bwrap', name: 'bwrap without /proc', open: () => openBubblewrap(options, false) },
+    { layer: 'bwrap', name: 'bwrap without /proc', lacksProc: true, open: () => openBubblewrap(options, false) },
     { layer: 'landlock', name: 'landlock', open: () => openLandlock(options) },
     { layer: 'none', name: 'none', open: () => openDirect(options) },
   ];

@@ -15,3 +15,8 @@ it('offers no launcher to root, or if another setting forbids user namespaces', 
   expect(explain('namespaces', ubuntu, { ...ada, uid: 0 })).toMatch(/^in a container/);
   expect(explain('namespaces', { ...ubuntu, 'user.max_user_namespaces': '0' })).toMatch(/max_user_namespaces=15000$/);
 });
+
+it.each(['device', 'namespaces', 'mount', 'proc'] as const)('names the chart if the step %s fails in a pod', (step) => {
+  const { remedy } = explainFailure({ step, code: 'EPERM', message: 'denied' }, ubuntu, ada, true);
+  expect(remedy).toMatch(/^set the value worker.copies.device of the Helm chart/);
+});

@@ -1,4 +1,4 @@
-import { formatLauncherInstall } from '@das/sandbox';
+import { formatLauncherInstall, podRemedy, suggestProcFix } from '@das/sandbox';
 import type { StartFailure } from './messages.js';
 
 /** Why a machine cannot mount a view. `reason` completes "lab-2 cannot run this job: …". `remedy` is what to do on that machine. */
@@ -36,6 +36,16 @@ function findRemedy(kernel: Readonly<Record<string, string>>, { uid, gid, group 
 
 /** Explains a failed start. `kernel` has the values of {@link namespaceSettings}. */
 export function explainFailure(
+  failure: StartFailure,
+  kernel: Readonly<Record<string, string>>,
+  user: NodeUser,
+  isPod = false,
+): ViewObstacle {
+  const obstacle = explainOnMachine(failure, kernel, user);
+  return isPod && failure.step !== 'connections' ? { ...obstacle, remedy: podRemedy } : obstacle;
+}
+
+function explainOnMachine(
   { step, code, message }: StartFailure,
   kernel: Readonly<Record<string, string>>,
   user: NodeUser,
@@ -45,8 +55,7 @@ export function explainFailure(
       ? { reason: 'it cannot open /dev/fuse', remedy: `run: sudo chmod 666 /dev/fuse ${withDevice}` }
       : { reason: 'it has no /dev/fuse', remedy: `run: sudo modprobe fuse ${withDevice}` };
   // Without /proc, `diff <(a) <(b)` fails, and a script can hide that.
-  if (step === 'proc')
-    return { reason: 'it cannot mount /proc', remedy: 'in a container, add --security-opt systempaths=unconfined' };
+  if (step === 'proc') return { reason: 'it cannot mount /proc', remedy: suggestProcFix() };
   if (step === 'connections')
     return {
       reason: `it cannot check the connections of items: ${message}`,

@@ -42,7 +42,7 @@ const emptySource: ViewSource = {
 };
 
 /** Mounts an empty view with the Python of the node. Returns what prevents it, or undefined if this machine can run jobs on a copy. */
-export async function probeView(python: string): Promise<ViewObstacle | undefined> {
+export async function probeView(python: string, isPod = false): Promise<ViewObstacle | undefined> {
   if (process.platform !== 'linux') return { reason: 'it does not run Linux', remedy: 'use a Linux machine' };
   try {
     await launchMissingProgram(python);
@@ -52,7 +52,7 @@ export async function probeView(python: string): Promise<ViewObstacle | undefine
       return { reason: `it cannot start a view: ${getErrorMessage(error)}`, remedy: 'check DAS_PYTHON and TMPDIR' };
     // The search for the program is the last step, and the view has answered it.
     if (error.failure.step === 'program' && error.failure.code === 'ENOENT') return undefined;
-    return explainFailure(error.failure, await readKernelSettings(), await readUser());
+    return explainFailure(error.failure, await readKernelSettings(), await readUser(), isPod);
   }
 }
 

@@ -30,6 +30,14 @@ describe('das doctor', () => {
     ]);
   });
 
+  it('warns of a sandbox without /proc', () => {
+    const limited = node('b', { sandbox: 'bwrap', sandboxWarning: 'the sandbox has no /proc' });
+    expect(checkSandboxes([node('a', { sandbox: 'bwrap' }), limited])).toMatchObject([
+      { level: 'ok', says: 'bwrap on a' },
+      { level: 'warning', says: 'on b, the sandbox has no /proc' },
+    ]);
+  });
+
   it('names the nodes without the full sandbox', () => {
     const found = checkSandboxes([node('a', { sandbox: 'bwrap' }), node('b', { sandbox: 'none' })]);
     expect(found).toMatchObject([

@@ -77,12 +77,24 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
   const alive = nodes.filter(({ state, slots, sandboxWarning }) => state === 'alive' && (slots > 0 || sandboxWarning));
   const findNodes = (mode: NodeView['sandbox']): string[] =>
     alive.filter(({ sandbox }) => sandbox === mode).map(({ name }) => name);
-  const [strong, weak, open] = [findNodes('bwrap'), findNodes('landlock'), findNodes('none')];
-  const toFindings = (level: Finding['level'], names: readonly string[], says: string): Finding[] =>
-    names.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(names)}` }];
+  const limited = alive.filter(({ sandbox, sandboxWarning }) => sandbox === 'bwrap' && sandboxWarning !== undefined);
+  const names: string[] = limited.map(({ name }) => name);
+  const strong = findNodes('bwrap').filter((name) => !names.includes(name));
+  const [weak, open] = [findNodes('landlock'), findNodes('none')];
+  const toFindings = (level: Finding['level'], found: readonly string[], says: string): Finding[] =>
+    found.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(found)}` }];
   return [
     ...toFindings('ok', strong, 'bwrap'),
-    ...toFindings('warning', weak, 'landlock, which is weaker than bwrap (docs/reference/security.md),'),
+    ...limited.slice(0, 1).map(({ sandboxWarning }): Finding => ({
+      level: 'warning',
+      what: 'sandbox',
+      says: `on ${formatNames(names)}, ${sandboxWarning}`,
+    })),
+    ...toFindings(
+      'warning',
+      weak,
+      'landlock, which is weaker than bwrap and hides /proc (docs/reference/security.md),',
+    ),
     ...toFindings(
       'warning',
       open,

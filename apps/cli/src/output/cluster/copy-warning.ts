@@ -1,5 +1,5 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Env, listProgramFolders } from '@das/platform/basics';
+import { type Env, isInPod, listProgramFolders } from '@das/platform/basics';
 
 /** Mounts a view as the current user. Returns a warning if the nodes of this machine cannot run jobs on a copy (ADR 83). */
 export async function findCopyWarning(env: Env, clock: Clock): Promise<string | undefined> {
@@ -23,7 +23,7 @@ export async function findSocketWarning(env: Env, clock: Clock): Promise<string 
 
 async function findObstacle(env: Env, clock: Clock) {
   const { python, probeView } = await loadView(env, clock);
-  return probeView(python);
+  return probeView(python, isInPod(env));
 }
 
 /** The libraries are imported here, so that other commands do not have to load them. */
