@@ -20,6 +20,7 @@ import { createServer } from 'node:net';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { readHead } from './read-head.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const nodeMin = [20, 19];
@@ -179,12 +180,11 @@ function askGit(...args) {
 }
 
 /** Returns the commit for the version of the build, or an empty text. */
-export const readCommit = () => askGit('HEAD').slice(0, 8);
+export const readCommit = () => (askGit('HEAD') || readHead(root)).slice(0, 8);
 
 /** The commit has a file of its own, so that a new commit needs no build. */
 function updateCommit() {
   const [file, commit] = [join(root, 'dist', 'commit'), readCommit()];
-  // Git refuses to read the clone of another user.
   if (commit !== '' && commit !== readText(file)) writeStamp(file, commit);
 }
 

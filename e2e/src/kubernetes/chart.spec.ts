@@ -39,13 +39,21 @@ describe('the API server', () => {
       '--set autoscaling.enabled=true,autoscaling.behavior.scaleDown.selectPolicy=Disabled',
       'scaledobject',
     ],
-    ['a seccomp profile', '--set seccompProfile.type=Localhost,seccompProfile.localhostProfile=das.json', 'das-worker'],
+    ['priorities', '--set control.priorityClassName=a,bus.priorityClassName=a,database.priorityClassName=a', 'das-bus'],
   ])('accepts the chart with %s', async (_, values, created) => {
     expect(await check(values)).toEqual({ code: 0, stdout: expect.stringContaining(created), stderr: '' });
   });
 
   it('accepts the chart with a database of the user, which needs no operator', async () => {
     expect(await readOutput(check('--set database.existingSecret=mine'))).not.toContain('das-db');
+  });
+
+  it('accepts workers that run copies, and only these get /dev/fuse, /proc and the seccomp profile', async () => {
+    const copies = `helm template ${chart} --set worker.copies.device=example.com/fuse`;
+    const rights = /example.com\/fuse|procMount: Unmasked|hostUsers: false|das-seccomp.json/g;
+    const worker = await plane.ask(`${copies} -s templates/worker.yaml | kubectl apply --dry-run=server -o yaml -f -`);
+    expect(new Set(worker.match(rights)).size).toBe(4);
+    expect((await plane.ask(copies)).match(rights)).toHaveLength(4);
   });
 
   it.each([

@@ -4,10 +4,6 @@
 image: ''
 imagePullSecrets: []
 
-# With RuntimeDefault, scripts run under Landlock. For bubblewrap, install infra/das-seccomp.json on the machines, and set
-# { type: Localhost, localhostProfile: das-seccomp.json }.
-seccompProfile: { type: RuntimeDefault }
-
 # Policies for the first start, such as "job-retention=30d election=lease". Afterwards, use `das config set`.
 # The chart adds sandbox=on, unless this text sets that policy.
 initialConfig: ''
@@ -21,8 +17,10 @@ control:
   tlsNames: []
   serviceType: ClusterIP
   resources:
-    requests: { cpu: 500m, memory: 512Mi }
+    requests: { cpu: 100m, memory: 512Mi }
     limits: { memory: 2Gi }
+  # Give control nodes, NATS and the database a higher priority than workers, which cannot start without them.
+  priorityClassName: ''
   nodeSelector: {}
   tolerations: []
   # Further variables and Secrets, in the format of a container: docs/reference/settings.md.
@@ -35,9 +33,18 @@ worker:
   slots: 2
   # Labels of the nodes, for `das run --label`.
   labels: {}
+  # These requests fit a small cluster. For steady work and for autoscaling, request one CPU for each slot, and all the memory.
   resources:
-    requests: { cpu: 2, memory: 4Gi }
+    requests: { cpu: 250m, memory: 1Gi }
     limits: { memory: 4Gi }
+  # Lets workers run the jobs of your machine on a copy, and sandbox jobs in bubblewrap. The pods then leave the Pod Security level
+  # `restricted`: docs/guides/cluster/kubernetes.md, "Run copies".
+  copies:
+    # The resource with which your device plugin provides /dev/fuse, such as example.com/fuse. If it is empty, workers run no copies.
+    device: ''
+    # The path of infra/das-seccomp.json on the machines, below the folder `seccomp` of the kubelet.
+    seccompProfile: das-seccomp.json
+  priorityClassName: ''
   nodeSelector: {}
   tolerations: []
   # As for control nodes. Workers do not need the keys of the storage.
@@ -61,8 +68,9 @@ bus:
   image: nats:2.12-alpine
   storage: { size: 1Gi, storageClass: '' }
   resources:
-    requests: { cpu: 100m, memory: 128Mi }
+    requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 1Gi }
+  priorityClassName: ''
   nodeSelector: {}
   tolerations: []
 
@@ -72,7 +80,8 @@ database:
   existingSecret: ''
   storage: { size: 20Gi, storageClass: '' }
   resources:
-    requests: { cpu: 500m, memory: 1Gi }
+    requests: { cpu: 100m, memory: 512Mi }
+  priorityClassName: ''
   # Further fields for the `spec` of that cluster, such as imageName or plugins. They take precedence.
   spec: {}
 

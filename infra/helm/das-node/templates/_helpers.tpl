@@ -16,6 +16,7 @@
 {{- define "das.pod" -}}
 {{- $root := first . -}}
 {{- $values := last . -}}
+{{- $runsCopies := dig "copies" "device" "" $values -}}
 automountServiceAccountToken: false
 # The variables for a service named das would begin with DAS_, like settings.
 enableServiceLinks: false
@@ -24,12 +25,25 @@ shareProcessNamespace: true
 imagePullSecrets: {{ toJson $root.Values.imagePullSecrets }}
 nodeSelector: {{ toJson $values.nodeSelector }}
 tolerations: {{ toJson $values.tolerations }}
+{{- with $values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- if $runsCopies }}
+# Kubernetes unmasks /proc only in a pod with its own user namespace.
+hostUsers: false
+{{- end }}
 securityContext:
   runAsNonRoot: true
   runAsUser: 1000
   runAsGroup: 1000
   fsGroup: 1000
-  seccompProfile: {{ if has (index . 1) (list "control" "worker") }}{{ toJson $root.Values.seccompProfile }}{{ else }}{type: RuntimeDefault}{{ end }}
+  {{- if $runsCopies }}
+  seccompProfile: {type: Localhost, localhostProfile: {{ quote $values.copies.seccompProfile }}}
+  # The default profile of AppArmor denies all mounts.
+  appArmorProfile: {type: Unconfined}
+  {{- else }}
+  seccompProfile: {type: RuntimeDefault}
+  {{- end }}
 {{- end }}
 
 {{/* Puts the pods of a component on different machines, as far as there are enough. */}}
@@ -43,8 +57,9 @@ affinity:
           labelSelector: {matchLabels: {{ include "das.labels" . }}}
 {{- end }}
 
+{{/* The kernel lets a sandbox mount its own /proc only if no part of the container's is masked. Argument: the values of the component. */}}
 {{- define "das.restricted" -}}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}{{ if dig "copies" "device" "" . }}, procMount: Unmasked{{ end }}}
 {{- end }}
 
 {{/* The variables of control nodes and workers. Argument: the values of the component. */}}
@@ -56,6 +71,8 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 - {name: DAS_HOME, value: /data/home}
 - {name: DAS_BIND, value: 0.0.0.0}
 - {name: DAS_SLOTS, value: {{ .slots | quote }}}
+# A node waits for its servers, and only the startup probe gives up.
+- {name: DAS_CONNECT_TIMEOUT_MS, value: "0"}
 - {name: DAS_METRICS_PORT, value: "9464"}
 - {name: DAS_METRICS_BIND, value: 0.0.0.0}
 {{- end }}

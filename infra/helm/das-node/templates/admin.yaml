@@ -28,7 +28,7 @@ spec:
             - {name: DAS_TOKEN_FILE, value: /setup/admin/token}
             - {name: DAS_CA_FILE, value: /setup/admin/ca.crt}
             - {name: NODE_EXTRA_CA_CERTS, value: /setup/kubernetes/ca.crt}
-          {{- include "das.restricted" . | nindent 10 }}
+          {{- include "das.restricted" .Values.control | nindent 10 }}
           resources:
             requests: {cpu: 10m, memory: 64Mi}
             limits: {memory: 512Mi}

@@ -30,7 +30,7 @@ spec:
             - {name: routes, containerPort: 6222}
           livenessProbe: { {{- $health }}, periodSeconds: 10, failureThreshold: 6}
           readinessProbe: { {{- $health }}, periodSeconds: 5}
-          {{- include "das.restricted" . | nindent 10 }}
+          {{- include "das.restricted" .Values.bus | nindent 10 }}
           resources: {{ toJson .Values.bus.resources }}
           volumeMounts:
             - {name: data, mountPath: /data}

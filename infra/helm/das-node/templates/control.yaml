@@ -37,8 +37,6 @@ spec:
             - {name: DAS_OBJECTS_PORT, value: "7947"}
             - name: DAS_NATS_URL
               value: {{ range $index := until 3 }}{{ if $index }},{{ end }}tls://{{ $name }}-bus-{{ $index }}.{{ $name }}-bus:4222{{ end }}
-            # At the first start, the servers start at the same time as the nodes.
-            - {name: DAS_CONNECT_TIMEOUT_MS, value: "240000"}
             - {name: DAS_AUTHORITY, value: /setup/nodes/authority.json}
             - {name: DAS_TOKEN_FILE, value: /setup/admin/token}
             - {name: DAS_DATABASE_URL_FILE, value: /setup/db/url}
@@ -49,7 +47,7 @@ spec:
             - {name: api, containerPort: 8080}
             - {name: metrics, containerPort: 9464}
           {{- include "das.probes" (list "api" "HTTPS") | nindent 10 }}
-          {{- include "das.restricted" . | nindent 10 }}
+          {{- include "das.restricted" .Values.control | nindent 10 }}
           resources: {{ toJson .Values.control.resources }}
           volumeMounts:
             - {name: data, mountPath: /data}

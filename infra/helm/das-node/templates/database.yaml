@@ -7,6 +7,9 @@ postgresql:
   synchronous: {method: any, number: 1, dataDurability: required, failoverQuorum: true}
 affinity: {podAntiAffinityType: required, topologyKey: kubernetes.io/hostname}
 resources: {{ toJson .Values.database.resources }}
+{{- with .Values.database.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 storage:
   size: {{ .Values.database.storage.size | quote }}
   {{- with .Values.database.storage.storageClass }}

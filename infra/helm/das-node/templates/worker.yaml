@@ -1,5 +1,9 @@
 {{- $name := .Release.Name }}
 {{- $labels := include "das.labels" (list . "worker") }}
+{{- $resources := deepCopy .Values.worker.resources }}
+{{- with .Values.worker.copies.device }}
+{{- $resources = merge $resources (dict "limits" (dict . 1)) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -34,8 +38,8 @@ spec:
             - {name: health, containerPort: 8081}
             - {name: metrics, containerPort: 9464}
           {{- include "das.probes" (list "health" "HTTP") | nindent 10 }}
-          {{- include "das.restricted" . | nindent 10 }}
-          resources: {{ toJson .Values.worker.resources }}
+          {{- include "das.restricted" .Values.worker | nindent 10 }}
+          resources: {{ toJson $resources }}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}

@@ -43,7 +43,7 @@ async function printSecrets(context: Context<SetupOptions>, release: string): Pr
     );
   if (context.options.out === undefined)
     throw new UsageError('--kubernetes needs a folder that keeps the secrets for upgrades', {
-      hint: `for example: das cluster setup --kubernetes ${release} --out ${release}-secrets`,
+      hint: `for example: das cluster setup --kubernetes ${release} --out ~/${release}-secrets`,
     });
   const secrets = await setUpKubernetes(resolve(context.io.cwd, context.options.out), release, context.clock.now());
   await context.print(secrets, JSON.stringify(secrets, undefined, 2));
