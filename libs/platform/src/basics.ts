@@ -22,7 +22,7 @@ export { type Trust, requestHttp, startHttpRequest } from './http/request-http.j
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { freeMemory } from './free-memory.js';
-export { createStartWait, waitsWithoutLimit } from './start-wait.js';
+export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
 export { sleep } from './sleep.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';
 export { unlessAborted } from './unless-aborted.js';

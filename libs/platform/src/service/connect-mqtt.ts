@@ -4,7 +4,7 @@ import { type BusLog, type MessageBus, MqttConnectError, type MqttOptions, conne
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { createId } from '../ids.js';
-import { createStartWait } from '../start-wait.js';
+import { createStartWait } from './start-wait.js';
 import { StartError } from '../start-error.js';
 import { getTunnelSocket } from '../http/tunnel-sockets.js';
 

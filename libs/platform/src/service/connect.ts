@@ -2,7 +2,7 @@ import { type NodeCredential, limits } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type NatsMessageBus, type NatsOptions, connectNats } from '@das/messaging';
 import { readFileSync } from 'node:fs';
-import { createStartWait } from '../start-wait.js';
+import { createStartWait } from './start-wait.js';
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';

@@ -39,7 +39,7 @@ describe('a sandbox job that the person has not chosen', () => {
     write('other.txt');
     expect(await open(['a.txt', './a.txt', ['word', 'in/b c.txt'], '', 'a.txt/'])).toEqual({
       sent: ['a.txt', 'in/b c.txt'],
-      notes: [expect.stringMatching(/gets the 2 files that its items name \(16 B.*--output-dir/)],
+      notes: [expect.stringMatching(/gets the 2 files that its items name \(16 bytes.*--output-dir/)],
     });
   });
 

@@ -8,7 +8,7 @@ async function waitOften(timeoutMs: number) {
   let pauses = 0;
   for (; pauses < 100; pauses++) {
     const waiting = wait('refused');
-    await clock.advance(1_000);
+    clock.advance(1_000);
     if (!(await waiting)) break;
   }
   return { pauses, reports };
