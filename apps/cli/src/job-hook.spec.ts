@@ -43,7 +43,7 @@ describe('the output for a job with a hook', () => {
     become('failed', { ...createDecision('failed'), failure, hookFailure });
     const { code, err } = await stub.das(['run', 'job.py', '--range', '0:3']);
     expect(code).toBe(1);
-    expect(err.replace(/^ {2}hint: a sandbox job .*\n/m, '')).toContain(
+    expect(err.replace(/^ {2}hint: the job ran in a sandbox.*\n/m, '')).toContain(
       `error: job j-1 failed in 1.2 s\n  boom\nwarning: on_failure failed; the outcome of the job does not change\n${sink}`,
     );
   });
