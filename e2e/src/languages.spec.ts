@@ -15,7 +15,7 @@ const running = clusterForTests(shared.threeNodes);
 const findBusyWorker = (): number | undefined =>
   running.cluster.nodes
     .flatMap(({ pid }) => listDescendants(pid))
-    .filter((pid) => readLines(`/proc/${pid}/cmdline`).join().includes('\0--experimental-vm-modules\0'))
+    .filter((pid) => readLines(`/proc/${pid}/cmdline`).join().includes(': JavaScript worker'))
     .find((pid) => existsSync(`/proc/${pid}/cwd/e2e-busy`));
 
 describe('jobs in other languages', () => {

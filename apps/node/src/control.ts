@@ -1,6 +1,8 @@
 /** Message from a node to the supervisor that started it. */
 export type Notice =
   | { readonly kind: 'started'; readonly rest: string | undefined }
+  /** These services have started, each in the process with this ID. */
+  | { readonly kind: 'services'; readonly pids: Readonly<Record<string, number>> }
   /** The NATS servers have announced these addresses. */
   | { readonly kind: 'brokers'; readonly addresses: readonly string[] }
   /** The state of the executor has changed. The supervisor validates the report. */

@@ -70,7 +70,11 @@ async function startNode(env: Environment, database: Promise<void> | undefined):
   if (!process.argv.includes(serviceFlag)) await keepOwnCredential(common, env, log);
   const onRefused = (error: CredentialError): void => void fail(error);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
-  if (DAS_NODE_PROCESSES === 'single') return startInProcess(services, env, database, onRefused);
+  if (DAS_NODE_PROCESSES === 'single') {
+    const node = await startInProcess(services, env, database, onRefused);
+    await notifySupervisor({ kind: 'services', pids: Object.fromEntries(services.map((name) => [name, process.pid])) });
+    return node;
+  }
   await database;
   return startSplit(services, env, {
     node: common.DAS_NODE,

@@ -4,6 +4,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
 import { CredentialError, type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
+import { formatProcessTitle } from '@das/platform/basics';
 import type { Environment } from './running-node.js';
 import { type Notice, notifySupervisor } from './control.js';
 
@@ -60,7 +61,7 @@ export class ServiceProcess {
         if (notice.kind === 'failed' && notice.isFinal)
           return this.options.onRefused?.(new CredentialError(notice.message));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
-        if (['retired', 'brokers', 'report'].includes(notice.kind)) return void notifySupervisor(notice);
+        if (['retired', 'brokers', 'report', 'services'].includes(notice.kind)) return void notifySupervisor(notice);
         if (notice.kind !== 'started') return;
         this.rest = notice.rest ?? this.rest;
         resolve();
@@ -102,6 +103,7 @@ export class ServiceProcess {
     const { name, program, env, pidFile } = this.options;
     const port = this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port };
     const child = spawn(process.execPath, [program, serviceFlag], {
+      argv0: formatProcessTitle(name, env['DAS_NODE']),
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       env: { ...env, ...port, DAS_NODE_PROCESSES: 'single', DAS_NODE_SERVICES: name },
     });

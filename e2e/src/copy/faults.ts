@@ -31,7 +31,7 @@ async function findNode(home: string, rng: Rng): Promise<number[]> {
 }
 
 const findWorkerAbove = (pid: number): number[] =>
-  pid === 0 ? [] : /^\S*python/.test(readCommand(pid)) ? [pid] : findWorkerAbove(readParent(pid));
+  pid === 0 ? [] : /^das: \S+ worker/.test(readCommand(pid)) ? [pid] : findWorkerAbove(readParent(pid));
 
 const ownNode: Victims = ({ site, rng }) => findNode(site.clusterHome, rng);
 const copyNode: Victims = ({ site, rng }) => findNode(getJoinHome(join(site.lab.home, 'das')), rng);

@@ -21,6 +21,7 @@ export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
+export { formatProcessTitle } from './process-title.js';
 export { freeMemory } from './free-memory.js';
 export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
 export { sleep } from './sleep.js';

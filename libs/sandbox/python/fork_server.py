@@ -182,6 +182,9 @@ def send(message: 'JsonObject') -> None:
 
 def begin(request: 'JsonObject', path: str) -> 'DirectWorkers | SandboxedWorkers':
     install(request['modules'], compiled)
+    from das_sandbox.title import show_role
+
+    show_role('fork server')
     sandbox = request['sandbox']
     if sandbox:
         from das_sandbox import seccomp

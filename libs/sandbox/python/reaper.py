@@ -28,6 +28,7 @@ import file_locks
 from cgroup_files import family
 from das_sandbox.limits import kill_first, limit_process
 from das_sandbox.remove_folder import remove_folder
+from das_sandbox.title import show_role
 from limit_mark import has_mark, set_mark
 from memory_watch import MemoryWatch
 
@@ -241,6 +242,7 @@ if __name__ == '__main__':
     # stdin when it has finished.
     for ignored in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ignored, signal.SIG_IGN)
+    show_role('reaper')
     reaper = Reaper(int(sys.argv[1]), int(sys.argv[2]), sys.argv[3])
     try:
         reaper.serve()

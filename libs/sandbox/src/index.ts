@@ -1,3 +1,4 @@
+export { formatProcessTitle } from '@das/platform/basics';
 export { type NodeLimits } from './core/node-limits.js';
 export { type WorkerGpu, listGpuAccess } from './core/gpu-access.js';
 export { type Exit } from './core/exit.js';

@@ -46,6 +46,7 @@ const clusterStateSchema = z.object({
       localRest: z.string().optional().describe('the same API on loopback'),
       state: z.enum(['starting', 'ready', 'down', 'stopped']),
       process: identitySchema.optional(),
+      services: z.array(z.object({ name: z.string(), process: identitySchema.optional() })).optional(),
       fault: z.string().optional().describe('why the last start has failed'),
       report: localReportSchema.optional(),
     }),

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type LocalReport, localReportSchema } from '@das/contracts';
 import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
-import { CredentialError, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
+import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
 import { readLastLine, openLog } from './processes/log-file.js';
@@ -23,6 +23,7 @@ const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
   z.object({ kind: z.literal('brokers'), addresses: z.unknown() }),
   z.object({ kind: z.literal('report'), report: localReportSchema }),
+  z.object({ kind: z.literal('services'), pids: z.record(z.string(), z.int()) }),
   z.object({ kind: z.literal('retired'), message: z.string() }),
   z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
 ]);
@@ -93,6 +94,8 @@ export class NodeProcess implements NodeHandle {
   fault: string | undefined;
   /** The last report of the running process. */
   report: LocalReport | undefined;
+  /** The process ID of each service that has started. */
+  services: Readonly<Record<string, number>> = {};
   #backoff: Backoff = noFailures;
   #cancelRestartPause: Cancel = () => undefined;
 
@@ -215,12 +218,13 @@ export class NodeProcess implements NodeHandle {
       // The node gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops all processes
       // in the right order.
       const child = spawn(process.execPath, [program, ...args], {
+        argv0: formatProcessTitle('node', this.name),
         detached: true,
         stdio: ['ignore', log, log, 'ipc'],
         env: { ...createEnv(), ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
       });
       child.once('exit', () => {
-        if (this.#child === child) [this.#child, this.report] = [undefined, undefined];
+        if (this.#child === child) [this.#child, this.report, this.services] = [undefined, undefined, {}];
       });
       this.#child = child;
       this.options.onChange();
@@ -236,7 +240,8 @@ export class NodeProcess implements NodeHandle {
         const notice = noticeSchema.safeParse(message);
         if (!notice.success) return;
         if (notice.data.kind === 'brokers') return this.options.onBrokers?.(notice.data.addresses);
-        if (notice.data.kind === 'report') return this.#saveReport(notice.data.report);
+        if (notice.data.kind === 'report') return this.#save({ report: notice.data.report });
+        if (notice.data.kind === 'services') return this.#save({ services: { ...this.services, ...notice.data.pids } });
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed') {
           const isFinal = notice.data.isFinal && !this.options.joined?.needsRenewal();
@@ -253,8 +258,8 @@ export class NodeProcess implements NodeHandle {
     if (this.#mustRun) this.options.onChange();
   }
 
-  #saveReport(report: LocalReport): void {
-    this.report = report;
+  #save(facts: Partial<Pick<NodeProcess, 'report' | 'services'>>): void {
+    Object.assign(this, facts);
     // A message can arrive after the stop, when the state file is already removed.
     if (this.#mustRun) this.options.onChange();
   }

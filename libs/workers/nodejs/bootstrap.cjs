@@ -42,6 +42,8 @@ async function main() {
     require('node:fs').writeSync(2, `it is Node.js ${process.versions.node}, and 20.12 or newer is needed\n`);
     process.reallyExit(1);
   }
+  // The title replaces this text in `ps`.
+  process.title = process.argv[1] ?? process.title;
   // An interpreter in place starts in the folder of the submitter, because relative search paths depend on it.
   if (process.env.DAS_WORKER_FOLDER !== undefined) process.chdir(process.env.DAS_WORKER_FOLDER);
   const head = JSON.parse(take(take(5).readUInt32LE(0)).toString());

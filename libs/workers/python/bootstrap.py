@@ -35,5 +35,6 @@ if head.get('texts'):
         head['ownAccount'] = True
 else:
     install(head['modules'], compiled)
+sys.modules['das_sandbox.title'].show_role('worker')
 sys.argv = ['']
 sys.modules['das_worker.main'].start(head)

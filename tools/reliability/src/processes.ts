@@ -34,17 +34,10 @@ export function listDescendants(pid: number): Process[] {
 
 /** Returns the child processes of a node's executor that have the given role, for example all workers. */
 export function listHelpers(nodePid: number, helper: Helper): Process[] {
-  const all = listDescendants(nodePid);
-  const reapers = all.filter(({ command }) => command.includes('sandbox/python/reaper.py'));
-  if (helper === 'reaper') return reapers;
-  const python = all.filter(
-    ({ command, pid }) => /python[\d.]* (?:-\S+ |utf8 )*-c /.test(command) && !has(reapers, pid),
-  );
-  const forkServers = python.filter(({ parent }) => !has(python, parent));
-  return helper === 'forkServer' ? forkServers : python.filter(({ parent }) => has(forkServers, parent));
+  const role = { reaper: 'reaper', forkServer: 'fork server', worker: '(?:sandbox|worker)' }[helper];
+  const title = new RegExp(`^das: (?:\\S+: )?${role}$`);
+  return listDescendants(nodePid).filter(({ command }) => title.test(command));
 }
-
-const has = (processes: readonly Process[], pid: number): boolean => processes.some((one) => one.pid === pid);
 
 /** Sends a signal. Returns false if the process does not exist. A negative PID names a process group. */
 export function signal(pid: number, name: NodeJS.Signals): boolean {

@@ -10,6 +10,7 @@ import socket
 import sys
 
 from . import limits, native
+from .title import show_role
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -66,6 +67,7 @@ def live(request: JsonObject, parent: int, counted_alone: bool = False) -> None:
     if request.get('exec'):
         limits.confine(request['limits'])
         limits.become(request['exec'], request['env'])
+    show_role('worker')
     sys.argv = ['']
     head = json.loads(take(int.from_bytes(take(5)[:4], 'little')))
     sys.modules['das_worker.main'].start({**head, 'parent': parent, 'ownAccount': head['ownAccount'] or counted_alone})

@@ -19,6 +19,7 @@ from .metadata_calls import METADATA_CALLS, METADATA_REQUESTS
 from .metadata_change import Change
 from .seccomp import ALLOW, ANY_BIT, ARGUMENTS, EQUAL, LOAD, NEW_LISTENER, NOTIFY, NUMBER, REFUSE, REQUEST, RETURN
 from .seccomp_calls import IOCTL, SECCOMP
+from .title import show_role
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -37,6 +38,7 @@ def fork_guarded(writable: list[str]) -> None:
     of_guard, of_worker = socket.socketpair()
     worker = os.fork()
     if worker != 0:
+        show_role('guard')
         of_worker.close()
         guard(worker, of_guard, writable)
     with of_guard, of_worker:

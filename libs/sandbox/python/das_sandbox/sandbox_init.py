@@ -17,6 +17,7 @@ import signal
 import socket
 
 from . import become_worker, limits, native, seccomp
+from .title import show_role
 from .worker_identity import skip_process_ids
 from .worker_namespace import SCRATCH, WorkerNamespace, map_account
 
@@ -62,6 +63,7 @@ class SandboxInit:
         self._serve()
 
     def _start(self, path: str) -> None:
+        show_role('sandbox')
         os.setsid()
         become_worker.forget_signals()
         self._leave_fork_server()

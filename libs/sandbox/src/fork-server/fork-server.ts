@@ -4,7 +4,9 @@ import { constants } from 'node:os';
 import { basename, isAbsolute, relative } from 'node:path';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
+import type { Writable } from 'node:stream';
 import { type Clock, tryOr } from '@das/kernel';
+import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
 import type { NodeLimits } from '../core/node-limits.js';
 import type { Exit } from '../core/exit.js';
@@ -49,8 +51,9 @@ export interface ForkServerStart {
 
 /** The program that creates the sandbox, and the sandbox's properties that the fork server needs. */
 export interface ForkServerSandbox {
-  readonly file: string;
-  readonly args: readonly string[];
+  /** The words that start bubblewrap. */
+  readonly program: readonly string[];
+  readonly options: readonly string[];
   /** Paths without links that the program gets as open files, from descriptor 3 on. */
   readonly opened?: readonly string[] | undefined;
   /** The path of the code cache (the unpacked code and packages of jobs) for which the sandbox was created. */
@@ -121,17 +124,7 @@ export class ForkServer {
     const handles: FileHandle[] = [];
     try {
       for (const path of sandbox?.opened ?? []) handles.push(await openExactly(path));
-      const stdio = ['pipe' as const, 'pipe' as const, 'pipe' as const, ...handles.map(({ fd }) => fd)];
-      const args = [...pythonOptions, '-c', readForkServerSource(), sockets.name];
-      const env = {
-        LANG: 'C.UTF-8',
-        PATH: '/usr/local/bin:/usr/bin:/bin',
-        ...createLibraryEnvironment(),
-        ...pythonHashSeed,
-      };
-      const command =
-        sandbox === undefined ? [interpreter, ...args] : [sandbox.file, ...sandbox.args, '--', interpreter, ...args];
-      const child = await spawnProcess(command[0] ?? '', command.slice(1), { cwd: root, env, stdio });
+      const child = await spawnForkServer({ interpreter, root, sandbox }, sockets.name, handles);
       const forkServer = new ForkServer(child, sockets, clock, { onGone, sandbox });
       forkServer.#send({ modules, sandbox: sandbox === undefined ? null : describeSandbox(sandbox) });
       return forkServer;
@@ -233,6 +226,27 @@ export class ForkServer {
     this.#initRequests.rejectAll(this.#lost);
     this.#pendingForks.failAll(this.#lost);
   }
+}
+
+/** The source and the options of bubblewrap go through pipes. As arguments, they would fill a screen of `ps`. */
+async function spawnForkServer(
+  { interpreter, root, sandbox }: Pick<ForkServerStart, 'interpreter' | 'root' | 'sandbox'>,
+  socket: string,
+  handles: readonly FileHandle[],
+): Promise<ChildProcess> {
+  const streams = ['pipe' as const, 'pipe' as const, 'pipe' as const, ...handles.map(({ fd }) => fd)];
+  const texts = [readForkServerSource(), ...(sandbox ? [`${sandbox.options.join('\0')}\0`] : [])];
+  const [sourceFd, optionsFd] = [streams.length, streams.length + 1];
+  const python = [interpreter, ...pythonOptions, '-c', `exec(open(${sourceFd}).read())`, socket];
+  const [file = '', ...args] = sandbox ? [...sandbox.program, '--args', `${optionsFd}`, '--', ...python] : python;
+  const child = await spawnProcess(file, [...args, formatProcessTitle('fork server')], {
+    cwd: root,
+    env: { LANG: 'C.UTF-8', PATH: '/usr/local/bin:/usr/bin:/bin', ...createLibraryEnvironment(), ...pythonHashSeed },
+    stdio: [...streams, ...texts.map(() => 'pipe' as const)],
+  });
+  // If the process exits before it has read a text, its exit is reported instead.
+  texts.forEach((text, i) => (child.stdio[sourceFd + i] as Writable).on('error', () => undefined).end(text));
+  return child;
 }
 
 const describeSandbox = ({ network, users, proc, shared }: ForkServerSandbox): object => ({

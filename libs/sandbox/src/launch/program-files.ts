@@ -13,6 +13,7 @@ export type PythonModule = readonly [name: string, code: string];
 /** The modules that {@link readConfineSource} needs. Each comes after the modules that it imports. */
 const confineModules = [
   'native',
+  'title',
   'limits',
   'seccomp_calls',
   'seccomp',

@@ -3,6 +3,7 @@ import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { type CgroupLimit, cgroupLimitsSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
 import type { NodeLimits } from '../core/node-limits.js';
 import { NotStartedError } from './errors.js';
@@ -191,7 +192,7 @@ export class WorkerReaper {
   #start(): ChildProcess {
     const child = spawn(
       this.interpreter,
-      ['-I', '-S', '-B', reaperPath, String(this.uidBase), String(accountsMax), this.scratch],
+      ['-I', '-S', '-B', reaperPath, String(this.uidBase), String(accountsMax), this.scratch, formatProcessTitle('reaper')],
       {
         // A separate process group, because the reaper must outlive this process.
         detached: true,

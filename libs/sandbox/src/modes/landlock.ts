@@ -1,5 +1,6 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { formatProcessTitle } from '@das/platform/basics';
 import { listGpuAccess } from '../core/gpu-access.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import { NotStartedError } from '../launch/errors.js';
@@ -67,7 +68,7 @@ export class LandlockSandbox implements Launcher {
     const request = JSON.stringify({ confine, limits: context.limits, exec: [command.file, ...command.args] });
     const program = command.forkable
       ? command
-      : { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };
+      : { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request, formatProcessTitle('guard')] };
     const process = await launcher.launch(program, context);
     const start = { ...process.start, ...(command.forkable && { confine }), ...(hasGuard && { parent: process.pid }) };
     return Object.assign(process, { start });

@@ -4,6 +4,7 @@ import {
   type LaunchContext,
   createLibraryEnvironment,
   createWorkerMarks,
+  formatProcessTitle,
 } from '@das/sandbox';
 import { readHelperFile, readNodeBootstrap, readNodeStart } from '../nodejs/worker-files.js';
 import type { Runtime } from '../ports/runtime.js';
@@ -48,7 +49,7 @@ export class InPlaceRuntimes {
     return {
       language: 'python',
       createStateFile: openStateFile,
-      createCommand: (place) => ({ file: path, args, env: { ...createLibraryEnvironment(), ...createMarks(place) } }),
+      createCommand: (place) => ({ file: path, args: [...args, formatProcessTitle('worker')], env: { ...createLibraryEnvironment(), ...createMarks(place) } }),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
   }
@@ -57,9 +58,10 @@ export class InPlaceRuntimes {
   createForCommandsInView(): Runtime {
     const runtime = this.createForCommands();
     const preload = { modules: getWorkerModules(this.nodePython.path), imports: lateImports };
+    const args = ['-c', readBootstrapSource()];
     return {
       ...runtime,
-      createCommand: (place) => ({ ...runtime.createCommand(place), env: createMarks(place), preload }),
+      createCommand: (place) => ({ file: this.nodePython.path, args, env: createMarks(place), preload }),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, { modules: [], ownAccount: false }),
     };
   }
@@ -72,7 +74,7 @@ export class InPlaceRuntimes {
     return {
       language: 'python',
       createStateFile: openStateFile,
-      createCommand: (place) => createOwnCommand(own, ['-c', bootstrap], place),
+      createCommand: (place) => createOwnCommand(own, ['-c', bootstrap, formatProcessTitle('worker')], place),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
   }
@@ -83,7 +85,7 @@ export class InPlaceRuntimes {
       language: 'javascript',
       createStateFile: openStateFile,
       createCommand: (place) =>
-        createOwnCommand(own, ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap], place),
+        createOwnCommand(own, ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap, formatProcessTitle('JavaScript worker')], place),
       attach: (process, _place, stateFile) => new FramedWorker(process, stateFile, start, readHelperFile),
     };
   }

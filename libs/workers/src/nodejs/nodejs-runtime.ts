@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
-import { createScriptEnvironment, type Command, type LaunchedProcess, type LaunchContext } from '@das/sandbox';
+import { createScriptEnvironment, formatProcessTitle, type Command, type LaunchedProcess, type LaunchContext } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
 import { openStateFile } from '../protocol/state-file.js';
@@ -55,6 +55,7 @@ export class NodeRuntime implements Runtime {
         `--max-old-space-size=${heapMb}`,
         '-e',
         this.#bootstrap,
+        formatProcessTitle('JavaScript worker'),
       ],
       mounts: [this.interpreter, ...this.#libraries],
       env: createScriptEnvironment(this.interpreter, place),

@@ -1,6 +1,6 @@
 import {
   pythonOptions,
-  createScriptEnvironment,
+  createScriptEnvironment, formatProcessTitle,
   type Command,
   type LaunchedProcess,
   type LaunchContext,
@@ -26,7 +26,7 @@ export class PythonRuntime implements Runtime {
   createCommand(place: LaunchContext): Command {
     return {
       file: this.interpreter,
-      args: [...pythonOptions, '-c', this.#bootstrap],
+      args: [...pythonOptions, '-c', this.#bootstrap, formatProcessTitle('worker')],
       forkable: true,
       env: createScriptEnvironment(this.interpreter, place),
     };

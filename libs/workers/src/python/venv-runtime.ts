@@ -1,6 +1,6 @@
 import {
   pythonOptions,
-  createScriptEnvironment,
+  createScriptEnvironment, formatProcessTitle,
   type Command,
   type LaunchedProcess,
   type LaunchContext,
@@ -28,7 +28,7 @@ export class VenvRuntime implements Runtime {
     const { interpreter, folder, isConda } = this.venv;
     return {
       file: interpreter,
-      args: [...pythonOptions, '-c', this.#bootstrap],
+      args: [...pythonOptions, '-c', this.#bootstrap, formatProcessTitle('worker')],
       env: {
         ...createScriptEnvironment(interpreter, place),
         [isConda === true ? 'CONDA_PREFIX' : 'VIRTUAL_ENV']: folder,

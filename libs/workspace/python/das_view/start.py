@@ -9,6 +9,7 @@ import socket
 
 from das_sandbox import limits, native
 from das_sandbox.remove_folder import remove_folder
+from das_sandbox.title import show_role
 from das_sandbox.worker_namespace import write
 
 from .channel import Channel
@@ -32,6 +33,7 @@ NOBODY = 65534
 
 
 def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
+    show_role('copy daemon')
     close_inherited_files()
     # An item decides how many names the daemon keeps, and the limits of its job do not apply here.
     limits.kill_first('self')
@@ -87,6 +89,7 @@ def start_init(plan: JsonObject, executor: Channel, cleanup: contextlib.ExitStac
     ours, theirs = socket.socketpair()
     pid = native.clone(NAMESPACES)
     if pid == 0:
+        show_role('copy init')
         ours.close()
         executor.socket.close()
         Init(plan, Channel(INIT_CHANNEL), theirs).run()

@@ -4,7 +4,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { FileAttribute, FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
-import { findProgram, readEnvironment } from '@das/platform/basics';
+import { findProgram, formatProcessTitle, readEnvironment } from '@das/platform/basics';
 import type { Range, Step } from '../core/replay/steps.js';
 import { RefusalError, toRefusal } from './refusal.js';
 
@@ -73,7 +73,7 @@ export class Helper {
   #start(): Running {
     // The PATH can begin with an environment that lies in a project, which nodes may change.
     const python = findProgram('python3', `/usr/bin:${readEnvironment()['PATH'] ?? ''}`) ?? 'python3';
-    const args = ['-I', '-S', '-B', '-X', 'utf8', locateFile('libs/workspace/python/replay.py')];
+    const args = ['-I', '-S', '-B', '-X', 'utf8', locateFile('libs/workspace/python/replay.py'), formatProcessTitle('file helper')];
     // Ctrl-C must not interrupt a replay.
     const child = spawn(python, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
     const waiting: Running['waiting'] = [];

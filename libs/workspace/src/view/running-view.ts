@@ -14,8 +14,7 @@ import {
   reaperPath,
   removeFolder,
   spawnProcess,
-  withNamespaceLauncher,
-} from '@das/sandbox';
+  withNamespaceLauncher, formatProcessTitle } from '@das/sandbox';
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
 import type { Bytecode, Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
@@ -56,7 +55,7 @@ export async function spawnView(
   worker?: WorkerPlace,
 ): Promise<RunningView> {
   const [file, ...args] = withNamespaceLauncher([python, '-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)]);
-  const child = await spawnProcess(file, args, {
+  const child = await spawnProcess(file, [...args, formatProcessTitle('copy daemon')], {
     cwd: '/',
     env: createLibraryEnvironment(),
     // Ctrl-C in the terminal of the node must reach only the executor.

@@ -1,5 +1,5 @@
 import { formatList, limits } from '@das/contracts';
-import { readState } from '@das/supervisor';
+import { type ClusterState, isAlive, readState } from '@das/supervisor';
 import { resolveOwnHome } from '../../client/endpoint.js';
 import { hasHosts } from '../../client/find-hosts.js';
 import type { Context } from '../../context.js';
@@ -38,6 +38,7 @@ export async function printStatus(context: Context): Promise<void> {
     ...(cluster ? formatCluster(cluster) : label('node', machine ? describeOwnNodes(machine) : [])),
     ...(cluster || !isHealthy ? [] : label('cluster', [`reached; ${loginStep}`])),
     ...label('hosts', hosts.map(describeHost)),
+    ...label('split', await describeServices(local?.nodes ?? [])),
     ...(local ? [`home    ${home} (supervisor ${local.supervisor.pid}, ${local.state})`] : []),
     ...troubles.flatMap(formatTrouble),
   ];
@@ -77,6 +78,16 @@ export const describeOwnNodes = ({ nodes, role }: MachineFacts): string[] =>
     const kind = role === 'worker' || role === 'control' ? role : 'authority';
     return `${name} is ${isReady ? 'ready' : 'not ready'}; ${[kind, ...facts].join(', ')}${report?.warning ? `; ${report.warning}` : ''}`;
   });
+
+/** Returns a line for each node whose services have their own processes. */
+function describeServices(nodes: ClusterState['nodes']): Promise<string[]> {
+  const split = nodes.filter(({ process, services = [] }) => services.some((one) => one.process?.pid !== process?.pid));
+  const describe = async ({ name, process }: NonNullable<ClusterState['nodes'][number]['services']>[number]) =>
+    `${name} ${process && (await isAlive(process)) ? process.pid : 'is down'}`;
+  return Promise.all(
+    split.map(async ({ name, services = [] }) => `${name}: ${(await Promise.all(services.map(describe))).join(', ')}`),
+  );
+}
 
 /** Only the machine of a dead node knows the cause. */
 function suggestForDead(nodes: ClusterView['nodes']): string[] {

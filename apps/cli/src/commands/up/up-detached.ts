@@ -3,7 +3,7 @@ import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startFields } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
-import { CredentialError } from '@das/platform/basics';
+import { CredentialError, formatProcessTitle } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -42,6 +42,7 @@ export async function startSupervisor(context: Context, home: string, args: read
   const log = openLog(logFile);
   const logStart = fstatSync(log).size;
   const child = spawn(process.execPath, [io.program ?? '', ...args, '--supervised'], {
+    argv0: formatProcessTitle('supervisor'),
     cwd: io.cwd,
     // This variable lists the signals that a process must ignore. It is removed for the child process, because `das down` stops that
     // process with a signal.

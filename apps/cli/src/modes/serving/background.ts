@@ -4,6 +4,7 @@ import process from 'node:process';
 import type { ClusterClient } from '@das/client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
+import { formatProcessTitle } from '@das/platform/basics';
 import { readHomeRecord } from '@das/supervisor';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../../client/cli-client.js';
@@ -32,6 +33,7 @@ export async function startBackgroundService(
     const given = Object.entries({ '--home': options.home, '--url': options.url });
     const flags = given.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag}=${value}`]));
     const child = spawn(process.execPath, [io.program, ...flags, 'serve-files', job, toWorkspaceId(proof.key)], {
+      argv0: formatProcessTitle('file service'),
       cwd: io.cwd,
       env: { ...io.env, [ignoredSignalsVariable]: undefined },
       detached: true,
