@@ -40,7 +40,9 @@ function chooseDeadline(suites) {
 async function runGroup(suites, args) {
   const [{ file, project }] = suites;
   const runSuites = file.endsWith('.ts') ? runJest : file.endsWith('.mjs') ? runNodeTest : runUnittest;
-  const problem = await runSuites(suites, { args, timeout: chooseDeadline(suites) });
+  // A person who calls `nx test` reads the report of Jest, and `npm test` has its own. End-to-end files must share their clusters.
+  const isEachIsolated = target === 'test' && tier === undefined && project !== 'e2e';
+  const problem = await runSuites(suites, { args, timeout: chooseDeadline(suites), isEachIsolated });
   if (problem === undefined) return;
   process.exitCode = 1;
   const own = readResults(resultsFile).filter((result) => suites.some(({ name }) => name === result.name));
