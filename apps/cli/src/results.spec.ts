@@ -31,6 +31,23 @@ describe('the result of a job', () => {
     expect([code, out, err]).toEqual([0, '1\n2\n3\n', expect.stringContaining('job j-1 is running; waiting')]);
   });
 
+  describe('that has not succeeded', () => {
+    const done = '{"item":0,"value":1}\n';
+    beforeEach(() => void (stub.routes['GET /v1/jobs/j-1/results?partial=1'] = (_, response) => response.end(done)));
+
+    it.each(['failed', 'cancelled'])('has the items that are done, and then the verdict: %s', async (state) => {
+      serveJob(state, { failure });
+      const { code, out, err } = await stub.das(['results', 'j-1']);
+      expect([code, out, err]).toEqual([1, done, expect.stringContaining(`job j-1 ${state}`)]);
+    });
+
+    it('is not written to a file, and a note names the flag for that', async () => {
+      serveJob('failed', { failure });
+      const { code, err } = await stub.das(['results', 'j-1', '--output', 'r']);
+      expect([code, err, readdirSync(stub.cwd)]).toEqual([1, expect.stringContaining('add --partial'), ['job.py']]);
+    });
+  });
+
   it('is compressed if the name of its file ends in .gz', async () => {
     serveJob('succeeded');
     const table = 'a,b\n'.repeat(50_000);

@@ -94,7 +94,8 @@ async function downloadAfterEnd(
 ): Promise<void> {
   const { io, options } = context;
   const job = await waitForEnd(context, client, given);
-  if (job.state === 'failed' && options.json !== true) {
+  if (job.state !== 'succeeded') await printExisting(context, client, job);
+  if (job.state !== 'succeeded' && options.json !== true) {
     for (const line of [...formatOutcome(job), ...formatNextSteps(job, options.outputDir)]) io.err(line);
     throw new ExitError(exitCodes.failed);
   }
@@ -110,6 +111,15 @@ async function downloadAfterEnd(
     : io.screen !== undefined && (pending.output ?? pending.outputDir) !== undefined;
   if (!isReplaced || job.state !== 'succeeded') await copyResults(context, client, job, options.output);
   await deliverFiles(context, job, options.outputDir ?? pending.outputDir);
+}
+
+/** Prints the results of a job that has failed or was cancelled. A file would look complete, so only `--partial` writes one. */
+async function printExisting(context: Context<ResultsOptions>, client: ClusterClient, job: JobView): Promise<void> {
+  const { functions, items } = job;
+  const { output = '-', outputDir } = context.options;
+  if (!functions.map || functions.reduce || items.committed === 0 || outputDir !== undefined) return;
+  if (output === '-') return copyPartial(context, client, job, output);
+  context.note(`${output} is not written, because results are missing; add --partial to write the others`);
 }
 
 /** Returns the option that `--unordered` implies. @throws UsageError if other options exclude it. */
