@@ -35,12 +35,14 @@ describe('the output of a command that has failed', () => {
     expect(await read('&after=1.1.0')).toEqual(['{"item":1', '{"item":2', '{"end']);
   });
 
-  it('is on the page as text, or as a download', async () => {
+  it('is on the page with its command and its items, as text or as a download', async () => {
     const page = await openPage(getBrowser(), { bypassCSP: true });
     await page.goto(running.node(1).url);
     await signIn(page, running.cluster.token);
     await page.goto(`${running.node(1).url}/#/jobs/${id}/results`);
     const first = page.getByRole('listitem').filter({ hasText: 'exit code 3' });
+    expect(await first.getByRole('code').textContent()).toBe('text');
+    expect(await page.getByRole('group', { name: 'Command' }).textContent()).toBe(text);
     expect(await first.getByRole('group', { name: 'Standard output' }).textContent()).toBe('<b>a</b>\n');
     expect(await first.getByRole('group', { name: 'Standard error' }).textContent()).toBe('no\n');
     for (const [item, expected] of [

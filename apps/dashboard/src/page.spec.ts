@@ -1,6 +1,6 @@
 import type { ClusterEvent, JobRow } from '@das/contracts';
 import { describeJobs, describeReturn, describeCluster } from './cluster/headline.js';
-import { findRuns, omitStart, placeLabel, stackJobs } from './cluster/stack.js';
+import { findRuns, placeLabel, stackJobs } from './cluster/stack.js';
 import { formatAge, formatEstimate, formatHour, formatPercent } from './format.js';
 import { describeFailures } from './jobs/describe-failures.js';
 import { mergeRows } from './jobs/merge-rows.js';
@@ -65,28 +65,18 @@ describe('slots by job', () => {
     ]);
   });
 
-  it('starts with the first node, but has at least 30 steps', () => {
-    const countSteps = (first: number): number[] => {
-      const all = Array.from({ length: 90 }, (_, i) => (i < first ? 0 : 8));
-      const cut = omitStart({ all, jobs: [job('a', all)], other: all, cpu: { n: all.slice(0, 9) } } as never);
-      return [cut.all, cut.jobs[0]?.slots, cut.other, cut.cpu['n' as never]].map((values) => values?.length ?? 0);
-    };
-    expect([0, 50, 80, 90].map(countSteps)).toEqual([
-      [90, 90, 90, 9],
-      [40, 40, 40, 4],
-      [30, 30, 30, 3],
-      [90, 90, 90, 9],
-    ]);
-  });
-
   it('finds the visible ranges of a band and the best place for its label', () => {
     const band = { name: 'a', colour: 0, lower: [0, 0, 0, 0, 0, 0, 0, 0], upper: [1, 1, 0, 0, 0, 4, 4, 4] };
     expect(findRuns(band)).toEqual([
       [0, 2],
       [5, 8],
     ]);
-    expect(placeLabel(band, 2, 2)).toMatchObject({ x: 6, y: 2 });
+    expect(placeLabel(band, 2, 2)).toMatchObject({ x: 7, y: 2 });
     expect(placeLabel(band, 4, 1)).toBeUndefined();
+  });
+
+  it('puts no label below a sloping edge, where it would cover the area of another job', () => {
+    expect(placeLabel({ name: 'a', colour: 0, lower: [0, 0, 0, 0], upper: [0, 4, 4, 0] }, 2, 2)).toBeUndefined();
   });
 });
 

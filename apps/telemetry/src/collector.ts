@@ -111,9 +111,10 @@ export class Collector implements OnModuleInit, OnApplicationShutdown {
     return [
       ...this.#listenToNodes(undefined),
       listen(bus, jobEnded, ({ state }) => view.recordJobEnd(state, clock.monotonic())),
-      listen(bus, coordinator, ({ leader, term, resigned }) => {
+      listen(bus, coordinator, ({ leader, term, resigned, reason }) => {
         view.recordLeader(term, resigned, clock.monotonic());
-        view.activity.recordLeader(leader, term, clock.now());
+        if (resigned) view.activity.recordResignation(term, reason);
+        else view.activity.recordLeader(leader, term, clock.now());
       }),
     ];
   }

@@ -36,6 +36,21 @@ export const electionOk = defineNodeAnnouncement(
 );
 const votersList = z.array(nodeIdSchema).max(limits.votersMax);
 
+/** Why a leader stops leading. Each text continues "The leader resigned, because". */
+export const stepDownReasons = {
+  leaseLost: 'the database did not confirm its term in time',
+  quorumLost: 'it lost the majority of the voters',
+  notHeld: 'the database refused its term',
+  higherTerm: 'another node had a newer term',
+  splitterSilent: 'its job-splitter did not respond',
+  splitterRestarted: 'its job-splitter was restarted',
+  unhealthy: 'its network was unreliable',
+  preempted: 'a node with a higher rank took over',
+  resigned: 'it was asked to',
+  stopped: 'its election service was stopped',
+} as const;
+export type StepDownReason = keyof typeof stepDownReasons;
+
 /** The sender leads in this term. Published when the term is won, and then every 250 ms. `resigned`: the sender has stopped leading. */
 export const coordinator = defineAnnouncement(
   'election.coordinator',
@@ -43,6 +58,10 @@ export const coordinator = defineAnnouncement(
     leader: nodeIdSchema,
     term: z.int().min(1),
     resigned: z.boolean().default(false),
+    reason: z
+      .enum(Object.keys(stepDownReasons) as StepDownReason[])
+      .optional()
+      .describe('why the leader resigns'),
     to: nodeIdSchema.optional().describe('for a leader that resigns: the node that should take over immediately'),
     /** Time for which the leader may act after it has sent this message (ms). This is at most the remaining time of its lease. */
     trustMs: z.number().min(0),

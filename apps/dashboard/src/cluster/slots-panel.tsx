@@ -17,7 +17,7 @@ const tickSteps = [10_000, 60_000, 180_000, 600_000, 3_600_000, 21_600_000];
 const ticksMax = 6;
 const heightPx = 120;
 const labelPx = 18;
-/** Average width of a character in a label (px). It need not be accurate, because it only affects the position of the label. */
+/** Average width of a character in a label (px). A name with wider characters is cut. */
 const characterPx = 7;
 
 /** A chart of the jobs that used the slots. Each job is an area, and the areas are stacked. */
@@ -112,7 +112,7 @@ function Label({ band, steps, width, most }: LabelProps) {
   return (
     <span
       className={isDarkArea(band.colour) ? styles.onDark : styles.onLight}
-      style={{ left: `${(100 * place.x) / steps}%`, top: heightPx * (1 - place.y / most) }}
+      style={{ left: `${(100 * place.x) / steps}%`, top: heightPx * (1 - place.y / most), maxWidth: labelWidth }}
     >
       {band.name}
     </span>

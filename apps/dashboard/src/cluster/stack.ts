@@ -9,25 +9,6 @@ export interface Band {
   readonly upper: readonly number[];
 }
 
-/** Minimum number of time steps in a chart. With fewer steps, the chart of a cluster that has just started would change too fast. */
-const stepsMin = 30;
-
-/** Removes the time before the first node started. Otherwise the charts of a new cluster would be almost empty. */
-export function omitStart(history: SlotHistoryView): SlotHistoryView {
-  const { all, jobs, other, cpu } = history;
-  const first = all.findIndex((slots) => slots > 0);
-  const share = Math.max(0, Math.min(first, all.length - stepsMin)) / all.length;
-  // The lists have different lengths, but they all describe the same time.
-  const cut = <T>(values: readonly T[]): T[] => values.slice(Math.round(share * values.length));
-  return {
-    ...history,
-    all: cut(all),
-    jobs: jobs.map((job) => ({ ...job, slots: cut(job.slots) })),
-    other: cut(other),
-    cpu: Object.fromEntries(Object.entries(cpu).map(([node, values]) => [node, cut(values)])),
-  };
-}
-
 /**
  * Returns whether an area needs the text color for dark areas. Areas with an even color number are dark in the light theme, and light in the
  * dark theme.
@@ -72,9 +53,11 @@ export function placeLabel(band: Band, width: number, height: number): { x: numb
   let best: { x: number; y: number; space: number } | undefined;
   const steps = Math.ceil(width);
   for (const [from, to] of findRuns(band)) {
-    for (let i = from; i + steps <= to; i += 5) {
-      const floor = Math.max(...band.lower.slice(i, i + steps));
-      const ceiling = Math.min(...band.upper.slice(i, i + steps));
+    for (let i = from; i + steps <= to; i += 1) {
+      // The edges run through the middle of each step, so the steps before and after the label also shape them.
+      const near = [Math.max(0, i - 1), i + steps + 1] as const;
+      const floor = Math.max(...band.lower.slice(...near));
+      const ceiling = Math.min(...band.upper.slice(...near));
       const space = ceiling - floor;
       if (space >= height && space > (best?.space ?? 0)) best = { x: i + steps / 2, y: (floor + ceiling) / 2, space };
     }

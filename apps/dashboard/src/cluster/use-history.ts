@@ -1,17 +1,15 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { client } from '../api.js';
-import { omitStart } from './stack.js';
 
 export type Minutes = 15 | 180 | 1_440;
 
-/** The history of the busy slots, which the node records in steps of at least 2 s. It starts with the first node of the cluster. */
+/** The history of the busy slots, which the node records in steps of at least 2 s. */
 export const useHistory = (minutes: Minutes) =>
   useQuery({
     queryKey: ['history', minutes],
     queryFn: () => client.call('GET /v1/history', { minutes }),
     refetchInterval: Math.min(30_000, minutes * 667),
     placeholderData: keepPreviousData,
-    select: omitStart,
   });
 
 /**

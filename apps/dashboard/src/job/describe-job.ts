@@ -1,5 +1,5 @@
-import type { JobRow, JobView, Participant, Report } from '@das/contracts';
-import { formatBytes, formatDuration } from '@das/kernel';
+import type { JobRow, JobView, Participant, Report, Submission } from '@das/contracts';
+import { formatBytes, formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge, formatNumber } from '../format.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
@@ -12,12 +12,21 @@ export function describeJob(
   report: Pick<Report, 'notes'> | undefined,
   now: number,
 ): string[] {
-  const notes = (report?.notes ?? []).map(({ text }) => text);
+  // After an error, a note on speed would read as its cause. The report panel still shows it.
+  const hasError = (job.failure ?? job.hookFailure) !== undefined;
+  const notes = hasError ? [] : (report?.notes ?? []).map(({ text }) => text);
   // No other part of the page shows the notes about the submission, so they are never left out.
   return [
     ...[...describeState(job, row, now), ...notes].slice(0, sentencesMax),
     ...(job.notes ?? []).map((note) => endSentence(`Note: ${note}`)),
   ];
+}
+
+/** Returns the command that a job runs for its items. Returns undefined for a script. */
+export function formatCommand({ code, command }: Pick<Submission, 'code' | 'command'>): string | undefined {
+  if (command?.run === 'words') return formatShellWords(command.words);
+  if (command?.run === 'file') return formatShellWords([`./${code?.filename ?? 'program'}`, ...command.words]);
+  return command !== undefined || code?.language === 'command' ? code?.text : undefined;
 }
 
 /** Returns the name of a node, its items, its fetched bytes, and its mode in the job. */

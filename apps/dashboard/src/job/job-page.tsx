@@ -13,7 +13,7 @@ import ui from '../ui/ui.module.css';
 import { CancelButton } from './cancel-button.js';
 import { CodeTab } from './code-tab.js';
 import { JobControls } from './controls/job-controls.js';
-import { describeJob } from './describe-job.js';
+import { describeJob, formatCommand } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';
 import { LogsPanel } from './logs-panel.js';
@@ -24,7 +24,7 @@ import { ReportPanel, useReport } from './report-panel.js';
 import { OutputPanel } from './output/output-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { RetryButtons } from './retry-buttons.js';
-import { hasEnded, useJob } from '../live/use-job.js';
+import { hasEnded, useJob, useSubmission } from '../live/use-job.js';
 
 interface Tab {
   readonly path: string;
@@ -76,6 +76,8 @@ export function JobPage({ id, path = '' }: { readonly id: string; readonly path:
 function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const now = useNodeTime();
   const report = useReport(job).data;
+  const submission = useSubmission(job.id, (job.outputFormat ?? job.command) !== undefined).data;
+  const command = submission && formatCommand(submission);
   return (
     <div className={`${ui.head} ${styles.head}`}>
       <div>
@@ -105,6 +107,11 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
             )}
           </span>
         </div>
+        {command !== undefined && (
+          <pre className={styles.commandLine} tabIndex={0} role="group" aria-label="Command">
+            {command}
+          </pre>
+        )}
         <p>{describeJob(job, row, report, now).join(' ')}</p>
       </div>
       <div className={ui.actions}>

@@ -1,6 +1,6 @@
 import type { JobRow, JobView, LogLine, PartView, Participant, Report } from '@das/contracts';
 import { type Filters, matchesLine, matchesPartView } from './filters.js';
-import { describeJob, toParticipantCells } from './describe-job.js';
+import { describeJob, formatCommand, toParticipantCells } from './describe-job.js';
 import { toFailureCells, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
@@ -53,12 +53,9 @@ describe('the sentences about a job', () => {
   const row = { state: 'running', summary: '' } as JobRow;
   const notes = ['One.', 'Two.', 'Three.'].map((text) => ({ text }));
 
-  it('begin with the reason why the job failed or waits, followed by the notes of the report', () => {
+  it('begin with the reason why the job failed or waits, and have notes of the report only without an error', () => {
     const failure = { message: 'too many items failed', hint: 'see the failures' } as JobView['failure'];
-    expect(describeJob({ ...job, failure }, row, { notes }, 0)).toEqual([
-      'Too many items failed. See the failures.',
-      'One.',
-    ]);
+    expect(describeJob({ ...job, failure }, row, { notes }, 0)).toEqual(['Too many items failed. See the failures.']);
     const waiting = { code: 'retry', text: 'Item 5 is retried.', until: 14_000 } as const;
     expect(describeJob(job, { ...row, waiting }, undefined, 0)).toEqual(['Item 5 is retried. The wait ends in 14 s.']);
     expect(describeJob(job, row, { notes }, 0)).toEqual(['One.', 'Two.']);
@@ -66,6 +63,15 @@ describe('the sentences about a job', () => {
     const slots = { code: 'slots', text: 'All 8 slots are busy.' } as const;
     expect(describeJob(job, { ...row, state: 'running', waiting: slots }, { notes }, 0)).toEqual(['One.', 'Two.']);
   });
+});
+
+it.each([
+  [{ code: { language: 'command', text: 'wc {} | tee' } }, 'wc {} | tee'],
+  [{ command: { run: 'words', words: ['grep', 'a b'] } }, "grep 'a b'"],
+  [{ code: { filename: 'a.sh', text: '#!/bin/sh' }, command: { run: 'file', words: ['-v'] } }, './a.sh -v'],
+  [{ code: { language: 'python', text: 'def map(x): pass' } }, undefined],
+])('the command of the submission %j is %s', (submission, expected) => {
+  expect(formatCommand(submission as never)).toBe(expected);
 });
 
 describe('filters', () => {

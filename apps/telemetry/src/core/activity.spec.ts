@@ -74,15 +74,22 @@ describe('Activity', () => {
     expect(titles(activity)).toEqual(['node-4 joined', 'node-4 left', 'node-4 joined']);
   });
 
-  it('reports each new leader once', () => {
+  it('reports each new leader once, with the reason for the change', () => {
     const activity = new Activity();
     activity.recordLeader(node, 3, at(0));
     activity.recordLeader(node, 3, at(1));
     activity.recordLeader(node, 4, at(2));
     activity.recordLeader(parseNodeId('node-2'), 5, at(3));
+    activity.recordResignation(5, 'splitterSilent');
+    activity.recordResignation(4, 'stopped');
+    activity.recordLeader(node, 6, at(4));
+    activity.recordResignation(6, undefined);
+    activity.recordLeader(node, 7, at(5));
     expect(activity.listChanges().map(({ what, more }) => `${what}, ${more}`)).toEqual([
-      'node-2 leads, term 5; node-4 led before',
-      'node-4 leads, term 4',
+      'node-4 leads, term 7; node-4 resigned',
+      'node-4 leads, term 6; node-2 resigned, because its job-splitter did not respond',
+      'node-2 leads, term 5; the nodes lost contact with node-4',
+      'node-4 leads, term 4; it was restarted or disconnected',
       'node-4 leads, term 3',
     ]);
   });

@@ -1,4 +1,4 @@
-import type { Alert, Change, ExecutorHeartbeat } from '@das/contracts';
+import { type Alert, type Change, type ExecutorHeartbeat, type StepDownReason, stepDownReasons } from '@das/contracts';
 import type { EpochMs, NodeId } from '@das/kernel';
 
 /** Time without heartbeats after which a node counts as unavailable (ms). The scheduler uses the same time. */
@@ -33,6 +33,8 @@ export class Activity {
   #changes: Change[] = [];
   #leader: NodeId | undefined;
   #term = 0;
+  /** Set if the leader of `#term` has resigned. */
+  #resignation: string | undefined;
 
   recordHeartbeat(heartbeat: ExecutorHeartbeat, now: EpochMs): void {
     const { node, slots, attempts, machine } = heartbeat;
@@ -56,10 +58,23 @@ export class Activity {
 
   recordLeader(leader: NodeId, term: number, now: EpochMs): void {
     if (term <= this.#term) return;
-    const before = this.#leader === undefined || this.#leader === leader ? '' : `; ${this.#leader} led before`;
+    const before = this.#explainChange(leader);
+    this.#resignation = undefined;
     this.#term = term;
     this.#leader = leader;
     this.#add({ at: now, kind: 'note', what: `${leader} leads`, more: `term ${term}${before}` });
+  }
+
+  recordResignation(term: number, reason: StepDownReason | undefined): void {
+    if (term === this.#term) this.#resignation = `resigned${reason ? `, because ${stepDownReasons[reason]}` : ''}`;
+  }
+
+  #explainChange(leader: NodeId): string {
+    if (this.#leader === undefined) return '';
+    if (this.#resignation !== undefined) return `; ${this.#leader} ${this.#resignation}`;
+    return this.#leader === leader
+      ? '; it was restarted or disconnected'
+      : `; the nodes lost contact with ${this.#leader}`;
   }
 
   /**

@@ -21,13 +21,13 @@ export const readMembersAgainMs = 2_000;
 
 /** Returns the announcement that `leader` publishes for this effect. `now` is its monotonic clock (ms). Only `raft` has `voters`. */
 export function toCoordinatorBody(
-  { term, resigned, trustUntil, epoch, to, lagMs }: Extract<ElectionEffect, { kind: 'announce' }>,
+  { term, resigned, trustUntil, epoch, to, lagMs, reason }: Extract<ElectionEffect, { kind: 'announce' }>,
   leader: NodeId,
   now: number,
   voters: readonly NodeId[] | undefined,
 ): BodyOf<typeof coordinator> {
   const trustMs = Math.max(0, trustUntil - now);
-  return { leader, term, resigned, trustMs, epoch, to, lagMs, ...(voters && { voters: [...voters] }) };
+  return { leader, term, resigned, trustMs, epoch, to, lagMs, reason, ...(voters && { voters: [...voters] }) };
 }
 
 /** Converts a received announcement of a leader to the message that the strategies expect. */

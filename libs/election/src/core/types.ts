@@ -1,4 +1,4 @@
-import { limits } from '@das/contracts';
+import { type StepDownReason, limits } from '@das/contracts';
 import type { NodeId, Rng } from '@das/kernel';
 import type { BullyMessage } from './bully/types.js';
 import type { RaftMessage, Vote } from './raft/types.js';
@@ -70,19 +70,6 @@ export type ElectionEvent =
   | { readonly kind: 'voteLoaded'; readonly vote: Vote | 'empty' | 'corrupt' }
   | { readonly kind: 'voteSaved'; readonly vote: Vote; readonly ok: boolean };
 
-export type StepDownReason =
-  | 'leaseLost'
-  /** raft: no majority replied in time, or a higher round was received. */
-  | 'quorumLost'
-  | 'notHeld'
-  | 'higherTerm'
-  | 'splitterSilent'
-  | 'splitterRestarted'
-  | 'unhealthy'
-  | 'preempted'
-  | 'resigned'
-  | 'stopped';
-
 export type ElectionEffect =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: AddressedMessage }
   /** Sends a Coordinator message to all nodes. The leader may act until `trustUntil`. If it has resigned, this time has already passed. */
@@ -94,6 +81,7 @@ export type ElectionEffect =
       readonly epoch: string | undefined;
       readonly lagMs?: number;
       readonly to?: NodeId | undefined;
+      readonly reason?: StepDownReason;
     }
   /** Sends a request about a term to the store. The caller returns exactly one event: the store's reply, or the failure of the request. */
   | { readonly kind: 'claimTerm'; readonly above: number; readonly ifExpired?: boolean }

@@ -1,4 +1,5 @@
 import { type CommandOutcome, type OutcomeLine, toCommandOutcome } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import type { Lines } from '../../live/read-lines.js';
 
 /** Maximum number of characters that the page shows of one stream. */
@@ -16,6 +17,17 @@ function parseLine(line: string): CommandOutcome[] {
   } catch {
     return [];
   }
+}
+
+/** Maximum number of characters that the page shows of an item. */
+const itemCharactersMax = 200;
+
+/** Formats a line of `/items`: a text without quotes, a file as its name, and each other value as JSON with all its digits. */
+export function formatItem(line: string, isFile = false): string {
+  const value = tryOr(() => JSON.parse(line) as unknown, undefined);
+  const name = isFile ? (value as { name?: unknown } | undefined)?.name : value;
+  const text = typeof name === 'string' ? name : line;
+  return text.length > itemCharactersMax ? `${text.slice(0, itemCharactersMax)}…` : text;
 }
 
 /** Says how an item has ended: `exit code 0`, `SIGKILL`, or the reason why it has neither. */

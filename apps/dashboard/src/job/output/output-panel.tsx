@@ -9,11 +9,13 @@ import { Failed, Loading, Panel } from '../../ui/panel.js';
 import ui from '../../ui/ui.module.css';
 import styles from '../job.module.css';
 import { RowLinks } from '../results-panel.js';
-import { describeEnding, shortenText, toOutcomes } from './outcomes.js';
+import { describeEnding, formatItem, shortenText, toOutcomes } from './outcomes.js';
 
 const shownMax = 200;
 /** Maximum number of items in the overview. */
 const shortMax = 4;
+/** Maximum number of items in one request. */
+const itemsMax = 1_000;
 const pollMs = 5_000;
 
 const streamNames = { stdout: 'Standard output', stderr: 'Standard error' } as const;
@@ -29,6 +31,7 @@ export function OutputPanel({ job, isShort = false }: { readonly job: JobView; r
     staleTime: hasEnded(job) ? Infinity : 0,
     refetchInterval: hasEnded(job) ? false : pollMs,
   });
+  const texts = useItemTexts(job, data?.outcomes ?? []);
   const count = formatCount(data?.outcomes.length ?? 0, 'item');
   return (
     <Panel
@@ -40,11 +43,30 @@ export function OutputPanel({ job, isShort = false }: { readonly job: JobView; r
       {data?.outcomes.length === 0 && data.isComplete && <p className={ui.message}>No item has ended.</p>}
       <ul>
         {data?.outcomes.map((outcome) => (
-          <Item key={outcome.item} name={job.name} outcome={outcome} />
+          <Item key={outcome.item} name={job.name} text={texts.get(outcome.item)} outcome={outcome} />
         ))}
       </ul>
     </Panel>
   );
+}
+
+/** Returns the items of these outcomes as text, by their numbers. */
+function useItemTexts(
+  { id, generation, inputFiles }: JobView,
+  outcomes: readonly CommandOutcome[],
+): Map<number, string> {
+  const from = outcomes[0]?.item ?? 0;
+  const limit = Math.min(itemsMax, (outcomes.at(-1)?.item ?? -1) + 1 - from);
+  const { data = [] } = useQuery({
+    queryKey: ['item texts', id, generation, from, limit],
+    queryFn: async () => {
+      const { lines } = await readLines(await client.open('GET /v1/jobs/{id}/items', { job: id, from, limit }), limit);
+      return lines.map((line) => formatItem(line, inputFiles));
+    },
+    enabled: limit > 0,
+    staleTime: Infinity,
+  });
+  return new Map(data.map((text, i) => [from + i, text]));
 }
 
 function Downloads({ job, isShort }: { readonly job: JobView; readonly isShort: boolean }) {
@@ -64,12 +86,19 @@ function Downloads({ job, isShort }: { readonly job: JobView; readonly isShort: 
   );
 }
 
-function Item({ name, outcome }: { readonly name: string; readonly outcome: CommandOutcome }) {
+interface ItemProps {
+  readonly name: string;
+  readonly text: string | undefined;
+  readonly outcome: CommandOutcome;
+}
+
+function Item({ name, text, outcome }: ItemProps) {
   const { item, output, error } = outcome;
   return (
     <li className={styles.failure}>
       <p>
         <b>Item {formatNumber(item + 1)}</b>
+        {text !== undefined && <code>{text}</code>}
         <span>
           {error === undefined ? describeEnding(outcome) : <b className={styles.error}>{describeEnding(outcome)}</b>}
         </span>

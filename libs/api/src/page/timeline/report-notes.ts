@@ -18,6 +18,11 @@ const slowNodePace = 0.7;
 /** The report mentions the start of workers only if it took at least this share of the slot time (slots × wall time). */
 const startShare = 0.1;
 
+/** A shorter job gets no advice on speed (ms). Its times are mostly chance, and there is little to gain. */
+const adviceWallMsMin = 5_000;
+/** Fewer parts do not show whether a node is slow, or its items. */
+const slowNodePartsMin = 3;
+
 /** More losses of nodes share one note, so that they leave room for the other notes. */
 const lossNotesMax = 4;
 
@@ -27,13 +32,17 @@ export function findNotes(timeline: ReportTimeline, report: Facts): ReportNote[]
     ...describeRunningItem(timeline, report),
     ...describeLostNodes(timeline),
     ...describeSecondAttempts(timeline),
-    ...describeSlowItems(timeline, report),
-    ...describeSlowNodes(timeline, report),
-    ...describeTail(timeline, report),
-    ...describeStarts(report),
+    ...(report.wallMs < adviceWallMsMin ? [] : findAdvice(timeline, report)),
   ];
   return notes.slice(0, timelineLimits.notesMax);
 }
+
+const findAdvice = (timeline: StoredTimeline, report: Facts): ReportNote[] => [
+  ...describeSlowItems(timeline, report),
+  ...describeSlowNodes(timeline, report),
+  ...describeTail(timeline, report),
+  ...describeStarts(report),
+];
 
 function describeRunningItem({ oldest, itemMs, now }: ReportTimeline, { wallMs }: Facts): ReportNote[] {
   // The step `main` is the whole job, so its duration is the wall time.
@@ -134,7 +143,7 @@ function describeSlowNodes(timeline: StoredTimeline, { nodes, slotMs }: Facts): 
   const allItems = nodes.reduce((sum, { items }) => sum + items, 0);
   const allMs = nodes.reduce((sum, { items, itemMs }) => sum + itemMs * items, 0);
   return nodes.flatMap((node) => {
-    if (node.items === allItems) return [];
+    if (node.items === allItems || node.attempts < slowNodePartsMin) return [];
     const itemMs = (allMs - node.itemMs * node.items) / (allItems - node.items);
     const pace = itemMs / node.itemMs;
     if (!(pace <= slowNodePace) || (node.itemMs - itemMs) * node.items < costShare * slotMs) return [];

@@ -99,9 +99,9 @@ describe('the notes of a report', () => {
 
   it('name the items that take much longer than the median', () => {
     const parts = [1, 1, 1, 2, 2, 1, 1].map((factor, i) =>
-      ran('node-1', i, 0, 1_000, { item: 10 * i, phases: [0, 0, 0, 500 * factor] }),
+      ran('node-1', i, 0, 10_000, { item: 10 * i, phases: [0, 0, 0, 5_000 * factor] }),
     );
-    expect(toTexts(createJobReport(1_000, parts))[0]).toMatch(
+    expect(toTexts(createJobReport(10_000, parts))[0]).toMatch(
       /^Items 31 to 50 take 2\.0 times as long as the median\./,
     );
   });
@@ -137,11 +137,20 @@ describe('the notes of a report', () => {
     ]);
   });
 
-  it('name a node that is slower than the others', () => {
-    const slow = ran('node-2', 0, 0, 1_000, { items: 5 });
-    expect(toTexts(createJobReport(1_000, [...even, slow]))).toContainEqual(
+  it('name a node that is slower than the others, but not after one part', () => {
+    const fast = ran('node-1', 0, 0, 6_000, { items: 60 });
+    const slow = [0, 2_000, 4_000].map((from) => ran('node-2', 0, from, from + 2_000));
+    expect(toTexts(createJobReport(6_000, [fast, ...slow]))).toContainEqual(
       expect.stringMatching(/^node-2 works at 0\.5 times the pace of the other nodes\./),
     );
+    expect(toTexts(createJobReport(6_000, [fast, ran('node-2', 0, 0, 6_000, { items: 1 })])).join()).not.toMatch(
+      'pace',
+    );
+  });
+
+  it('give no advice for a short job', () => {
+    const parts = [ran('node-1', 0, 0, 100, { phases: [0, 90, 0, 10] }), ran('node-2', 0, 0, 200, { items: 1 })];
+    expect(toTexts(createJobReport(200, parts))).toEqual([]);
   });
 
   it('do not name a node that only ran a long step, or still runs an attempt', () => {
@@ -159,12 +168,12 @@ describe('the notes of a report', () => {
   });
 
   it('state how long the last items ran alone', () => {
-    const report = createJobReport(2_000, [ran('node-1', 0, 0, 1_000), ran('node-1', 1, 0, 2_000)]);
+    const report = createJobReport(6_000, [ran('node-1', 0, 0, 5_000), ran('node-1', 1, 0, 6_000)]);
     expect(toTexts(report)[0]).toMatch(/^The last items ran alone for 1\.0 s\./);
   });
 
   it('state the share of the time that started workers', () => {
-    const starting = ran('node-1', 0, 0, 1_000, { phases: [0, 300, 0, 700] });
-    expect(toTexts(createJobReport(1_000, [starting]))[0]).toMatch(/^Starting workers took 30 % of the time\./);
+    const starting = ran('node-1', 0, 0, 10_000, { phases: [0, 3_000, 0, 7_000] });
+    expect(toTexts(createJobReport(10_000, [starting]))[0]).toMatch(/^Starting workers took 30 % of the time\./);
   });
 });

@@ -395,7 +395,7 @@ describe('leading', () => {
     expect(leaderOf(node.state, 5_200)).toMatchObject({ leader: undefined, term: 1 });
     expect(node.at(5_200).timer('lease')).toEqual([
       { kind: 'steppedDown', term: 1, reason: 'leaseLost' },
-      { kind: 'announce', term: 1, resigned: true, trustUntil: 5_200, epoch: undefined },
+      { kind: 'announce', term: 1, resigned: true, trustUntil: 5_200, epoch: undefined, reason: 'leaseLost' },
       { kind: 'setTimer', timer: 'election', afterMs: 300 },
     ]);
   });

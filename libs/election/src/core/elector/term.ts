@@ -1,5 +1,6 @@
+import type { StepDownReason } from '@das/contracts';
 import { type NodeId, getBackoffMs } from '@das/kernel';
-import type { ElectionEvent, StepDownReason } from '../types.js';
+import type { ElectionEvent } from '../types.js';
 import type { Mono, ElectorState } from '../state.js';
 import { isBusy, isEligible, noteDemotion } from './eligibility.js';
 import type { StepContext } from './step-context.js';
@@ -142,7 +143,15 @@ export function stepDown(context: StepContext, reason: StepDownReason, to?: Node
   if (reason === 'splitterRestarted') return;
   if (demotions.includes(reason)) noteDemotion(context);
   if (context.state.term === tenure.term) context.change({ termOver: true });
-  context.emit({ kind: 'announce', term: tenure.term, resigned: true, trustUntil: context.now, epoch: undefined, to });
+  context.emit({
+    kind: 'announce',
+    term: tenure.term,
+    resigned: true,
+    trustUntil: context.now,
+    epoch: undefined,
+    to,
+    reason,
+  });
   context.candidacy.release(context, to);
   if (reason !== 'leaseLost') return context.waitForLeader();
   const wait = backOff(context);
