@@ -15,6 +15,8 @@ const service = createServer(({ url = '', headers }, response) => {
 const inputs: Readonly<Record<string, string>> = {
   'docs/guides/jobs/packages.md':
     'python3 -m venv --without-pip --system-site-packages venv && mkdir node_modules && cp -r $CLONE/node_modules/zod node_modules',
+  // The cluster is then not in the default home.
+  'docs/guides/integrate/rest.md': 'DAS_HOME=~/.local/state/das/$(hostname); HOME=$PWD',
   'docs/guides/workloads/call-an-api.md': `API_KEY=${key}; printf '%s\\n' id,url 1,$SERVICE/1 2,$SERVICE/2 3,$SERVICE/3 > rows.csv`,
 };
 

@@ -38,6 +38,10 @@ async function findErrors(words: readonly string[]): Promise<string[]> {
 const checkTexts = async (texts: readonly string[]): Promise<string[]> =>
   (await Promise.all(texts.flatMap(listCommands).map(findErrors))).flat();
 
+it('no page reads the token from the default home, because DAS_HOME can name another one', () => {
+  expect(listPages('*.md').filter((page) => /state\/das\/\S*token/.test(readPage(page)))).toEqual([]);
+});
+
 describe('the command line accepts the commands and options of', () => {
   // Decision records and the changelog describe earlier states.
   it.each(listPages('*.md', ':!docs/adr', ':!CHANGELOG.md'))('%s', async (page) => {

@@ -27,7 +27,10 @@ export class ServerReaper {
 
   constructor() {
     // The shell has its own session. So Ctrl-C in the terminal does not stop it, and neither does a kill of the supervisor's process group.
-    this.#shell = spawn('/bin/sh', ['-c', script, formatProcessTitle('server reaper')], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+    this.#shell = spawn('/bin/sh', ['-c', script, formatProcessTitle('server reaper')], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
     // Errors are ignored: if a user kills the reaper, the supervisor continues without it.
     this.#shell.stdin?.on('error', () => undefined);
     this.#shell.on('error', () => undefined);

@@ -87,7 +87,9 @@ export async function describeCluster(
 async function describeNode(node: NodeProcess, options: ClusterOptions) {
   const { name, rest, state, fault, report, pid } = node;
   const names = Object.keys(node.services).sort();
-  const [process, ...own] = await Promise.all([pid, ...names.map((one) => node.services[one]!)].map((id) => identify(id)));
+  const [process, ...own] = await Promise.all(
+    [pid, ...names.map((one) => node.services[one]!)].map((id) => identify(id)),
+  );
   const services = names.map((one, i) => ({ name: one, process: own[i] }));
   return { name, rest, localRest: findLocalUrl(options, rest), state, fault, report, process, services };
 }

@@ -192,7 +192,16 @@ export class WorkerReaper {
   #start(): ChildProcess {
     const child = spawn(
       this.interpreter,
-      ['-I', '-S', '-B', reaperPath, String(this.uidBase), String(accountsMax), this.scratch, formatProcessTitle('reaper')],
+      [
+        '-I',
+        '-S',
+        '-B',
+        reaperPath,
+        String(this.uidBase),
+        String(accountsMax),
+        this.scratch,
+        formatProcessTitle('reaper'),
+      ],
       {
         // A separate process group, because the reaper must outlive this process.
         detached: true,

@@ -68,7 +68,11 @@ export class LandlockSandbox implements Launcher {
     const request = JSON.stringify({ confine, limits: context.limits, exec: [command.file, ...command.args] });
     const program = command.forkable
       ? command
-      : { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request, formatProcessTitle('guard')] };
+      : {
+          ...command,
+          file: interpreter,
+          args: ['-I', '-S', '-c', readConfineSource(), request, formatProcessTitle('guard')],
+        };
     const process = await launcher.launch(program, context);
     const start = { ...process.start, ...(command.forkable && { confine }), ...(hasGuard && { parent: process.pid }) };
     return Object.assign(process, { start });

@@ -49,7 +49,11 @@ export class InPlaceRuntimes {
     return {
       language: 'python',
       createStateFile: openStateFile,
-      createCommand: (place) => ({ file: path, args: [...args, formatProcessTitle('worker')], env: { ...createLibraryEnvironment(), ...createMarks(place) } }),
+      createCommand: (place) => ({
+        file: path,
+        args: [...args, formatProcessTitle('worker')],
+        env: { ...createLibraryEnvironment(), ...createMarks(place) },
+      }),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
   }
@@ -85,7 +89,11 @@ export class InPlaceRuntimes {
       language: 'javascript',
       createStateFile: openStateFile,
       createCommand: (place) =>
-        createOwnCommand(own, ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap, formatProcessTitle('JavaScript worker')], place),
+        createOwnCommand(
+          own,
+          ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap, formatProcessTitle('JavaScript worker')],
+          place,
+        ),
       attach: (process, _place, stateFile) => new FramedWorker(process, stateFile, start, readHelperFile),
     };
   }

@@ -1,7 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
-import { createScriptEnvironment, formatProcessTitle, type Command, type LaunchedProcess, type LaunchContext } from '@das/sandbox';
+import {
+  createScriptEnvironment,
+  formatProcessTitle,
+  type Command,
+  type LaunchedProcess,
+  type LaunchContext,
+} from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
 import { openStateFile } from '../protocol/state-file.js';

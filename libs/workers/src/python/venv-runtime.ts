@@ -1,6 +1,7 @@
 import {
   pythonOptions,
-  createScriptEnvironment, formatProcessTitle,
+  createScriptEnvironment,
+  formatProcessTitle,
   type Command,
   type LaunchedProcess,
   type LaunchContext,

@@ -73,7 +73,15 @@ export class Helper {
   #start(): Running {
     // The PATH can begin with an environment that lies in a project, which nodes may change.
     const python = findProgram('python3', `/usr/bin:${readEnvironment()['PATH'] ?? ''}`) ?? 'python3';
-    const args = ['-I', '-S', '-B', '-X', 'utf8', locateFile('libs/workspace/python/replay.py'), formatProcessTitle('file helper')];
+    const args = [
+      '-I',
+      '-S',
+      '-B',
+      '-X',
+      'utf8',
+      locateFile('libs/workspace/python/replay.py'),
+      formatProcessTitle('file helper'),
+    ];
     // Ctrl-C must not interrupt a replay.
     const child = spawn(python, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
     const waiting: Running['waiting'] = [];

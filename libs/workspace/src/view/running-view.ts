@@ -14,7 +14,9 @@ import {
   reaperPath,
   removeFolder,
   spawnProcess,
-  withNamespaceLauncher, formatProcessTitle } from '@das/sandbox';
+  withNamespaceLauncher,
+  formatProcessTitle,
+} from '@das/sandbox';
 import { Connection } from './connection.js';
 import { ViewStartError } from './errors.js';
 import type { Bytecode, Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
