@@ -47,6 +47,9 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     expect(await run('echo $PPID $TMPDIR; ls $TMPDIR; ls $DAS_WORKER_FOLDER')).toBe('1 /.das/own/tmp\ntmp');
     expect(await run('cat /etc/hosts')).toBe(readFileSync('/etc/hosts', 'utf8').trim());
     expect(readFileSync(`/proc/${worker.pid}/comm`, 'utf8')).toBe('sh\n');
+    // The program that changes the user does not pass the title.
+    if (kind === 'root')
+      expect(readFileSync(`/proc/${readStatus(worker.pid, 'PPid')}/cmdline`, 'utf8')).toMatch(/^das: copy init\0+$/);
     expect(['Uid', 'Gid', 'CapPrm', 'Seccomp'].map((field) => readStatus(worker.pid, field))).toEqual([
       hostUid,
       hostUid,
