@@ -164,7 +164,7 @@ function createCoreBlock([project, { das }]) {
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(formatBytes|formatDuration|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasBegunItems|NodeClient|ProblemError)$';
+  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasBegunItems|NodeClient|ProblemError)$';
 
 /** Returns the rules of the web page. */
 function createPageBlock({ project, npm }) {
