@@ -313,7 +313,19 @@ describe('results with their items', () => {
       'rows.py':
         'def map(p, params):\n    return [{"price (EUR)": p["x"] * params["k"], "2024": text} for text in ("", None)]\n',
     });
-    const first = await das('run', 'rows.py', '--grid', 'x=1.50,1', '--param', 'k=2.0', '--output', 'r.parquet');
+    const first = await das(
+      'run',
+      'rows.py',
+      '--grid',
+      'x=1.50,1',
+      '--param',
+      'k=2.0',
+      '--param',
+      'fast=False',
+      '--output',
+      'r.parquet',
+    );
+    expect(first.err).toContain('the script gets fast as the text "False"');
     expect(first).toMatchObject({ code: 0, err: expect.stringMatching(/1\.50 as the number 1\.5[^]*x \(1\.50, 1\)/) });
     await das('results', findJob(first), '--output', 'r.csv.gz');
     for (const name of ['r.parquet', 'r.csv.gz'])

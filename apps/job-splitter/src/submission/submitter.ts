@@ -32,7 +32,7 @@ import { JobCreator } from './job-creator.js';
 import { Reuser } from './reuse/reuser.js';
 import { JobVariables, describeLateVariables } from './job-variables.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
-import { listNumberNotes } from './params/number-notes.js';
+import { listTypeNotes } from './params/type-notes.js';
 import { completeParams } from './params/params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
 import type { CheckedSubmission } from './checked-submission.js';
@@ -157,7 +157,7 @@ export class Submitter {
         ...notes,
         ...describeLateVariables(known),
         ...used.notes,
-        ...listNumberNotes(submission, schema),
+        ...listTypeNotes(submission, schema),
         ...earlierNotes,
         ...(await this.explainJobs(submission, options)),
       ],
