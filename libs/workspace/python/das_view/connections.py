@@ -32,8 +32,11 @@ CONTINUE = 1
 REPLY, NAME = struct.Struct('=Q8xiI'), struct.Struct('=QI')
 # The sizes of `mmsghdr` and `sockaddr_storage` (bytes), and UIO_MAXIOV.
 MESSAGE_BYTES, ADDRESS_BYTES_MAX, MESSAGES_MAX = 64, 128, 1024
+UNIX = struct.pack('=H', socket.AF_UNIX)
+# The C library tries these sockets for hosts and users, and has other sources.
+NAME_SERVICES = ('/run/systemd/resolve/', '/run/systemd/userdb/')
 # The C library asks nscd for every user and host. The view would refuse its socket, so it is reported as missing.
-NSCD = tuple(struct.pack('=H', socket.AF_UNIX) + path for path in (b'/var/run/nscd/socket\0', b'/run/nscd/socket\0'))
+NSCD = tuple(UNIX + path for path in (b'/var/run/nscd/socket\0', b'/run/nscd/socket\0'))
 
 
 class ConnectionWatch:
@@ -83,7 +86,7 @@ class ConnectionWatch:
                 addresses = set(read_addresses(memory.fileno(), call, values))
             if any((address + b'\0').startswith(NSCD) for address in addresses):
                 return errno.ENOENT
-            service = next(filter(None, map(self._services.find, addresses)), None)
+            service = next(filter(None, (self._find_service(thread, address) for address in addresses)), None)
         except (FileNotFoundError, ProcessLookupError):
             raise
         except (OSError, OverflowError, struct.error):
@@ -95,6 +98,14 @@ class ConnectionWatch:
             return 0
         self._refuse({'kind': 'unsupported', 'detail': 'connects to ' + service})
         return errno.EACCES
+
+    def _find_service(self, thread: int, address: bytes) -> str | None:
+        path = address[2:].partition(b'\0')[0] if address.startswith(UNIX) else b''
+        if not path:
+            return self._services.find(address)
+        # The view shows a socket of the submitter as a regular file, which the kernel would reject without a request.
+        file = self._crossings.find_file(thread, os.fsdecode(path))
+        return 'the socket ' + ascii(file)[1:-1][:150] if file and not file.startswith(NAME_SERVICES) else None
 
 
 def create_filter(others: list[int]) -> bytes:

@@ -41,14 +41,21 @@ class Crossings:
         old = old if follows else os.path.dirname(old.rstrip('/'))
         return self._find_folder(old) != self._find_folder(os.path.dirname(new.rstrip('/')))
 
+    def find_file(self, thread: int, path: str) -> str | None:
+        """Returns the real path in the view, if a path of a thread leads to a regular file."""
+        real = self._resolve(self._complete(thread, AT_FDCWD, path))
+        return real if os.path.isfile(self._root + real) else None
+
     def _read_path(self, thread: int, folder: int, pointer: int) -> str:
-        own = '%s/%d/' % (self._processes, thread)
-        with open(own + 'mem', 'rb', buffering=0) as memory:
+        with open('%s/%d/mem' % (self._processes, thread), 'rb', buffering=0) as memory:
             path = os.fsdecode(os.pread(memory.fileno(), PATH_BYTES_MAX, pointer).partition(b'\0')[0])
+        return self._complete(thread, folder, path)
+
+    def _complete(self, thread: int, folder: int, path: str) -> str:
         if path.startswith('/'):
             return path
         [handle] = struct.unpack('=i', struct.pack('=I', folder & 0xFFFFFFFF))
-        start = os.readlink(own + ('cwd' if handle == AT_FDCWD else 'fd/%d' % handle))
+        start = os.readlink('%s/%d/' % (self._processes, thread) + ('cwd' if handle == AT_FDCWD else 'fd/%d' % handle))
         return start.removeprefix(self._root) + '/' + path
 
     def _find_folder(self, path: str) -> str | None:

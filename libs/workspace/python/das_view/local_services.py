@@ -24,8 +24,8 @@ class LocalServices:
         self.processes = '/proc/self/fd/%d' % os.open(root + '/proc', os.O_PATH)
 
     def find(self, address: bytes) -> str | None:
-        """Returns the name of the service, or None if the copy can make the connection. A socket with a path needs no
-        check, because the view refuses the sockets of the submitter."""
+        """Returns the name of the service, or None if the copy can make the connection. The caller checks a socket with
+        a path."""
         family = int.from_bytes(address[:2], 'little')
         if family == socket.AF_UNIX and address[2:3] == b'\0':
             name = address[2:].replace(b'\0', b'@')

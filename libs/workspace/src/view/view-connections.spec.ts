@@ -72,7 +72,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('an item on a node of the user %s'
     await listen({ path });
     symlinkSync(path, join(bench.project, 'link'));
     expect(await runPython(`socket(AF_UNIX).connect('${name}')`)).toEqual(['EACCES']);
-    expect(await waitForDetails(1)).toEqual([expect.stringMatching(detail)]);
+    expect([...new Set(await waitForDetails(1))]).toEqual([expect.stringMatching(detail)]);
   });
 
   it('reaches its own servers, the resolver and other machines', async () => {
