@@ -80,6 +80,7 @@ export const openInputSchema = z.strictObject({
   leaseMs: openDuration
     .default(30_000)
     .describe('time without a request of the client after which the job is cancelled, also if it is sealed (ms)'),
+  exclusive: z.boolean().optional().describe('only the token that submits the job may add items'),
 });
 export type OpenInput = z.infer<typeof openInputSchema>;
 
@@ -149,6 +150,7 @@ export const jobSpecSchema = z.object({
   job: jobIdSchema,
   name: z.string().max(200).describe('the option `name`, or a name that is derived from the code'),
   owner: z.string().max(64).optional().describe('user who submitted the job; default: admin'),
+  feederToken: z.string().optional().describe('ID of the only token that may add items to an exclusive open job'),
   language: languageSchema,
   filename: z.string().max(200).describe('file name for tracebacks'),
   code: digestSchema,

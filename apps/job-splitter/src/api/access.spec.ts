@@ -119,6 +119,16 @@ describe('access', () => {
     await eve.post(`/v1/jobs/${id}/retry`).send({}).expect(403);
   });
 
+  it('lets only the submitting token add items to an exclusive job', async () => {
+    const [own, other] = [as(await create('ann', ['submit'])), as(await create('ann', ['submit']))];
+    const open = { ...script, input: { open: { exclusive: true } } };
+    const { id } = (await own.post('/v1/jobs').send(open).expect(202)).body as { id: string };
+    const add = (user: Pick<typeof own, 'post'>) =>
+      user.post(`/v1/jobs/${id}/items?from=0`).type('application/x-ndjson').send('1');
+    await add(other).expect(403);
+    await add(own).expect(200);
+  });
+
   it('closes a session with its token', async () => {
     const { id, token } = await create('ann', ['read']);
     const browser = request.agent(api.url);

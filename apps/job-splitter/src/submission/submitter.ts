@@ -228,6 +228,7 @@ export class Submitter {
       job,
       name: name ?? createJobName(code),
       owner: caller.user,
+      feederToken: plan.input.kind === 'blocks' && plan.input.open?.exclusive ? caller.tokenId : undefined,
       ...stored,
       command,
       ...plan,

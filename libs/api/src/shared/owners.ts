@@ -1,4 +1,4 @@
-import { getJob, getOwner, hasScope } from '@das/contracts';
+import { Fault, getJob, getOwner, hasScope } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { StoreClient, createUnknownJobFault } from '@das/store-client';
@@ -7,11 +7,16 @@ import { type Identity, getVisibleOwner, requireScope } from './caller.js';
 
 const ownersMax = 10_000;
 
+interface Owner {
+  readonly user: string;
+  readonly feederToken: string | undefined;
+}
+
 /** Decides which jobs a caller can see. The job of another user looks like a job that does not exist. */
 @Injectable()
 export class Owners {
   /** The owner of a job never changes. */
-  readonly #owners = new LRUCache<JobId, string>({ max: ownersMax });
+  readonly #owners = new LRUCache<JobId, Owner>({ max: ownersMax });
 
   constructor(private readonly store: StoreClient) {}
 
@@ -35,15 +40,30 @@ export class Owners {
     if (!hasScope(caller.scopes, 'admin') && !(await this.#isOwner(caller, job))) requireScope(caller, 'admin', what);
   }
 
+  /** Guards new items of an open job. @throws Fault SCOPE_MISSING unless the caller may add them. */
+  async requireFeeder(caller: Identity, job: JobId): Promise<void> {
+    await this.requireOwner(caller, job, "adding items to another user's job");
+    const token = (await this.#read(job))?.feederToken;
+    if (token !== undefined && token !== caller.tokenId)
+      throw new Fault('SCOPE_MISSING', `job ${job} accepts items only from the token that has submitted it`, {
+        hint: 'use that token, or submit a new job',
+      });
+  }
+
   async #canSee(caller: Identity, job: JobId): Promise<boolean> {
     return getVisibleOwner(caller) === undefined || this.#isOwner(caller, job);
   }
 
   async #isOwner(caller: Identity, job: JobId): Promise<boolean> {
+    return (await this.#read(job))?.user === caller.user;
+  }
+
+  async #read(job: JobId): Promise<Owner | undefined> {
     if (!this.#owners.has(job)) {
       const found = (await this.store.ask(getJob, { job })).body.job;
-      if (found !== undefined) this.#owners.set(job, getOwner(found.spec));
+      if (found !== undefined)
+        this.#owners.set(job, { user: getOwner(found.spec), feederToken: found.spec.feederToken });
     }
-    return this.#owners.get(job) === caller.user;
+    return this.#owners.get(job);
   }
 }

@@ -37,7 +37,7 @@ export class OpenJobs {
   ): Promise<Total> {
     const job = await this.store.resolve(id);
     // An item can be code, such as a call of the Python client. It runs with the variables and folders of the job.
-    await this.owners.requireOwner(caller, job, "adding items to another user's job");
+    await this.owners.requireFeeder(caller, job);
     const texts = parseItems(body, from);
     if (objects !== undefined) await checkObjects(this.objects.open(caller), objects);
     const lines = Buffer.from(`${texts.join('\n')}\n`);
