@@ -116,6 +116,8 @@ export const table = {
   pytest: { paths: toModules('pytest'), apt: ['python3-pytest'] },
   'python-grpc': { paths: toModules('grpc', 'grpc_tools'), apt: ['python3-grpcio', 'python3-grpc-tools'] },
   numpy: { paths: toModules('numpy'), apt: ['python3-numpy'] },
+  matplotlib: { paths: toModules('matplotlib'), apt: ['python3-matplotlib'] },
+  sympy: { paths: toModules('mpmath', 'sympy'), apt: ['python3-mpmath', 'python3-sympy'] },
   tqdm: { paths: toModules('tqdm'), apt: ['python3-tqdm'] },
   dask: { paths: toModules('dask'), apt: ['python3-dask'] },
   notebook: {

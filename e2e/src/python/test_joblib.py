@@ -125,3 +125,13 @@ def test_each_call_gets_the_current_array_and_may_change_it():
     for expected in (100_000, 200_000):
         assert set(Parallel(n_jobs=-1)(delayed(increment)(array) for _ in range(12))) == {expected}
         array += 1
+
+
+@pytest.mark.parametrize('size', [4, 100_000])
+def test_calls_write_to_a_memmap_as_with_loky(tmp_path, size):
+    def write(output, position):
+        output[position] = position + 1
+
+    output = numpy.memmap(tmp_path / 'output', float, 'w+', shape=size)
+    Parallel(n_jobs=2)(delayed(write)(output, position) for position in range(4))
+    assert list(output[:4]) == [1, 2, 3, 4]

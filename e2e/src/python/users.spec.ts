@@ -46,6 +46,9 @@ describe('das_node', () => {
     expect(statSync(join(folder, wheel)).size).toBeLessThan(200_000);
     expect(await run(python, '-m', 'zipfile', '--list', wheel)).toContain('das_node/py.typed');
 
+    const fromArchive = await runChecked([python, '-c', useWheel], folder, { ...env, PYTHONPATH: join(folder, wheel) });
+    expect(fromArchive).toContain('[0, 1, 4, 9]');
+
     await run(python, '-m', 'venv', '--without-pip', '--system-site-packages', 'venv');
     await run('venv/bin/python', '-m', 'pip', 'install', '--no-index', '--no-cache-dir', wheel);
     const { version } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { version: string };

@@ -1,11 +1,13 @@
 """A map with a name. Each program is a new process with another hash seed, and each call returns a random mark."""
 
 import ast
+import base64
 import signal
 
+import pytest
 from helpers import TIMEOUT, create_name, is_held, wait_until
 
-from das_node import worker
+from das_node import Cluster, DasWarning, worker
 
 PROGRAM = """
 import dataclasses, os, sys
@@ -74,3 +76,18 @@ def test_the_calls_continue_after_ctrl_c_and_the_next_map_waits_for_them(cluster
         second = start_python(program)
         assert second.stdout.readline() == job
     assert second.stdout.readline() == job
+
+
+@pytest.mark.parametrize('sandbox', [None, True])
+def test_a_job_that_another_client_has_submitted_is_not_unpickled(cluster, tmp_path, sandbox):
+    name, mark = create_name(), tmp_path / 'mark'
+    with Cluster(sandbox=sandbox) as own:
+        first = own.map(abs, [-1], name=name)
+        assert list(first) == [1]
+        params = own._connection.call('GET', f'/v1/jobs/{first.jobs[0]}/submission')['params']
+        payload = base64.b64encode(b'cos\nmkdir\n(V%b\ntR.' % bytes(mark)).decode()
+        (tmp_path / 'forged.py').write_text(f'def map(item): return {payload!r}')
+        forged = cluster.run(tmp_path / 'forged.py', items=[0], params=params, name=name, sandbox=True).wait()
+        with pytest.warns(DasWarning, match=f'does not use the results of {forged.id}'):
+            again = own.map(abs, [-1], name=name)
+        assert (list(again), again.jobs, mark.exists()) == ([1], first.jobs, False)

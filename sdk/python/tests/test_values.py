@@ -1,9 +1,12 @@
 """Large values, references, and the state of a worker."""
 
 import asyncio
+import decimal
 import importlib
 import itertools
+import multiprocessing
 import os
+import time
 
 import pytest
 from helpers import TIMEOUT, create_name
@@ -176,3 +179,19 @@ def test_a_failed_script_raises_its_reason(cluster, tmp_path):
     with pytest.raises(Exception, match='division by zero'):
         list(job.results())
     assert job.state == 'failed'
+
+
+def test_the_end_of_a_pipe_is_refused(cluster):
+    reader, writer = multiprocessing.Pipe()
+    with reader, writer, pytest.raises(TypeError, match='end of a pipe'):
+        cluster.submit(repr, writer).result(TIMEOUT)
+
+
+def test_each_thread_of_a_worker_gets_the_settings(cluster):
+    def divide(_):
+        time.sleep(0.01)
+        return str(decimal.Decimal(1) / 3)
+
+    for precision in (3, 5):
+        with decimal.localcontext(decimal.Context(precision)):
+            assert set(cluster.map(divide, range(24), items_per_slot=4)) == {'0.' + '3' * precision}

@@ -1,10 +1,12 @@
 """Runs the programs of `*.txt` with a local pool and with das_node, and prints where their outputs differ.
 
-Usage: compare.py FOLDER KEYWORDS [PATTERN]. KEYWORDS is JSON for `Cluster`, and PATTERN selects titles.
+Usage: compare.py FOLDER KEYWORDS [FILES [PATTERN]]. KEYWORDS is JSON for `Cluster`. FILES is a glob for other
+files with programs, and PATTERN selects titles.
 
 A program begins with `## title`, and a further file with `#: path`. It finds `Pool` and an instance `pool` among the
 built-ins. After `[serial]` in the title, the truth is a serial loop, because the standard pool differs from it or
 fails. `[warns: pattern]` marks an accepted difference. `[not in a sandbox]` marks a program that needs its files.
+`[goes home: pattern]` marks one that a copy must return. If `labels` leave no other node, it fails with that reason.
 """
 import builtins
 import concurrent.futures.process
@@ -38,8 +40,8 @@ class Serial(concurrent.futures.Executor):
         return future
 
 
-def read_programs(pattern):
-    texts = (path.read_text() for path in sorted(Path(__file__).parent.glob('*.txt')))
+def read_programs(files, pattern):
+    texts = (path.read_text() for path in sorted(Path(__file__).parent.glob(files)))
     programs = (part.partition('\n') for text in texts for part in re.split(r'^## ', text, flags=re.M)[1:])
     return {title: text for title, _, text in programs if re.search(pattern, title)}
 
@@ -83,9 +85,12 @@ def run_all(runs):
     return codes
 
 
-def explain(title, local, das, codes):
+def explain(title, local, das, codes, is_copy):
     """Returns what is wrong with a program, if anything."""
     expected, actual = (Path(f'{folder}.out').read_text() for folder in (local, das))
+    if is_copy and (reason := re.search(r'\[goes home: (.*?)\]', title)):
+        errors = Path(f'{das}.err').read_text()
+        return None if codes[das] and re.search(reason[1], errors) else f'## {title}\nactual: {actual}\n{errors[-2500:]}'
     warning = re.search(r'\[warns: (.*)\]', title)
     is_right = re.search(f'^warning: .*{warning[1]}', actual, re.M) if warning else actual == expected
     if not (is_right and expected) or codes[local] or codes[das]:
@@ -93,10 +98,10 @@ def explain(title, local, das, codes):
         return f'## {title}\nexpected: {expected}\nactual: {actual}\n{errors}'
 
 
-def main(root, keywords, pattern=''):
+def main(root, keywords, files='*.txt', pattern=''):
     multiprocessing.set_start_method('fork')
     root, keywords = Path(root).absolute(), json.loads(keywords)
-    programs = read_programs(pattern)
+    programs = read_programs(files, pattern)
     titles = [title for title in programs if not (keywords.get('sandbox') and '[not in a sandbox]' in title)]
     folders = {title: (root / f'local-{index}', root / f'das-{index}') for index, title in enumerate(titles)}
     runs = []
@@ -105,7 +110,7 @@ def main(root, keywords, pattern=''):
         runs.append((local, programs[title], lambda truth=truth: truth))
         runs.append((das, programs[title], lambda: functools.partial(Executor, cluster=Cluster(**keywords))))
     codes = run_all(runs)
-    problems = [problem for title in titles if (problem := explain(title, *folders[title], codes))]
+    problems = [problem for title in titles if (problem := explain(title, *folders[title], codes, 'labels' in keywords))]
     print(*problems, f'{len(titles) - len(problems)} of {len(titles)} programs agree', sep='\n')
     return bool(problems)
 

@@ -21,9 +21,10 @@ from .durable_results import DurableResults
 from .errors import DasError, publish
 from .feeder import Feeder, count_calls
 from .forks import reset_now_and_after_fork
+from .in_place import InPlace
 from .keywords import Options
 from .launcher import Launcher
-from .modes import select_mode
+from .modes import Mode, select_mode
 from .objects import Objects
 from .options import check_keywords, count_slots
 from .patience import retry_until
@@ -76,7 +77,7 @@ class Cluster:
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
         self._mode = select_mode(self._connection, self._given)
-        self._objects = Objects(self._connection)
+        self._objects = {is_in_place: Objects(self._connection, is_in_place) for is_in_place in (False, True)}
         self._is_closed = False
         self._pools: weakref.WeakSet[Pool] = weakref.WeakSet()
         # Each `map` has a pool for itself, so that cancelling it stops nothing else. The next `map` reuses the workers.
@@ -190,7 +191,7 @@ class Cluster:
 
         Do not change it: a worker passes it to all of its calls, and the `Ref` stores it again after a long pause.
         """
-        return Ref(encode(value, self._objects, time.monotonic(), 0), value)
+        return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0), value)
 
     def run(
         self,
@@ -265,7 +266,10 @@ class Cluster:
         """`initializer` is a function and its arguments. `keywords` replace those of the cluster."""
         whole = {**self._given, **keywords}
         mode = select_mode(self._connection, whole) if keywords else self._mode
-        return Launcher(self._connection, self._objects, mode, whole, initializer)
+        return Launcher(self._connection, self._get_objects(mode), mode, whole, initializer)
+
+    def _get_objects(self, mode: Mode) -> Objects:
+        return self._objects[isinstance(mode, InPlace)]
 
     def _create_pool(self, initializer: object = None, keywords: Mapping[str, Any] = {}) -> Pool:
         """Returns a pool that ends with this cluster at the latest."""

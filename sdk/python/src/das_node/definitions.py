@@ -6,16 +6,16 @@ Each variable is pickled separately, so that a worker can see which ones have ch
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from enum import Enum
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, Optional
 from zlib import crc32
 
-from .changes import find_changed_by_code
 from .errors import DasError, warn
-from .namespace import MAIN, Key, get_main_globals, read
+from .namespace import MAIN, Key, get_main_globals, read, warn_of_variable
 from .reducers import has_name
-from .stamps import ATOMS, is_same, take_stamp
+from .stamps import ATOMS, CONTAINERS, is_same, take_stamp
 from .variables import is_in_program, is_sent, list_used
 
 # These let relative imports work, and let a process that a call spawns import the script.
@@ -66,9 +66,8 @@ class Snapshot:
         # Variables that contain each other share one pickle. This gives the variable that has it.
         self._leaders: dict[Key, Key] = {}
         self._names: dict[int, str] | None = None
-        # The first variable that contains an object without a name. The reference keeps the ID of the object in use.
-        self._owners: dict[int, tuple[Key, object]] = {}
-        self._sharing: set[tuple[Key, Key]] = set()
+        # The objects that each variable of the script contains, by their ID.
+        self._parts: dict[Key, dict[int, object]] = {}
 
     def seal(self) -> bool:
         """Records the state of the variables that were read. Returns whether a later call can reuse them."""
@@ -101,26 +100,23 @@ class Snapshot:
         manifest = self._encode([(key, found[key].text) for key in keys], self, None)
         objects = (digest for part in (manifest, *found.values()) for digest in part.objects)
         code = tuple(code for entry in found.values() for code in entry.code)
-        self._warn_of_sharing(keys, code)
+        self._warn_of_sharing([key for key in keys if key[0] == MAIN and key not in self._leaders])
         return Encoded(manifest.text, tuple(dict.fromkeys(objects)), code)
 
-    def note_part(self, value: object) -> None:
-        """Records that the variable that is being pickled gets a copy of a mutable object."""
-        if self._open:
-            owner, _ = self._owners.setdefault(id(value), (self._open[-1], value))
-            if owner != self._open[-1]:
-                self._sharing.add((owner, self._open[-1]))
-
-    def _warn_of_sharing(self, keys: list[Key], code: tuple[CodeType, ...]) -> None:
-        """Two copies of an object are harmless while the calls only read them."""
-        for pair in sorted(self._sharing):
-            is_split = set(pair) <= set(keys) and len({self._leaders.get(key, key) for key in pair}) == 2
-            first, second = (name for _, name in pair)
-            if is_split and any({first, second} & find_changed_by_code(one) for one in code):
-                warn(
-                    f'the global variables {first} and {second} share an object, but calls get a copy in each. '
-                    'Assign that object to a global variable of the script'
-                )
+    def _warn_of_sharing(self, keys: list[Key]) -> None:
+        """Each of these variables has its own pickle, so an object without a name arrives once in each."""
+        owners: dict[int, Key] = {}
+        holders = [key for key in keys if _is_object(read(key))]
+        for key in holders if len(holders) > 1 else ():
+            if key not in self._parts:
+                named = {id(value) for name, value in list(get_main_globals().items()) if name[:2] != '__'}
+                self._parts[key] = {id(part): part for part in _list_unnamed(read(key), named)}
+            for other in {owners.setdefault(part, key) for part in self._parts[key]} - {key}:
+                if read(other) is not read(key):
+                    warn(
+                        f'the global variables {other[1]} and {key[1]} share an object, but calls get a copy in each. '
+                        'If a call changes that object, create both variables in an initializer'
+                    )
 
     def _get_entry(self, key: Key) -> Encoded:
         """Returns a variable. Its text is empty if it is not sent."""
@@ -140,6 +136,8 @@ class Snapshot:
             return self._get_entry(leader)._replace(needs=(leader,))
         members = sorted(member for member in self._leaders if self._leaders[member] == key)
         values = {name: read((module, name)) for module, name in (key, *members)}
+        if key[0] != MAIN:
+            values['__file__'] = getattr(sys.modules[key[0]], '__file__', '')
         self._open.append(key)
         try:
             return self._encode(values, self, key)
@@ -150,12 +148,15 @@ class Snapshot:
             raise
         except Exception as error:
             # The calls may never use the variable, or the initializer may set it.
-            name = key[1] if key[0] == MAIN else '.'.join(key)
-            warn(f'calls do not get the global variable {name}: {error}. Create its value in an initializer')
+            warn_of_variable(key, error)
             return Encoded('')
         finally:
             self._open.pop()
         return self._encode_entry(key)
+
+    def is_in_module(self, module: object) -> bool:
+        """Returns whether a variable of this module is being pickled. The worker then imports the module."""
+        return any(key[0] == module for key in self._open)
 
     def find_key(self, value: Any) -> Key | None:
         """Returns the variable by which others refer to an object, so that it remains one object."""
@@ -201,6 +202,24 @@ def to_variable(key: Key) -> Key:
 
 def _is_object(value: object) -> bool:
     return type(value) not in ATOMS and not isinstance(value, (type, FunctionType, ModuleType))
+
+
+def _list_unnamed(value: Any, named: set[int]) -> Iterator[object]:
+    """Yields the mutable parts of a value, up to other variables. A library's objects can share what no call changes."""
+    parts, seen = [value], set(named) - {id(value)}
+    for part in parts:
+        kind = type(part)
+        if kind in ATOMS or id(part) in seen:
+            continue
+        seen.add(id(part))
+        if isinstance(part, dict):
+            parts += dict.values(part)
+        elif kind in CONTAINERS:
+            parts += part
+        elif is_in_program(kind.__module__) and not isinstance(part, (type, Enum)) and hasattr(part, '__dict__'):
+            parts.append(vars(part))
+        if isinstance(part, (dict, list, set, bytearray)):
+            yield part
 
 
 def _find_in_project(sentinel: object) -> Key | None:

@@ -2,10 +2,14 @@
 
 Each call has a key, which is made from the digest of its arguments. The parameter `durable` of a job has the digest of
 the function, and names an object with the keys of its items. So a later `map` can find out which calls a job has.
+
+Any token of the user can submit a job with these parameters, and unpickling its results would run its code. So the
+client writes a note for each job that it submits, and reads no job without one.
 """
 
 from __future__ import annotations
 
+import json
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -14,7 +18,6 @@ from itertools import repeat
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-from .configured import read_configuration
 from .connection import Connection
 from .definitions import Encoded
 from .errors import warn
@@ -25,7 +28,9 @@ from .models import ENDED, JobView
 from .outcome_lines import follow_outcomes, is_result
 from .pickling import encode_call, encode_map_function, name_unsent
 from .scripts import Job
+from .settings import read_settings
 from .submission import get_trace_headers
+from .workspace import create_private_folder, find_proof_folder
 
 KEY_BYTES = 16
 # A submission names at most this many objects.
@@ -53,8 +58,12 @@ class DurableMap:
         self._items: list[Encoded] = []
         fingerprints, began = Fingerprints(), time.monotonic()
         self._function = encode_map_function(fn, launcher.objects, began)
-        # The limit of recursion changes no result, and the libraries of a notebook raise it at any time.
-        settings = {module: value for module, value in read_configuration().items() if module != 'sys'}
+        # These change no result, and the libraries of a notebook set them at any time.
+        settings = {module: values for module, values in read_settings().items() if module not in ('logging', 'sys')}
+        defaults = launcher.connection.call('GET', '/v1/job-defaults')
+        self._user: str = defaults['user']
+        identity = json.dumps([defaults['cluster'], self._user, self.name, launcher.objects.is_in_place])
+        self._notes = find_proof_folder() / 'maps' / sha256(identity.encode()).hexdigest()
         self._digest = fingerprints.compute_once((fn, settings)).hex()
         self._read_input(iterables, fingerprints, began)
         launcher.mode.get_bundle({code for item in self._items for code in item.code})
@@ -81,7 +90,7 @@ class DurableMap:
         connection, missing = self.launcher.connection, {key: index for index, key in enumerate(self.keys)}
         stored: dict[int, dict[str, Any]] = {}
         sources: list[Source] = []
-        for view in sorted(_find_jobs(connection, self.name), key=lambda view: view['state'] not in ENDED):
+        for view in sorted(self._find_own_jobs(), key=lambda view: view['state'] not in ENDED):
             job, keys = Job(connection, view, is_own=False), self._read_keys(view) if missing else []
             indexes = {number: missing[key] for number, key in enumerate(keys) if key in missing}
             if not indexes:
@@ -97,6 +106,19 @@ class DurableMap:
                 if index in stored or view['state'] not in ENDED:
                     del missing[self.keys[index]]
         return stored, [*sources, self.submit(list(missing.values()))] if missing else sources
+
+    def _find_own_jobs(self) -> list[JobView]:
+        """Returns the jobs that have a note. Removes the notes of deleted jobs."""
+        noted = {note.name for note in self._notes.glob('*')}
+        views = list(_find_jobs(self.launcher.connection, self.name, self._user))
+        for job in noted - {view['id'] for view in views}:
+            (self._notes / job).unlink(missing_ok=True)
+        if foreign := [view['id'] for view in views if view['id'] not in noted]:
+            warn(
+                f'the map {self.name!r} does not use the results of {", ".join(foreign)}. '
+                'It uses only the jobs that a map has submitted from this machine, with the same value of sandbox='
+            )
+        return [view for view in views if view['id'] in noted]
 
     def _read_keys(self, view: JobView) -> list[bytes]:
         """Returns the keys of the items of a job, or none if it has another function."""
@@ -125,16 +147,18 @@ class DurableMap:
         bundle, surroundings = self._moment
         parts = [('input', 'calls.ndjson', pieces)]
         texts = (text for item in items for text in item.texts)
+        create_private_folder(self._notes)
         accepted = launcher.mode.submit_session(spec, bundle, surroundings, get_trace_headers(), parts, texts)
+        (self._notes / accepted.view['id']).touch()
         if accepted.service:
             accepted.service.outlive_process()
         self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, service=accepted.service))
         return Source(job, dict(enumerate(indexes)), is_own=True)
 
 
-def _find_jobs(connection: Connection, name: str) -> Iterator[JobView]:
-    """Yields the caller's complete jobs with this name, the newest first. Results of other users are never unpickled."""
-    user, after = connection.call('GET', '/v1/job-defaults')['user'], ''
+def _find_jobs(connection: Connection, name: str, user: str) -> Iterator[JobView]:
+    """Yields the complete jobs of a user with this name, the newest first."""
+    after = ''
     while True:
         page = connection.call('GET', f'/v1/jobs?view=row&search={quote(name, safe="")}{after}')
         for row in page['rows']:

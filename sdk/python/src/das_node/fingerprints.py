@@ -83,9 +83,9 @@ def _walk_variable(key: Key) -> _Walk:
         return walk
     try:
         return walk.add(value)
-    except (TypeError, pickle.PicklingError):
+    except Exception:
         # A pickle may differ for an equal value. The calls do not get a variable that cannot be pickled.
-        with suppress(TypeError, pickle.PicklingError):
+        with suppress(Exception):
             return walk.add(dump_result(value, PROTOCOL, lambda buffer: True))
         return _Walk()
 

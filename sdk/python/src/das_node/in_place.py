@@ -18,6 +18,7 @@ from .connection import Connection
 from .errors import DasError, Refused
 from .file_service import FileService
 from .frozen import ORIGINS, to_frozen_name
+from .handles import describe_key
 from .models import ENDED, Node
 from .modules import ENTRY, Project
 from .options import merge_options
@@ -77,7 +78,7 @@ class InPlace:
         items: Sequence[Part] = (),
         texts: Iterable[str] = (),
     ) -> Accepted:
-        fields = describe_surroundings(surroundings or self.capture(), self._variables)
+        fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
         return self._submit(

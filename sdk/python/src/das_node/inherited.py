@@ -1,12 +1,10 @@
-"""Gives calls the settings of the caller that must act inside a call: filters that raise warnings, and the root logger."""
+"""Gives calls the filters of the caller that turn warnings into exceptions, because these must act inside a call."""
 
 from __future__ import annotations
 
 import builtins
-import sys
 import warnings
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Sequence
 from functools import cache
 from typing import Any, cast
 
@@ -46,50 +44,3 @@ def _find_category(module: str, name: str) -> Any:
     if module == 'builtins':
         return getattr(builtins, name)
     return _ByName(name, (Warning,), {'__module__': module, '__qualname__': name})
-
-
-def describe_logging() -> dict[str, Any] | None:
-    """Returns the levels of the loggers as JSON, with the handlers of the root logger that print. None without them."""
-    logging: Any = sys.modules.get('logging')
-    handlers = [
-        {'stream': name, 'level': handler.level, 'format': _describe_format(handler.formatter)}
-        for handler in (logging.root.handlers if logging else ())
-        for name in ('stdout', 'stderr')
-        if getattr(handler, 'stream', None) is getattr(sys, name)
-    ]
-    if not handlers:
-        return None
-    loggers = {**logging.root.manager.loggerDict, '': logging.root}
-    levels = {name: logger.level for name, logger in loggers.items() if getattr(logger, 'level', 0) or not name}
-    return {'handlers': handlers, 'levels': levels}
-
-
-def _describe_format(formatter: Any) -> list[str | None]:
-    import logging
-
-    # The format of another class can have fields that only this class knows.
-    if type(formatter) is not logging.Formatter:
-        return [formatter and logging.BASIC_FORMAT]
-    styles: dict[type, str] = {logging.StrFormatStyle: '{', logging.StringTemplateStyle: '$'}
-    return [formatter._fmt, formatter.datefmt, styles.get(type(formatter._style), '%')]
-
-
-def adopt_logging(described: Mapping[str, Any]) -> None:
-    """Runs in a worker. Applies the result of `describe_logging`."""
-    import logging
-
-    ours: list[logging.Handler] = []
-
-    def is_needed(record: logging.LogRecord) -> bool:
-        """A module can add its handler again when the worker imports it."""
-        return all(one in ours for one in logging.root.handlers if type(one) is logging.StreamHandler)
-
-    for name, level in described['levels'].items():
-        logging.getLogger(name).setLevel(level)
-    for one in described['handlers']:
-        ours.append(handler := logging.StreamHandler(getattr(sys, one['stream'])))
-        handler.setLevel(one['level'])
-        handler.addFilter(is_needed)
-        with suppress(ValueError):
-            handler.setFormatter(logging.Formatter(*one['format']))
-        logging.root.addHandler(handler)

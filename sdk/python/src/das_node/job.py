@@ -14,7 +14,8 @@ from typing import Any
 
 from . import namespace, wire, worker
 from .errors import DasWarning, WorkerCrashed
-from .inherited import adopt_logging, run_filtered
+from .handles import take_key
+from .inherited import run_filtered
 from .lost_state import watch
 from .namespace import create_main, install, keep, kept, map_object
 from .reports import pending, start_reporting, take_report
@@ -116,34 +117,32 @@ def load_current_ref(text: str, manifest: str) -> Any:
 
 def load_function(text: str) -> Any:
     """Returns the function of a call. It is loaded again if an earlier call could have changed it."""
-    function = kept.get(text)
-    if function is None:
+    loaded = kept.get(text)
+    if loaded is None:
         with _preparing:
             error = prepare_process()
         if error:
             raise error.with_traceback(None)
         function, is_shared, settings, filters = wire.decode(text, map_object)
-        if filters:
-            function = partial(run_filtered, filters, function)
-        if apply_settings(settings):
-            kept.clear()
+        loaded = (partial(run_filtered, filters, function) if filters else function, settings)
         if is_shared:
-            keep(text, function)
-    return function
+            keep(text, loaded)
+    apply_settings(loaded[1])
+    return loaded[0]
 
 
 @cache
 def prepare_process() -> Exception | None:
     """Runs the initializer once. Returns the error for all calls of this process, if there is one."""
     create_main()
+    take_key()
     if worker.is_worker():
         start_reporting()
         watch.begin(worker.params.get('pool'))
-    if 'logging' in worker.params:
-        adopt_logging(worker.params['logging'])
     try:
         if 'initializer' in worker.params:
-            initializer, args = wire.decode(worker.params['initializer'], map_object)
+            (initializer, args), settings = wire.decode(worker.params['initializer'], map_object)
+            apply_settings(settings)
             initializer(*args)
     except BaseException as error:
         crash = WorkerCrashed(f'the initializer failed on {worker.node}: {error!r}')

@@ -12,13 +12,12 @@ from .bundle import Bundle
 from .calls import Moment
 from .connection import Connection
 from .errors import warn
-from .in_place import InPlace
-from .inherited import describe_logging
 from .modes import Mode
 from .objects import Objects
 from .options import count_slots
 from .picklers import ARGUMENTS_INLINE_MAX
 from .pickling import encode, forget_functions
+from .settings import read_settings
 from .submission import Accepted, get_trace_headers
 from .surroundings import Surroundings
 from .variables import list_newly_edited
@@ -42,7 +41,7 @@ class Launcher:
         self.objects = objects
         self.mode = mode
         # Only a worker in place can open the memory of this process.
-        self.may_share = isinstance(mode, InPlace)
+        self.may_share = objects.is_in_place
         # The keywords that the caller has given. `mode` adds them to each job.
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')
@@ -51,7 +50,9 @@ class Launcher:
         self._moment: Moment | None = None
         self._inspect_nodes()
         now = time.monotonic()
-        self._initializer = encode(initializer, objects, now, ARGUMENTS_INLINE_MAX) if initializer else None
+        self._initializer = (
+            encode((initializer, read_settings()), objects, now, ARGUMENTS_INLINE_MAX) if initializer else None
+        )
 
     def note_trace(self) -> None:
         """Remembers the active span of the calling thread. The trace of the next job continues it."""
@@ -72,7 +73,9 @@ class Launcher:
 
     def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
-        spec = {**self.describe_job(), 'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS}}, 'keep': False}
+        # The item of another token could forge the outcomes that this process unpickles.
+        source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
+        spec = {**self.describe_job(), 'input': source, 'keep': False}
         if self.max_workers == 1:
             spec['params']['pool'] = self._id
         return self.mode.submit_session(spec, bundle, surroundings, self._trace)
@@ -94,8 +97,6 @@ class Launcher:
             self.objects.restore(self._initializer.objects)
             spec['params']['initializer'] = self._initializer.text
             spec['objects'] = list(self._initializer.objects)
-        if logging := describe_logging():
-            spec['params']['logging'] = logging
         return spec
 
     def _inspect_nodes(self) -> None:

@@ -12,7 +12,7 @@ from .errors import DasWarning, warn
 from .namespace import MAIN, Key, get_main_globals, list_received, read
 from .stamps import is_same, take_stamp
 
-Stamps = dict[Key, list[Any]]
+Stamps = dict[Key, Optional[list[Any]]]
 # The ID of a pool, and a variable that a call has changed. None says that the pool has a new worker.
 News = tuple[str, Optional[str]]
 
@@ -57,8 +57,9 @@ class Watch:
 watch = Watch()
 
 
-def _take_stamp(key: Key) -> list[Any]:
-    return take_stamp([read(key)]) or [read(key)]
+def _take_stamp(key: Key) -> list[Any] | None:
+    """A variable without a stamp counts as changed."""
+    return take_stamp([read(key)])
 
 
 def read_news(news: list[News]) -> None:
@@ -67,7 +68,7 @@ def read_news(news: list[News]) -> None:
         if variable:
             _changed[pool] = variable
         elif lost := _changed.pop(pool, None):
-            warn(f'the worker was replaced, and the changes of earlier calls to the global variable {lost} are lost')
+            warn(f'the worker was replaced, so any changes of earlier calls to the global variable {lost} are lost')
 
 
 def _find_generator() -> Any:

@@ -9,11 +9,12 @@ import sysconfig
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from importlib import resources
 from importlib.machinery import PathFinder
 from importlib.util import find_spec
 from pathlib import Path
 from types import CodeType, ModuleType
-from typing import Literal, NamedTuple, Union
+from typing import Any, Literal, NamedTuple, Union
 
 from .bundle import Bundle
 
@@ -171,7 +172,16 @@ def _parse_imports(source: bytes) -> frozenset[str]:
 
 @lru_cache(maxsize=1)
 def _read_own_files() -> dict[str, bytes]:
-    return {name: path.read_bytes() for unit in _locate_named(OWN_PACKAGE) for name, path in list_files(unit)}
+    return dict(_read_package(resources.files(OWN_PACKAGE), OWN_PACKAGE))
+
+
+def _read_package(folder: Any, name: str) -> Iterator[tuple[str, bytes]]:
+    """The package can be in an archive, such as its wheel."""
+    for entry in folder.iterdir():
+        if entry.is_dir():
+            yield from _read_package(entry, f'{name}/{entry.name}')
+        elif entry.name.endswith('.py') and entry.name[0] != '.':
+            yield f'{name}/{entry.name}', entry.read_bytes()
 
 
 def _find_root() -> str:

@@ -8,22 +8,20 @@ from __future__ import annotations
 
 import io
 import mmap
-import os
 import pickle
 import sys
 import threading
-from contextlib import suppress
 from functools import reduce
 from importlib import import_module
 from types import ModuleType
 from typing import Any
 
 from . import wire, worker
+from .errors import warn
 
 MAIN = '__main__'
 # The name of a module, and the name of a variable in it. The attribute of a class is `Class.attribute`.
 Key = tuple[str, str]
-BUNDLE_FOLDER = os.path.dirname(os.path.dirname(__file__))
 KEPT_MAX = 64
 MISSING = object()
 
@@ -43,6 +41,10 @@ def create_main() -> None:
 
 def get_main_globals() -> dict[str, Any]:
     return vars(sys.modules[MAIN])
+
+
+def get_globals(module: str) -> dict[str, Any]:
+    return vars(import_module(module))
 
 
 def list_received() -> list[Key]:
@@ -110,16 +112,39 @@ def _define(key: Key) -> None:
         del _pending[member]
     changes += key in _texts
     if module != MAIN:
-        # The code may import the module only on a path that this call does not take.
-        with suppress(ImportError):
-            *path, last = name.split('.')
-            _update(reduce(getattr, path, import_module(module)), last, _decode(text)[name])
+        _define_in_module(key, text)
     # A variable that the caller has never sent can only come from the initializer or from a call.
     elif key in _texts or name.startswith('__') or name not in get_main_globals():
         get_main_globals().update(_decode(text))
     if key in _texts:
         kept.clear()
     _texts.update(dict.fromkeys(group, text))
+
+
+def _define_in_module(key: Key, text: str) -> None:
+    from .module_variables import update
+
+    try:
+        module = import_module(key[0])
+    except ImportError:
+        # The code may import the module only on a path that this call does not take.
+        return
+    try:
+        values = _decode(text)
+        update(reduce(getattr, key[1].split('.')[:-1], module), key, values[key[1]], values['__file__'])
+    except Exception as error:
+        warn_of_variable(key, error)
+
+
+def warn_of_variable(key: Key, error: Exception) -> None:
+    """Warns that a value cannot be pickled or unpickled."""
+    if key[0] == MAIN:
+        warn(f'calls do not get the global variable {key[1]}: {error}. Create its value in an initializer')
+    else:
+        warn(
+            f'calls do not get your value of {".".join(key)}: {error}. They use the value from their own import. '
+            'If your program changes it, repeat that in an initializer'
+        )
 
 
 class _Unpickler(pickle.Unpickler):
@@ -129,31 +154,3 @@ class _Unpickler(pickle.Unpickler):
 
 def _decode(text: str) -> Any:
     return wire.decode(text, map_object, lambda body, **options: _Unpickler(io.BytesIO(body), **options).load())
-
-
-def _update(owner: object, name: str, new: Any) -> None:
-    """Changes an object in place if possible, because other modules may have imported it."""
-    old: Any = getattr(owner, name, MISSING)
-    # In a sandbox, a path that the module has derived from `__file__` is right only here.
-    if isinstance(old, (str, os.PathLike, dict, list, tuple)) and BUNDLE_FOLDER in repr(old):
-        return
-    if type(old) is not type(new) or old is new:
-        setattr(owner, name, new)
-    elif isinstance(old, list):
-        old[:] = new
-    elif type(old) in (dict, set):
-        old.clear()
-        old.update(new)
-    elif is_record(old):
-        vars(old).clear()
-        vars(old).update(vars(new))
-    else:
-        setattr(owner, name, new)
-
-
-def is_record(value: object) -> bool:
-    """Returns whether `__dict__` is the whole state of an object."""
-    kind: Any = type(value)
-    is_usual = kind.__new__ is object.__new__ and kind.__reduce_ex__ is object.__reduce_ex__
-    is_usual = is_usual and kind.__reduce__ is object.__reduce__ and not hasattr(kind, '__setstate__')
-    return (is_usual or kind.__name__ == 'SimpleNamespace') and hasattr(value, '__dict__')

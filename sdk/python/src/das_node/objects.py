@@ -41,7 +41,9 @@ class Restorable(str):
 class Objects:
     """The objects of one cluster. Nothing is uploaded twice, and no buffer is copied."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Connection, is_in_place: bool) -> None:
+        # Whether the workers that get these objects have the files and the processes of this machine.
+        self.is_in_place = is_in_place
         self._connection = connection
         self._stored: dict[str, float] = {}
         self._arrays: dict[tuple[int, int], Seen] = {}

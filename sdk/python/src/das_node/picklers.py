@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import threading
 from collections.abc import Callable
 from types import CodeType, FunctionType
 from typing import IO, Any, Generic, TypeVar
@@ -11,8 +10,9 @@ from typing import IO, Any, Generic, TypeVar
 from . import job, namespace, wire
 from .definitions import Encoded, Snapshot, to_variable
 from .errors import publish
+from .handles import reduce_handle
 from .namespace import MAIN, Key
-from .reducers import CACHED_FUNCTION, Pickler, has_name, reduce_sent_class
+from .reducers import CACHED_FUNCTION, LOCKS, Pickler, has_name, reduce_sent_class
 from .variables import is_in_program, list_used, list_used_by_code
 from .vendor import cloudpickle
 
@@ -20,7 +20,6 @@ T = TypeVar('T')
 
 ARGUMENTS_INLINE_MAX = 64 * 1024
 MUTABLE_TYPES = frozenset({list, dict, set, bytearray})
-LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 
 @publish
@@ -54,12 +53,15 @@ MAIN_GLOBALS = _Invocation(namespace.get_main_globals)
 class CallPickler(Pickler):
     """Pickles functions and arguments. Records the objects, the code and the variables that they need."""
 
-    def __init__(self, file: IO[bytes], buffer_callback: Callable[[Any], bool], snapshot: Snapshot) -> None:
+    def __init__(
+        self, file: IO[bytes], buffer_callback: Callable[[Any], bool], snapshot: Snapshot, is_in_place: bool
+    ) -> None:
         super().__init__(file, wire.PROTOCOL, buffer_callback)
         self.objects: list[str] = []
         self.code: list[CodeType] = []
         self.needs: list[Key] = []
         self._snapshot = snapshot
+        self._is_in_place = is_in_place
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -67,12 +69,9 @@ class CallPickler(Pickler):
             self._include(value._encoded)
             # The stored value has the variables as they were at `put`.
             return job.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
-        numpy = sys.modules.get('numpy')
-        if numpy and kind in (numpy.ndarray, numpy.memmap) and value.nbytes > ARGUMENTS_INLINE_MAX:
-            # numpy offers its memory as a buffer only for plain, contiguous arrays.
-            plain = numpy.asarray(value) if value.flags.forc else numpy.ascontiguousarray(value)
-            return self._refer(value) or plain.__reduce_ex__(wire.PROTOCOL)
-        return self._refer(value) or self._copy(value)
+        return (
+            self._refer(value) or reduce_handle(value, self._is_in_place) or _reduce_array(value) or self._copy(value)
+        )
 
     def _refer(self, value: Any) -> tuple[Any, ...] | None:
         """Returns a reference to a variable. Arguments are copies, unless only their identity matters."""
@@ -104,11 +103,17 @@ class CallPickler(Pickler):
             return reduced
         self.code.append(value.__code__)
         create, (code, variables, *arguments), (attributes, slots), *rest = reduced
+        home, needs = value.__globals__.get('__name__'), tuple(list_used_by_code(value))
         if value.__globals__ is namespace.get_main_globals():
             variables, slots['__globals__'] = MAIN_GLOBALS, {}
-        elif value.__globals__.get('__name__') == MAIN or cloudpickle._PICKLE_BY_VALUE_MODULES:
+        elif home == MAIN or cloudpickle._PICKLE_BY_VALUE_MODULES:
             return reduced
-        if manifest := self._require(tuple(list_used_by_code(value))):
+        elif needs and self._snapshot.is_in_module(home):
+            variables, slots['__globals__'] = _Invocation(namespace.get_globals, home), {}
+        else:
+            # The function has a copy of its variables, so the worker need not import its module.
+            needs = tuple(key for key in needs if key[0] != home)
+        if manifest := self._require(needs):
             slots['_cloudpickle_submodules'].append(_Invocation(namespace.install, manifest))
         return (create, (code, variables, *arguments), (attributes, slots), *rest)
 
@@ -118,12 +123,7 @@ class VariablePickler(CallPickler):
 
     def persistent_id(self, value: object) -> tuple[str, str, int] | None:
         # pickle does not pass these types to `reducer_override`.
-        if type(value) not in MUTABLE_TYPES:
-            return None
-        variable = self._find_variable(value)
-        if variable is None:
-            self._snapshot.note_part(value)
-        return variable
+        return self._find_variable(value) if type(value) in MUTABLE_TYPES else None
 
     def _find_variable(self, value: object) -> tuple[str, str, int] | None:
         """Returns the arguments of `namespace.find` for the value of another variable."""
@@ -145,6 +145,15 @@ class VariablePickler(CallPickler):
     def _require(self, needs: tuple[Key, ...]) -> str:
         self.needs += needs
         return ''
+
+
+def _reduce_array(value: Any) -> Any:
+    """numpy offers its memory as a buffer only for plain, contiguous arrays."""
+    numpy = sys.modules.get('numpy')
+    if numpy and (type(value) is numpy.memmap or (type(value) is numpy.ndarray and not value.flags.forc)):
+        plain = numpy.asarray(value) if value.flags.forc else numpy.ascontiguousarray(value)
+        return plain.__reduce_ex__(wire.PROTOCOL)
+    return None
 
 
 def _find_definition(value: Any) -> Key | None:

@@ -13,11 +13,11 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from . import wire
-from .configured import read_configuration, warn_of_setters
 from .definitions import Encoded, Snapshot, Watched
 from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
 from .grants import list_texts
 from .inherited import describe_filters
+from .logs import deliver_records
 from .lost_state import read_news
 from .models import Failure
 from .namespace import Key
@@ -25,6 +25,7 @@ from .objects import Objects
 from .output import Cell, warn_again
 from .picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
 from .reducers import adopt_registered_modules
+from .settings import read_settings
 from .shared_arrays import Shared
 from .stamps import is_same, is_stateless
 from .tracebacks import add_source_lines
@@ -77,7 +78,7 @@ def encode(
 
     def dumps(value: object, protocol: int, buffer_callback: Callable[[pickle.PickleBuffer], bool]) -> bytes:
         file = io.BytesIO()
-        picklers.append(kind(file, buffer_callback, variables))
+        picklers.append(kind(file, buffer_callback, variables, store.is_in_place))
         picklers[0].dump(value)
         return file.getvalue()
 
@@ -114,13 +115,12 @@ def _encode_part(
 
 def encode_function(function: object, store: Objects, since: float) -> Encoded:
     """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
-    remembered, settings = _remembered.setdefault(store, {}), (read_configuration(), describe_filters())
+    remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
     known = remembered.get(id(function))
     if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
         return known.encoded
     value = (function, is_stateless(function), *settings)
     encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
-    warn_of_setters(watched.sent)
     if stamp := watched.take_stamp(function):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
@@ -133,9 +133,8 @@ def encode_map_function(function: object, store: Objects, since: float) -> Encod
     snapshot = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX)
     # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
     sharing = is_stateless(function) or (type(function) is FunctionType and since)
-    value = (function, sharing, read_configuration(), describe_filters())
+    value = (function, sharing, read_settings(), describe_filters())
     encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot)
-    warn_of_setters(snapshot.watched.sent)
     return encoded._replace(snapshot=snapshot)
 
 
@@ -230,7 +229,9 @@ def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseEx
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:
-        warned, news = wire.decode(report, store.load) if report else ([], [])
+        warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
+        if records:
+            deliver_records(records)
         read_news(news)
         for pickled, base, message, file, line, times, module, imported in warned:
             # A module that this process has imported has warned here already.

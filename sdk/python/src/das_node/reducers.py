@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import io
 import sys
+import threading
 from collections import Counter
 from collections.abc import Callable
 from enum import Enum
@@ -16,6 +17,8 @@ from .namespace import MAIN, find, read
 from .vendor import cloudpickle
 
 CACHED_FUNCTION = type(functools.cache(len))
+MPMATH_CONTEXT = ('mpmath', 'mp')
+LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 _class_counts: Counter[str] = Counter()
 # The classes of the caller, with the names of the attributes that it has sent.
@@ -34,6 +37,9 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         kind = type(value)
         if kind in (MethodType, BuiltinMethodType):
             return _reduce_method(value)
+        # The functions of mpmath refer to this context. `settings` gives the worker's own one the caller's precision.
+        if value is read(MPMATH_CONTEXT):
+            return find, MPMATH_CONTEXT
         if kind is functools.cached_property:
             return kind, (value.func,), {'attrname': value.attrname}
         if kind is CACHED_FUNCTION and (value.__module__ == MAIN or not has_name(value)):

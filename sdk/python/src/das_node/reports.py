@@ -1,4 +1,5 @@
-"""Runs in a worker. Collects what the caller must see before the outcome of a call: its warnings, and whether it printed.
+"""Runs in a worker. Collects what the caller must see before the outcome of a call: its warnings, its log records, and
+whether it printed.
 
 The printed text itself travels in the log of the job. A call that neither prints nor warns runs no code of this module.
 """
@@ -7,6 +8,7 @@ from __future__ import annotations
 
 import os
 import sys
+import threading
 import traceback
 import warnings
 from collections.abc import Callable
@@ -24,11 +26,19 @@ UNBUFFERED = 2
 # The warnings since the last report, each with its count and modules. The key None means that something was printed.
 pending: dict[tuple[type[Warning], str, str, int] | None, list[Any]] = {}
 _news: list[object] = []
+_records: list[object] = []
+_taking = threading.Lock()
 
 
 def add_news(news: object) -> None:
     """Adds a finding of `lost_state` to the next report."""
     _news.append(news)
+    pending[None] = []
+
+
+def add_record(record: object) -> None:
+    """Adds a log record to the next report."""
+    _records.append(record)
     pending[None] = []
 
 
@@ -56,8 +66,16 @@ def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Ca
             (category, message, file, line), (warning, times, *modules) = key, entry
             base = next(kind for kind in category.__mro__ if kind.__module__ == 'builtins')
             warned.append((encode_warning(warning, message), base, message, file, line, times, *modules))
-    news, _news[:] = list(_news), []
-    return wire.REPORT_MARK + (encode((warned, news)) if warned or news else '') + wire.REPORT_MARK
+    parts = (warned, _take_all(_news), _take_all(_records))
+    return wire.REPORT_MARK + (encode(parts) if any(parts) else '') + wire.REPORT_MARK
+
+
+def _take_all(entries: list[object]) -> list[object]:
+    """Other threads can add entries at the same time."""
+    with _taking:
+        taken = entries[:]
+        del entries[: len(taken)]
+    return taken
 
 
 def _record_warning(

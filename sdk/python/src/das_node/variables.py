@@ -1,13 +1,12 @@
 """Finds the global variables that code uses, and decides which of them the caller sends.
 
-Workers import the modules of the project themselves. They lack only what the program has changed since the import.
+Workers import modules themselves. The caller cannot know what the program has changed since its own import. So it sends
+all variables of the project that code can reach, and `module_variables` compares them in the worker.
 """
 
 from __future__ import annotations
 
-import ast
 import dis
-import linecache
 import os
 import sys
 from collections.abc import Iterator
@@ -17,13 +16,16 @@ from pathlib import PurePath
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
-from .changes import find_changed_attributes, find_changed_by_functions, find_changed_variables
 from .modules import is_installed
-from .namespace import MAIN, MISSING, Key, get_main_globals, is_record, read
+from .namespace import MAIN, MISSING, Key, read
 from .reducers import has_name
-from .stamps import ATOMS, CONTAINERS, PARTS_MAX, list_captured, list_wrapped
+from .stamps import ATOMS, CONTAINERS, list_captured, list_wrapped
 
 GLOBAL_STEPS = ('LOAD_GLOBAL', 'STORE_GLOBAL', 'DELETE_GLOBAL', 'LOAD_NAME')
+# With these functions, code can use a variable of its own module, or of another one, without its name.
+OWN_LOOKUPS = frozenset({'eval', 'exec', 'globals'})
+MODULE_LOOKUPS = frozenset({'getattr', 'vars', '__dict__'})
+PLAIN_CLASSES = (Enum, PurePath, ModuleType)
 
 
 class Source(NamedTuple):
@@ -31,10 +33,6 @@ class Source(NamedTuple):
 
     spec: object
     modified: int | None
-    # The variables that the import computes, and that no function assigns. Workers can compute them too.
-    computed: frozenset[str]
-    # The variables whose object a function of the module changes.
-    changed: frozenset[str]
 
 
 _sources: dict[str, Source] = {}
@@ -49,7 +47,11 @@ def is_in_program(module: object) -> bool:
 
 @lru_cache(maxsize=4096)
 def _is_own_file(module: str, file: object) -> bool:
-    return isinstance(file, str) and file.endswith('.py') and not is_installed(file) and module[:8] != 'das_node'
+    return isinstance(file, str) and file.endswith('.py') and not is_installed(file) and not _is_client(module)
+
+
+def _is_client(module: str) -> bool:
+    return module.partition('.')[0] == __package__
 
 
 def list_used(value: Any, seen: set[int]) -> Iterator[Key]:
@@ -65,16 +67,21 @@ def list_used(value: Any, seen: set[int]) -> Iterator[Key]:
             return
         parts = [*value.__bases__, *vars(value).values()]
         if value.__module__ != MAIN and has_name(value) and not issubclass(value, Enum):
-            names = (
-                name for name, part in vars(value).items() if name[-1] != '_' and not hasattr(type(part), '__get__')
-            )
+            names = (name for name, part in vars(value).items() if _is_class_variable(name, part))
             yield from ((value.__module__, f'{value.__qualname__}.{name}') for name in names)
     elif type(value) in CONTAINERS or type(value) is dict:
-        parts = [] if len(value) > PARTS_MAX else list(value.values() if type(value) is dict else value)
+        parts = list(value.values() if type(value) is dict else value)
     else:
         parts = list_wrapped(value) or [type(value)]
     for part in parts:
         yield from list_used(part, seen)
+
+
+def _is_class_variable(name: str, value: object) -> bool:
+    """Omits the bookkeeping of Python, and the methods that the import defines."""
+    if type(value) is FunctionType:
+        return value.__module__ == MAIN
+    return not (name[0] == name[-1] == '_' or name == '_abc_impl' or hasattr(type(value), '__get__'))
 
 
 def list_used_by_code(function: FunctionType) -> Iterator[Key]:
@@ -83,15 +90,18 @@ def list_used_by_code(function: FunctionType) -> Iterator[Key]:
     if not is_in_program(home) or vars(sys.modules[home]) is not variables:
         return
     own, names = _list_names(function.__code__)
-    if home == MAIN and {'eval', 'globals'}.intersection(own):
-        own += tuple(name for name, value in variables.items() if name[0] != '_' and is_plain(value))
+    if OWN_LOOKUPS.intersection(own):
+        own += _list_plain(variables)
     yield from ((home, name) for name in own)
     candidates = [*map(variables.get, own), *map(sys.modules.get, names), *list_captured(function)]
     seen = set()
     for module in candidates:
         if type(module) is ModuleType and module not in seen:
             seen.add(module)
-            used = names if is_in_program(module.__name__) else (name for name in names if name in vars(module))
+            if not is_in_program(module.__name__):
+                used = tuple(name for name in names if name in vars(module))
+            else:
+                used = names + (_list_plain(vars(module)) if MODULE_LOOKUPS.intersection(names) else ())
             yield from ((module.__name__, name) for name in used if '.' not in name and name[:2] != '__')
             candidates += map(vars(module).get, names)
 
@@ -112,59 +122,38 @@ def is_sent(key: Key, value: Any) -> bool:
     module, name = key
     if module == MAIN or value is MISSING:
         return value is not MISSING
-    is_from_script = isinstance(value, (type, FunctionType)) and value.__module__ == MAIN
+    if isinstance(value, (type, FunctionType)) and value.__module__ == MAIN:
+        return True
     if not is_in_program(module):
-        is_assigned = type(value) in ATOMS and f'{module}.{name} = ' in _read_script()
-        return is_from_script or is_assigned or key == ('sys', 'argv')
-    source = _get_source(module)
-    if name[:2] == '__' or _edited.get(module, MISSING) is source.spec or isinstance(value, ModuleType):
+        # The objects of an installed package, and the facts in a built-in module, belong to the worker's process.
+        is_constant = type(value) in ATOMS and read((module, '__file__')) is not MISSING and not _is_client(module)
+        return is_constant or key == ('sys', 'argv')
+    if name[:2] == '__' or _edited.get(module, MISSING) is _get_source(module).spec:
         return False
-    if is_from_script:
-        return True
-    if callable(value) and has_name(value):
-        return (value.__module__, value.__qualname__) != key
-    is_own_record = is_record(value) and (is_in_program(type(value).__module__) or 'Namespace' in type(value).__name__)
-    if is_plain(vars(value) if is_own_record else value):
-        return True
-    return ('.' not in name and name not in source.computed) or _seems_changed(name, value, source)
+    return not (callable(value) and has_name(value) and (value.__module__, value.__qualname__) == key)
 
 
-def _seems_changed(name: str, value: Any, source: Source) -> bool:
-    """Returns whether the program changes what a module has computed. A wrong yes only costs the time to send it."""
-    script = _read_script()
-    if name.rpartition('.')[2] in find_changed_attributes(script):
-        return True
-    # Other objects, such as loggers and connections, belong to the worker.
-    if not isinstance(value, (dict, list, set, bytearray)) and type(value).__name__ not in ('ndarray', 'DataFrame'):
-        return False
-    variables = get_main_globals()
-    return name in source.changed or any(variables.get(alias) is value for alias in find_changed_variables(script))
+def _list_plain(variables: dict[str, Any]) -> tuple[str, ...]:
+    """Returns the variables with data, modules and definitions. The others include the pool itself."""
+    return tuple(name for name, value in list(variables.items()) if name[:2] != '__' and _is_plain(value))
 
 
-def is_plain(value: Any) -> bool:
-    """Returns whether a value is small, and a copy of it is as good as the original."""
-    parts = [value]
+def _is_plain(value: Any) -> bool:
+    parts, seen = [value], set()
     for part in parts:
         if type(part) in CONTAINERS or type(part) is dict:
-            if len(parts) + len(part) > PARTS_MAX:
-                return False
-            parts += [*part, *part.values()] if type(part) is dict else part
-        elif not (type(part) in ATOMS or isinstance(part, (Enum, PurePath)) or (callable(part) and has_name(part))):
+            if id(part) not in seen:
+                seen.add(id(part))
+                parts += [*part, *part.values()] if type(part) is dict else part
+        elif not (type(part) in ATOMS or isinstance(part, PLAIN_CLASSES) or (callable(part) and has_name(part))):
             return False
     return True
-
-
-def _read_script() -> str:
-    """Returns the text of the script, or of the cells that a notebook has run."""
-    variables = get_main_globals()
-    return ''.join([*linecache.getlines(variables.get('__file__') or ''), *variables.get('_ih', ())])
 
 
 def _get_source(module: str) -> Source:
     source, spec = _sources.get(module), read((module, '__spec__'))
     if source is None or source.spec is not spec:
-        file = read((module, '__file__'))
-        source = _sources[module] = Source(spec, _read_time(module), *_read_file(file))
+        source = _sources[module] = Source(spec, _read_time(module))
     return source
 
 
@@ -173,41 +162,6 @@ def _read_time(module: str) -> int | None:
         return os.stat(read((module, '__file__'))).st_mtime_ns
     except (OSError, TypeError):
         return None
-
-
-def _read_file(file: str) -> tuple[frozenset[str], frozenset[str]]:
-    """Returns `computed` and `changed` of a `Source`."""
-    try:
-        with open(file, 'rb') as opened:
-            tree = ast.parse(text := opened.read())
-    except (OSError, SyntaxError, ValueError):
-        return frozenset(), frozenset()
-    return _list_computed(tree), find_changed_by_functions(tree, text.decode(errors='replace'))
-
-
-def _list_computed(tree: ast.Module) -> frozenset[str]:
-    names: set[str] = set()
-    for statement in tree.body:
-        if not (isinstance(statement, (ast.Assign, ast.AnnAssign)) and _is_placeholder(statement.value)):
-            names.update(_list_bound(statement))
-    return frozenset(names.difference(*(node.names for node in ast.walk(tree) if isinstance(node, ast.Global))))
-
-
-def _is_placeholder(value: ast.expr | None) -> bool:
-    return value is None or isinstance(value, ast.Constant) or getattr(value, 'keys', getattr(value, 'elts', 0)) == []
-
-
-def _list_bound(node: ast.AST) -> Iterator[str]:
-    """Yields the names that a statement binds or uses when the module is imported."""
-    if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
-        yield node.name
-    elif isinstance(node, ast.alias):
-        yield node.asname or node.name
-    elif isinstance(node, ast.Name):
-        yield node.id
-    else:
-        for child in ast.iter_child_nodes(node):
-            yield from _list_bound(child)
 
 
 def list_newly_edited() -> list[str]:

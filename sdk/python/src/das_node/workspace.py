@@ -31,6 +31,14 @@ def find_proof_folder() -> Path:
     return Path(os.path.abspath(os.environ.get('HOME') or Path.home()), PROOF_FOLDER)
 
 
+def create_private_folder(folder: Path) -> None:
+    """Creates a folder below the folder of the proofs. Raises `OSError`."""
+    for path in (*reversed(folder.parents), folder):
+        if not path.is_dir():
+            # The outer folders can also contain the homes of clusters, which the workers of root must reach.
+            path.mkdir(0o711 if path in find_proof_folder().parents else 0o700, exist_ok=True)
+
+
 class Proof:
     """The file of one job. The constructor draws a key and stores the file. All methods raise `OSError`."""
 
@@ -39,12 +47,7 @@ class Proof:
         self.headers = {KEY_HEADER: key}
         self.path = folder / sha256(key.encode()).hexdigest()
         self._fields = {**fields, 'key': key}
-        # The parents can also contain the homes of clusters, which the workers of root must reach.
-        for parent in reversed(folder.parents):
-            if not parent.is_dir():
-                parent.mkdir(0o711, exist_ok=True)
-        for own in (folder, folder / 'ended'):
-            own.mkdir(0o700, exist_ok=True)
+        create_private_folder(folder / 'ended')
         if is_session:
             _session_proofs[self] = os.getpid()
         _store(self.path, self._fields)
