@@ -16,7 +16,7 @@ const mayBeVersion = /^[1-9]\d{0,3}\.[1-9]0$/;
 const booleanText = /^"(true|false)"$/i;
 
 /** Matches the JSON of a list, a tuple or a dictionary that was typed as in Python, and has therefore become a text. */
-const pythonCollection = /^"(\(.*,.*\)|\[.*\b(True|False|None)\b.*\]|\['.*'\]|\{.*:.*\})"$/;
+const pythonCollection = /^"(\([^,]*,.*\)|\[.*\b(True|False|None)\b.*\]|\['.*'\]|\{[^:]*:.*\})"$/;
 
 /** Returns notes for the values that a script probably gets with another type than the user means. A command gets the typed text. */
 export function listTypeNotes(
