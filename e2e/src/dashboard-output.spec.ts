@@ -55,4 +55,11 @@ describe('the output of a command that has failed', () => {
     }
     expect(await checkState(page, 'results')).toEqual([]);
   });
+
+  it('leaves the chart of a new cluster at the chosen 15 minutes', async () => {
+    const page = await openPage(getBrowser());
+    await page.goto(running.node(1).url);
+    await signIn(page, running.cluster.token);
+    await page.getByText('15 min ago', { exact: true }).waitFor();
+  });
 });
