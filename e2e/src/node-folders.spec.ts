@@ -72,7 +72,10 @@ describe('a job that needs more than its code', () => {
     ['--command "echo > /dev/tcp/127.0.0.1/$PORT && echo found"', '--network', 2],
   ])('das run %s succeeds only with %s on node-%i', async (job, option, node) => {
     const line = `run ${job} ${once} --node node-${node}`;
-    expect(await das(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('hint: a sandbox job has only') });
+    expect(await das(line)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('hint: the job ran in a sandbox'),
+    });
     expect(await das(`${line} ${option}`)).toMatchObject({ code: 0, stdout: expect.stringContaining('found') });
   });
 });
