@@ -57,7 +57,7 @@ export function createClusterUnknownError(home: Home | undefined): NoClusterErro
 export function createClusterSilentError(urls: readonly string[], reason: string, home?: Home): NoClusterError {
   const where = `${urls.join(', ')} (${reason})`;
   if (home === undefined) {
-    const tunnel = urls.every(isLoopbackUrl) ? `, or ${restoreTunnel}` : '';
+    const tunnel = urls.some(isLoopbackUrl) ? `, or ${restoreTunnel}` : '';
     return new NoClusterError(`no cluster at ${where}; check the address in DAS_URL or --url${tunnel}`);
   }
   const next = home.isSupervised === true ? suggestStatus(home) : suggestRestart(home);

@@ -24,7 +24,10 @@ describe('the client of a command', () => {
   it('names the tunnel of a login to this machine, and does not suggest another cluster', async () => {
     const url = await serve(() => undefined);
     closeTestServers();
-    const client = new CliClient({ urls: [url], token: 'x', isLogin: true }, new SystemClock());
+    const client = new CliClient(
+      { urls: [url, url.replace('127.0.0.1', '0.0.0.0')], token: 'x', isLogin: true },
+      new SystemClock(),
+    );
     await expect(client.call(api.listNodes, {})).rejects.toMatchObject({
       details: { hint: expect.stringMatching(/^(?!.*das up).*kubectl port-forward/) },
     });

@@ -50,7 +50,7 @@ export class CliClient extends ClusterClient {
 
   protected override createNoClusterError(reason: string): NoClusterError {
     const { home, isLogin } = this.endpoint;
-    const next = this.urls.every(isLoopbackUrl) ? restoreTunnel : '`das status` shows the next step';
+    const next = this.urls.some(isLoopbackUrl) ? restoreTunnel : '`das status` shows the next step';
     const hint = `the address comes from \`das login\`; ${next}. To leave that cluster, run \`das logout\``;
     if (isLogin) return new NoClusterError(`no cluster at ${this.urls.join(', ')} (${reason})`, { hint });
     return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);

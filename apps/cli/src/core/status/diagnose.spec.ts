@@ -116,7 +116,7 @@ describe('the diagnosis of a cluster', () => {
     ],
     [
       'a tunnel that has ended',
-      { unreachable: [{ name: 'https://127.0.0.1:8080', reach: 'refused' }] },
+      { unreachable: [{ name: 'https://127.0.0.1:8080', reach: 'refused' }, ...probes('silent')] },
       /→ start the program .* kubectl port-forward(?!.*das up)/,
     ],
     ['a node that hangs', { unreachable: probes('open') }, /does not reply → run `das status` on that machine/],

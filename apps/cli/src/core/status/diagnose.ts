@@ -161,7 +161,7 @@ export function diagnoseCluster(
         `no node replies: ${describe(unreachable)}`,
         machine
           ? readLogs
-          : `${unreachable.every(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
+          : `${unreachable.some(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
       ),
     ];
   const next = hasServers ? readLogs : askServers;
