@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
+import threading
 from hashlib import sha256
 from pathlib import PurePath
 from pickle import PickleBuffer
@@ -15,21 +16,21 @@ from typing import Any
 
 from .errors import warn
 from .frozen import BUNDLE_FOLDER, ORIGINS
-from .namespace import MISSING, Key
 from .wire import PROTOCOL
 
 IS_IN_PLACE = os.path.exists(os.path.join(BUNDLE_FOLDER, ORIGINS))
+LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 
-def update(owner: Any, key: Key, new: Any, caller_file: str) -> None:
+def update(owner: Any, key: tuple[str, str], new: Any, caller_file: str) -> None:
     """`owner` is the module or the class with the variable. `caller_file` is the caller's `__file__` of the module."""
     name = key[1].rpartition('.')[2]
-    old = getattr(owner, name, MISSING)
+    old = getattr(owner, name, None)
     own_file = getattr(sys.modules[key[0]], '__file__', None) or ''
     is_bundled = own_file.startswith(BUNDLE_FOLDER)
     # In a sandbox, a path that the module derives from `__file__` begins with another folder.
     folders = (BUNDLE_FOLDER, caller_file.removesuffix(own_file[len(BUNDLE_FOLDER) :])) if is_bundled else ('', '')
-    if old is new or (type(old) is type(new) and old is not MISSING and _are_equal(old, new, *folders)):
+    if hasattr(owner, name) and (old is new or (type(old) is type(new) and _are_equal(old, new, *folders))):
         return
     if IS_IN_PLACE or is_bundled or callable(new) or key == ('sys', 'argv'):
         _replace(owner, name, old, new)
@@ -50,9 +51,9 @@ def _are_equal(old: object, new: object, old_folder: str, new_folder: str) -> bo
 def _compute_digest(value: object, folder: str) -> bytes:
     """Hashes the pickle of a value. Paths below `folder` count as relative."""
     # Most calls never need this module, and its import takes time.
-    from .reducers import LOCKS, Pickler
+    from .vendor import cloudpickle
 
-    class Hasher(Pickler):
+    class Hasher(cloudpickle.Pickler):  # type: ignore[misc]
         def persistent_id(self, part: object) -> bytes | None:
             if type(part) in LOCKS:
                 return b''

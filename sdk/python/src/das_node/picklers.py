@@ -11,8 +11,9 @@ from . import job, namespace, wire
 from .definitions import Encoded, Snapshot, to_variable
 from .errors import publish
 from .handles import reduce_handle
+from .module_variables import LOCKS
 from .namespace import MAIN, Key
-from .reducers import CACHED_FUNCTION, LOCKS, Pickler, has_name, reduce_sent_class
+from .reducers import CACHED_FUNCTION, Pickler, has_name, reduce_sent_class
 from .variables import is_in_program, list_used, list_used_by_code
 from .vendor import cloudpickle
 

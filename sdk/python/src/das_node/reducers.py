@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import io
 import sys
-import threading
 from collections import Counter
 from collections.abc import Callable
 from enum import Enum
@@ -18,7 +17,6 @@ from .vendor import cloudpickle
 
 CACHED_FUNCTION = type(functools.cache(len))
 MPMATH_CONTEXT = ('mpmath', 'mp')
-LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
 
 _class_counts: Counter[str] = Counter()
 # The classes of the caller, with the names of the attributes that it has sent.
