@@ -60,7 +60,7 @@ export const executorConfig = z.object({
   ).meta({ topic: 'sandbox' }),
   DAS_ALLOW_WRITE: folders(
     'Directories below which jobs may request --read and --write: absolute paths, separated by commas. The option --allow-write sets it. Default: none.',
-  ).meta({ topic: 'sandbox' }),
+  ),
   DAS_AUTOSCALED: z
     .enum(['true', 'false'])
     .default('false')

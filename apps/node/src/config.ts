@@ -14,7 +14,8 @@ export const nodeConfig = z.object({
     .pipe(z.array(z.enum(serviceNames)).min(1))
     .describe(
       'Services of this node, separated by commas. A node without results-store uses the instances on other nodes. Without this setting, `das up` omits the results-store after the fifth node.',
-    ),
+    )
+    .meta({ topic: 'machine' }),
 });
 
 /** The job-splitter starts last, because its API needs replies from the other services. Services stop in the reverse order. */
