@@ -508,21 +508,6 @@ describe('the executor over NATS', () => {
       expect(rest).toEqual(['"node-1"', '"main:0-1"']);
     });
 
-    it('runs the hook of a decision with the results or the failure, after the store has confirmed the attempt', async () => {
-      const job = parseJobId('settles');
-      store.output(job, { kind: 'gather', bucket: 0, from: 0, text: '{"sum":6}\n' });
-      const text =
-        'import das\ndef gather(r): return 1\ndef on_success(r): assert [das.decision_id, *r] == ["id-1", {"sum": 6}]\n';
-      const decision: Decision = { id: 'id-1', outcome: 'succeeded', decidedAt: 1 };
-      const functions = ['map', 'gather', 'on_success'];
-      const commit = await run(text, { job, kind: 'hook', functions, decision });
-      expect(commit).toMatchObject({ done: [{ from: 0, to: 1 }], failures: [], output: [] });
-      expect(store.stages.seen.filter(({ attempt }) => attempt.job === job).length).toBeGreaterThan(0);
-      const failing = 'def map(i): return i\ndef on_failure(error): raise KeyError(error["message"])\n';
-      const failure = { code: 'ITEM_RAISED', message: 'bad item' };
-      const lost = await run(failing, { kind: 'hook', decision: { ...decision, outcome: 'failed', failure } });
-      expect(lost.failures).toMatchObject([{ item: 0, message: "on_failure failed: KeyError: 'bad item'" }]);
-    });
 
     it('reports an exception as a failure of the step', async () => {
       const commit = await run('def main(): raise KeyError("k")\n', {

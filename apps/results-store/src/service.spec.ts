@@ -95,40 +95,6 @@ describe('the results-store as a service', () => {
   /** This scenario only creates requests. The test sends them over NATS. */
   const shape = new Scenario({} as never, {} as never);
 
-  it('does not announce the end of a finalizing job, because its result is not available yet', async () => {
-    const job = await create(
-      createJobSpec({ input: { kind: 'range', from: 0, to: 0 }, functions: { on_success: true } }),
-    );
-    term = (await bus.request(claimTerm, { node: parseNodeId('node-9'), above: 0 })).body.term;
-    const advance = async () => {
-      const { body } = await bus.request(advanceJob, {
-        leaderRef: act(),
-        job,
-        generation: 1,
-        to: 'succeeded',
-        parts: [],
-      });
-      return body.job?.state;
-    };
-    expect(await advance()).toBe('finalizing');
-    const attempt = { job, generation: 1, part: formatPartId('hook', 0, 1, 0), attempt: 1 };
-    const attempts = [{ ...attempt, node: parseNodeId('node-9') }];
-    await bus.request(savePlan, { leaderRef: act(), parts: [], cuts: [], attempts, ended: [] });
-    await bus.request(commitPart, {
-      attempt,
-      node: parseNodeId('node-9'),
-      rows: [],
-      done: [{ from: 0, to: 1 }],
-      failures: [],
-      unfinished: [],
-      busyMs: 1,
-    });
-    expect(await advance()).toBe('succeeded');
-    // The announcements of one store arrive in order. So if the store had announced the end of this job too early, that announcement would
-    // already be in the list.
-    await until(() => ended.some((end) => end.job === job));
-    expect(ended.filter((end) => end.job === job)).toEqual([{ job, state: 'succeeded' }]);
-  });
 
   it('processes a job from its creation to its result over NATS, and announces each change', async () => {
     const job = await create();

@@ -6,7 +6,6 @@ import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './val
 import {
   bundleSchema,
   commandRunSchema,
-  decisionSchema,
   failureSchema,
   functionsSchema,
   jobStateSchema,
@@ -189,20 +188,12 @@ export const jobViewSchema = z.object({
   finishedAt: z.string().optional(),
   wallMs: z.number().optional().describe('time from creation to end (ms)'),
   failure: failureSchema.optional(),
-  decision: decisionSchema
-    .omit({ failure: true, decidedAt: true })
-    .extend({ decidedAt: z.string().describe('UTC, ISO 8601') })
-    .optional()
-    .describe('outcome of the job, if the script has a hook for it'),
   limits: resourceLimitsSchema.optional().describe('resource limits that the user set'),
   sandboxes: weakSandboxesSchema,
   nodes: z
     .array(participantSchema)
     .optional()
     .describe('for a job with a workspace: how each node takes part; omitted in lists'),
-  hookFailure: failureSchema
-    .optional()
-    .describe('why on_success or on_failure failed; the outcome of the job does not change'),
 });
 export type JobView = z.infer<typeof jobViewSchema>;
 

@@ -52,11 +52,6 @@ export const errorCodes = {
   JOB_ENDED: { status: 409, retryable: false, title: 'The job has already ended' },
   JOB_CLOSED: { status: 409, retryable: false, title: 'The job accepts no more items' },
   ITEMS_CONFLICT: { status: 409, retryable: false, title: 'The numbers of the items do not fit the stored items' },
-  JOB_FINALIZING: {
-    status: 409,
-    retryable: false,
-    title: 'The job is finalizing and can no longer be cancelled or changed',
-  },
   JOB_UNFINISHED: { status: 409, retryable: true, title: 'The job has not ended yet' },
   JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
   JOB_UNREADABLE: { status: 409, retryable: false, title: 'This version cannot read the stored job' },

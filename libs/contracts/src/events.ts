@@ -1,7 +1,7 @@
 import type { JobId } from '@das/kernel';
 import { z } from 'zod';
 import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
-import { decisionSchema, failureSchema, jobStateSchema } from './job.js';
+import { failureSchema, jobStateSchema } from './job.js';
 import { alertSchema } from './telemetry.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { outputStreams } from './values/output/frames.js';
@@ -35,8 +35,6 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     state: jobStateSchema,
     generation: z.int(),
     failure: failureSchema.optional(),
-    outcome: decisionSchema.shape.outcome.optional().describe('outcome of a job that is `finalizing`'),
-    hookFailure: failureSchema.optional(),
   }),
   z.object({
     event: z.literal('progress'),

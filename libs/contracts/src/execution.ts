@@ -4,7 +4,6 @@ import { fieldUseSchema } from './values/placeholders.js';
 import { pendingOutputSchema } from './values/output/pending.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {
-  decisionSchema,
   failureSchema,
   functionsSchema,
   jobRecordSchema,
@@ -50,7 +49,6 @@ export const assignmentSchema = attemptRefSchema.extend({
   tries: z.int(),
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),
-  decision: decisionSchema.optional().describe('outcome that the hook runs for'),
   ...occupied,
   lines: inlineSchema
     .optional()

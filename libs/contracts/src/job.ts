@@ -16,36 +16,28 @@ export const jobTransitions = {
   /**
    * `split` still produces items; `map` parts may already run. A job returns to this state if `split` runs again and returns other items.
    */
-  splitting: ['running', 'finalizing', 'failed', 'cancelled'],
-  running: ['gathering', 'finalizing', 'succeeded', 'failed', 'cancelled', 'splitting'],
+  splitting: ['running', 'failed', 'cancelled'],
+  running: ['gathering', 'succeeded', 'failed', 'cancelled', 'splitting'],
   /** All `map` parts are committed; `reduce` and `gather` steps run. */
-  gathering: ['finalizing', 'succeeded', 'failed', 'cancelled'],
-  /**
-   * The store has saved whether the job succeeds or fails, and the script's hook for this outcome runs. Jobs without such a hook never
-   * enter this state.
-   */
-  finalizing: ['succeeded', 'failed'],
+  gathering: ['succeeded', 'failed', 'cancelled'],
   succeeded: [],
   failed: [],
   cancelled: [],
 } as const satisfies TransitionTable<
-  'submitted' | 'splitting' | 'running' | 'gathering' | 'finalizing' | 'succeeded' | 'failed' | 'cancelled'
+  'submitted' | 'splitting' | 'running' | 'gathering' | 'succeeded' | 'failed' | 'cancelled'
 >;
 export type JobState = keyof typeof jobTransitions;
-/** Returns whether the job has ended. A `finalizing` job has not ended, because its hook still runs. */
+/** Returns whether the job has succeeded, failed or been cancelled. */
 export const isJobEnded = (state: JobState): boolean => isTerminal(jobTransitions, state);
 export const jobStateSchema = z.enum(Object.keys(jobTransitions) as [JobState, ...JobState[]]);
 
 /** Time in which the running items of a job or node that stops may end (ms). */
 export const stopGraceMs = 2_000;
 
-export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main', 'hook']);
+export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main']);
 export type PartKind = z.infer<typeof partKindSchema>;
-/**
- * Returns whether two attempts of such a part may run at the same time. A hook must run alone, and two attempts of `split` would append to
- * the same input.
- */
-export const mayOverlap = (kind: PartKind): boolean => kind !== 'hook' && kind !== 'split';
+/** Returns whether two attempts of such a part may run at the same time. Two attempts of `split` would append to the same input. */
+export const mayOverlap = (kind: PartKind): boolean => kind !== 'split';
 
 /** States of a part. Terminal states have no transitions. Diagram: docs/internals/architecture.md#parts. */
 export const partTransitions = {
@@ -67,8 +59,6 @@ export const functionsSchema = z
     reduce: z.boolean(),
     gather: z.boolean(),
     main: z.boolean(),
-    on_success: z.boolean().optional(),
-    on_failure: z.boolean().optional(),
   })
   .describe('known functions that the script defines');
 export type Functions = z.infer<typeof functionsSchema>;
@@ -202,16 +192,6 @@ export type Failure = z.infer<typeof failureSchema>;
 
 export const createCancelFailure = (reason: string): Failure => ({ code: 'JOB_CANCELLED', message: reason });
 
-/** Outcome of a job with a hook. It is stored once, before the hook runs, and does not change afterwards. */
-export const decisionSchema = z.object({
-  id: z.string().max(100).describe('the same in every run of the hook, so that the hook can detect repetitions'),
-  outcome: z.enum(['succeeded', 'failed']),
-  failure: failureSchema.optional().describe('reason, if the job failed'),
-  decidedAt: z.number().describe('database clock, ms'),
-});
-export type Decision = z.infer<typeof decisionSchema>;
-export type Outcome = Decision['outcome'];
-
 /** The state and the result of a command that runs once. */
 export const commandRunSchema = z.object({
   node: nodeIdSchema,
@@ -240,8 +220,6 @@ export const jobRecordSchema = z.object({
   kept: count('number of items whose results come from earlier jobs').optional(),
   rejected: count('number of committed items that the client counts as failed; only views use it').optional(),
   failure: failureSchema.optional(),
-  decision: decisionSchema.optional().describe('outcome, if the job has a hook for it'),
-  hookFailure: failureSchema.optional().describe('reason why the hook failed; the outcome of the job does not change'),
   sandboxes: weakSandboxesSchema,
   command: commandRunSchema.optional().describe('for a command that runs once, after its start'),
   createdAt: z.number().describe('database clock, ms'),
@@ -271,7 +249,7 @@ export const openPartSchema = z.object({
   state: partStateSchema,
   lastAttempt: count('highest attempt number so far'),
   live: z.array(z.object({ attempt: z.int().min(1), node: nodeIdSchema })),
-  cooldownMs: count('time until the next attempt of a hook or a retry may start (ms)').optional(),
+  cooldownMs: count('time until the next attempt of a retry may start (ms)').optional(),
 });
 export type OpenPart = z.infer<typeof openPartSchema>;
 
@@ -285,9 +263,7 @@ export const jobCountsSchema = z.object({
 });
 export type JobCounts = z.infer<typeof jobCountsSchema>;
 
-/**
- * Returns whether the job is complete when all its parts of this kind are committed, because no other step follows. A hook is not a step.
- */
+/** Returns whether the job is complete when all its parts of this kind are committed, because no other step follows. */
 export function isFinalStep(
   kind: PartKind,
   state: JobState,

@@ -9,7 +9,7 @@ export interface PartName {
   readonly tries: number;
 }
 
-const pattern = /^(split|map|reduce|gather|main|hook):(0|[1-9]\d{0,15})-(0|[1-9]\d{0,15})(?:~([1-9]\d{0,5}))?$/;
+const pattern = /^(split|map|reduce|gather|main):(0|[1-9]\d{0,15})-(0|[1-9]\d{0,15})(?:~([1-9]\d{0,5}))?$/;
 
 /**
  * Returns the ID of a part, e.g. `map:0-16`, or `map:5-6~1` for the second try. Two leaders that create the same part give it the same ID.

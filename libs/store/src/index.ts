@@ -54,7 +54,6 @@ export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } f
 export { toCommandRun } from './core/command-run.js';
 export { compareKey, type KeyQuery } from './core/submission-key.js';
 export { toJobGroup } from './core/job-groups.js';
-export { getDefinedHooks } from './core/outcome.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {
   toStoreFault,

@@ -4,7 +4,6 @@ import { setPackageFolder } from './addons.mjs';
 import { Channel, Closed } from './channel.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
-import { endGroup } from './lease.mjs';
 import { LeftFiles } from './left-files.mjs';
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
@@ -16,8 +15,15 @@ import { Sources } from './sources.mjs';
 import { Differs, split } from './splitting.mjs';
 import { serveStacks } from './stacks.mjs';
 import { State } from './state.mjs';
-import { gather, hook, hookName, mainStep, reduceBucket, stepFailure } from './steps.mjs';
+import { gather, mainStep, reduceBucket, stepFailure } from './steps.mjs';
 import { WasmProgram } from './wasm.mjs';
+
+/** Kills the worker and the background processes that the script started, because their results are no longer needed. */
+function endGroup() {
+  // Each launcher gives the worker its own process group.
+  process.kill(0, 'SIGKILL');
+  process.reallyExit(70);
+}
 
 function checkAccess(folder) {
   try {
@@ -129,7 +135,6 @@ class NodeWorker {
       split: () => split(channel, script, state, head.itemsMax),
       reduce: () => reduceBucket(channel, script, state),
       gather: () => gather(channel, script, head),
-      hook: () => hook(channel, script, state, head),
       main: () => mainStep(channel, script),
     };
     try {
@@ -137,7 +142,7 @@ class NodeWorker {
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
       if (thrown instanceof Differs) return { differs: thrown.message };
-      return { failure: stepFailure(head.kind === 'hook' ? hookName(head) : head.kind, thrown, this.#sources) };
+      return { failure: stepFailure(head.kind, thrown, this.#sources) };
     }
   }
 }

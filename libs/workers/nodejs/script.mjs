@@ -1,5 +1,5 @@
 /** The user's script. A worker loads it once, and calls its functions with the arguments that they expect. */
-import { functionNames, spellings } from './functions.mjs';
+import { functionNames } from './functions.mjs';
 import { loadModules } from './modules.mjs';
 import { ExitRequest, describe } from './failures.mjs';
 import { Files } from './files.mjs';
@@ -11,7 +11,7 @@ import { Fail, Retry } from './retrying.mjs';
 /** The script lacks a function that the part needs. The part would fail on every node, so it is not tried again. */
 export class Missing extends Error {}
 
-const changing = ['part', 'attempt', 'decisionId', 'traceparent'];
+const changing = ['part', 'attempt', 'traceparent'];
 
 /** The module `das`, which describes the current job to the script: `import das from 'das'`. */
 function makeDas({ params, node, job }, state) {
@@ -21,7 +21,6 @@ function makeDas({ params, node, job }, state) {
     job,
     part: null,
     attempt: null,
-    decisionId: null,
     traceparent: null,
     Fail,
     Retry,
@@ -74,8 +73,8 @@ export class Script {
   }
 
   /** Sets the properties of the module `das` that describe the current part. */
-  begin({ part, attempt, decisionId = null, traceparent = null }) {
-    Object.assign(this.das, { part, attempt, decisionId, traceparent });
+  begin({ part, attempt, traceparent = null }) {
+    Object.assign(this.das, { part, attempt, traceparent });
     for (const name of changing) this.modules?.tell(name, this.das[name]);
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;
@@ -84,7 +83,7 @@ export class Script {
   /** Returns the function with this name. Each call passes `params` as the last argument. @throws Missing. */
   caller(name) {
     const call = this.#functions.get(name);
-    if (call === undefined) throw new Missing(`the script exports no function ${spellings(name)[0]}`);
+    if (call === undefined) throw new Missing(`the script exports no function ${name}`);
     const { params } = this;
     if (name === 'combine' || name === 'reduce') return (key, values) => call(key, values, params);
     return name === 'main' || name === 'split' ? () => call(params) : (given) => call(given, params);
@@ -146,11 +145,10 @@ export async function collected(iterable) {
 
 /** Returns a function of the script: a named export or, if there is no such export, a member of the default export. */
 function found(exported, name) {
-  for (const owner of [exported, exported?.default, exported?.default?.default])
-    for (const spelling of spellings(name)) {
-      const value = owner?.[spelling];
-      if (typeof value === 'function') return owner === exported ? value : value.bind(owner);
-    }
+  for (const owner of [exported, exported?.default, exported?.default?.default]) {
+    const value = owner?.[name];
+    if (typeof value === 'function') return owner === exported ? value : value.bind(owner);
+  }
   return undefined;
 }
 

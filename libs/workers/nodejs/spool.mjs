@@ -143,7 +143,7 @@ class Heap {
 }
 
 /**
- * The argument of `gather` and `on_success`: an iterable with a length. It can be read repeatedly. Its content is in files and never in
+ * The argument of `gather`: an iterable with a length. It can be read repeatedly. Its content is in files and never in
  * memory as a whole.
  */
 export class Results {

@@ -7,16 +7,14 @@ import { resolve } from 'node:path';
 
 const file = '.das-progress';
 const counterAt = 8;
-export const confirmationsAt = 16;
-const stopStageAt = 24;
+const stopStageAt = 16;
 const stopStages = { finish: 1, report: 2, cancel: 3 };
-const startedAt = 32;
+const startedAt = 24;
 const two32 = 2 ** 32;
 
 /**
- * The numbers in the shared file: the current item, a counter of all other progress, the number of times that the executor has confirmed
- * that a hook may still run, the stage of a stop, and the end of the started items. The executor writes the third and the
- * fourth number.
+ * The numbers in the shared file: the current item, a counter of all other progress, the stage of a stop, and the end of the started
+ * items. The executor writes the third number.
  */
 export class State {
   path = resolve(file);

@@ -1,12 +1,10 @@
 /**
- * Runs the steps of a job: `reduce`, `gather`, `main` and the two hooks. If the script has no `gather`, merges the results of all buckets
+ * Runs the steps of a job: `reduce`, `gather` and `main`. If the script has no `gather`, merges the results of all buckets
  * in the order of their keys.
  */
 import { decodeLines, encode, newline, resultBytesMax, NotJson } from './encode.mjs';
 import { describe, messageChars, short } from './failures.mjs';
-import { spellings } from './functions.mjs';
 import { compare } from './keys.mjs';
-import { Lease } from './lease.mjs';
 import { flushChars } from './mapping.mjs';
 import { Groups } from './pairs.mjs';
 import { isGenerator } from './script.mjs';
@@ -100,36 +98,7 @@ export function gather(channel, script, head) {
   });
 }
 
-/**
- * Calls `on_success` or `on_failure`, depending on the outcome of the job. The result of the function is ignored. A generator function runs
- * until it has yielded all values.
- */
-export async function hook(channel, script, state, head) {
-  const lease = new Lease(state, head.leaseMs);
-  try {
-    if (head.error !== undefined) {
-      await exhaust(script, script.caller('on_failure')(head.error));
-      return 0;
-    }
-    return await spooled(channel, async (spool) => {
-      await exhaust(script, script.caller('on_success')(new Results(spool, false)));
-      return spool.lines;
-    });
-  } finally {
-    await lease.end();
-  }
-}
-
-async function exhaust(script, value) {
-  const result = await given(script, value);
-  if (!isGenerator(result)) return;
-  const elements = script.each(result);
-  while (!(await elements.next()).done);
-}
-
 const given = (script, value) => (typeof value?.then === 'function' ? script.wait(value) : value);
-
-export const hookName = (head) => spellings(head.error === undefined ? 'on_success' : 'on_failure')[0];
 
 export async function mainStep(channel, script) {
   return writeResult(script, new Lines(channel), await given(script, script.caller('main')()));

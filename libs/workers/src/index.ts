@@ -1,6 +1,5 @@
 export { type EffectiveLimits, type LimitKind, combineLimits } from './core/effective-limits.js';
 export {
-  type PartLabel,
   type ScriptFailure,
   explainFailure,
   createExitFailure,

@@ -131,16 +131,14 @@ export const nodeCapacity = { slots: 2, gpus: 1, workerMemoryBytes: 2 ** 31 } as
 const needs = [{ cpus: 2 }, { gpus: 1 }, { limits: { memoryBytes: 2 ** 30 + 1 } }] as const;
 const needsPeriod = 12;
 
-/** Draws the properties that a job of any shape can have: hooks, a placement, a deadline, and options for second attempts. */
-function drawExtras(rng: Rng, contact: NodeId): Pick<Shape, 'functions' | 'options'> {
-  const functions = rng() < 0.25 ? { on_success: true, on_failure: true } : {};
-  const options = {
+/** Draws the options that a job of any shape can have: a placement, a deadline, and options for second attempts. */
+function drawExtras(rng: Rng, contact: NodeId): Shape['options'] {
+  return {
     ...(rng() < 0.15 && { placement: { name: [...new Set([contact, 'n2'])] } }),
     ...(rng() < 0.1 && { deadlineMs: drawBetween(rng, 2_000, 20_000) }),
     ...(rng() < 0.1 && { network: true }),
     ...(rng() < 0.2 && { secondAttempts: rng() < 0.5 }),
   };
-  return { functions, options };
 }
 
 const onceSpec = { run: 'words', words: ['x'], once: true, perItem: false, items: 'text', results: 'text' } as const;
@@ -212,11 +210,10 @@ export function drawSandboxJob(rng: Rng, name: string, contact: NodeId, submitAt
   };
   const pace = { blockItems: drawBetween(rng, 4, 20), msPerItem: drawBetween(rng, 5, 120) };
   const pauseAfterMs = functions.map === true && base % 7 === 0 ? 2 * base : undefined;
-  const extras = once ? { functions: {} } : drawExtras(rng, contact);
+  const extras = once ? {} : drawExtras(rng, contact);
   const mixed = {
     ...spec,
-    functions: { ...spec.functions, ...extras.functions },
-    options: { ...spec.options, ...extras.options },
+    options: { ...spec.options, ...extras },
   };
   const plan = { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
   return withSlowItem(rng, input === 'blocks' && base % 3 > 0 ? toOpenJob(plan, base) : plan);

@@ -53,8 +53,4 @@ export function formatProgress(progress: JobProgress): string {
 const formatTotal = (total: number, final: boolean): string =>
   final ? formatCount(total, 'item') : `${formatNumber(total)}+ items`;
 
-/** Returns the name of the function in a script that runs after the job has succeeded or failed. */
-export const getHookName = (outcome: 'succeeded' | 'failed' | undefined): string =>
-  outcome === 'failed' ? 'on_failure' : 'on_success';
-
 export { formatShellWords } from '@das/kernel';

@@ -1,6 +1,6 @@
 import type { JobEvent } from '@das/contracts';
 import { assertNever, toIsoString } from '@das/kernel';
-import { type JobProgress, getHookName, formatProgress } from '../core/format.js';
+import { type JobProgress, formatProgress } from '../core/format.js';
 
 type Progress = Extract<JobEvent, { event: 'progress' }>;
 
@@ -42,15 +42,9 @@ function describeEvent(event: JobEvent): string {
   }
 }
 
-/**
- * Describes a change of state, for example `finalizing: outcome succeeded, on_success runs` or `failed: <reason>; its hook failed:
- * <reason>`.
- */
-export function describeState({ state, failure, outcome, hookFailure }: Extract<JobEvent, { event: 'state' }>): string {
-  if (outcome !== undefined) return `${state}: outcome ${outcome}, ${getHookName(outcome)} runs`;
-  const hook = hookFailure && `its hook failed: ${hookFailure.message}`;
-  return [[state, failure?.message].filter(Boolean).join(': '), hook].filter(Boolean).join('; ');
-}
+/** Describes a change of state, for example `running` or `failed: <reason>`. */
+const describeState = ({ state, failure }: Extract<JobEvent, { event: 'state' }>): string =>
+  failure === undefined ? state : `${state}: ${failure.message}`;
 
 /** Parses a line of a log, which has the form `[node source] text`. The source names items or a step. */
 export function parseLogLine(line: string): { node?: string; source?: string; line: string } {

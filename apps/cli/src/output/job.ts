@@ -13,7 +13,7 @@ import {
 } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
-import { formatCount, formatDuration, formatNumber, formatShellWords, getHookName } from '../core/format.js';
+import { formatCount, formatDuration, formatNumber, formatShellWords } from '../core/format.js';
 import { withSandboxHint } from './sandbox/sandbox-hint.js';
 import { describeRunningItem } from './stall-watch.js';
 
@@ -25,7 +25,6 @@ export function formatOutcome(job: JobView): string[] {
     return [
       `error: job ${job.id} failed${took}`,
       ...formatFailure(withSandboxHint(job)),
-      ...formatHookFailure(job),
       ...formatSandboxWarning(job),
     ];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
@@ -35,7 +34,7 @@ export function formatOutcome(job: JobView): string[] {
       ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
       : formatCount(committed, 'item');
   const items = hasItems(job) ? `: ${count}${lost}${kept}` : '';
-  return [`job ${job.id} ${job.state}${took}${items}`, ...formatHookFailure(job), ...formatSandboxWarning(job)];
+  return [`job ${job.id} ${job.state}${took}${items}`, ...formatSandboxWarning(job)];
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
@@ -72,15 +71,6 @@ function describeSandboxes(sandboxes: JobView['sandboxes'] = []): string | undef
     none: 'no sandbox (DAS_SANDBOX=none)',
   };
   return sandboxes.length === 0 ? undefined : sandboxes.map((mode) => descriptions[mode]).join(', and with ');
-}
-
-/** Reports a failed hook, which does not change the outcome of the job. */
-function formatHookFailure({ decision, hookFailure }: JobView): string[] {
-  if (hookFailure === undefined) return [];
-  return [
-    `warning: ${getHookName(decision?.outcome)} failed; the outcome of the job does not change`,
-    ...formatFailure(hookFailure),
-  ];
 }
 
 /** Whether a job has items. A script with `main` has none. */
@@ -139,10 +129,6 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],
     ['state', job.state],
     ['items', hasItems(job) ? formatItems(job) : undefined],
-    [
-      'outcome',
-      job.decision && `${job.decision.outcome} (${job.decision.decidedAt}); ${describeHook(job, job.decision)}`,
-    ],
     [job.waiting?.used ? 'slots' : 'waiting', job.waiting?.text],
     ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],
     ['code', job.code && formatCode(job.code)],
@@ -172,8 +158,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
   ];
   const lines = rows.flatMap(([name, value]) => (value === undefined ? [] : [`${name.padEnd(11)} ${value}`]));
   const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];
-  const hook = job.hookFailure ? ['hook failed', ...formatFailure(job.hookFailure)] : [];
-  return [...lines, ...failed, ...hook].join('\n');
+  return [...lines, ...failed].join('\n');
 }
 
 /** Describes how a node takes part: `lab-2: on a copy, 12 items, 285 MiB fetched`. */
@@ -215,11 +200,6 @@ function formatCommandRun(run: NonNullable<JobView['command']>): string {
 function formatCode({ digest, entry, bundle }: NonNullable<JobView['code']>): string {
   const files = bundle === undefined ? '' : `, of ${formatCount(bundle.files, 'file')}`;
   return `${shortenDigest(digest)} (${entry}${files})`;
-}
-
-function describeHook(job: JobView, { id, outcome }: NonNullable<JobView['decision']>): string {
-  const state = job.state === 'finalizing' ? 'runs' : job.hookFailure === undefined ? 'ran' : 'failed';
-  return `${getHookName(outcome)} ${state}, das.decision_id ${id}`;
 }
 
 /** Returns the limits that the user set, with the names of the options. */

@@ -1,7 +1,7 @@
 import type { JobEvent } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { type JobProgress, formatProgress } from '../core/format.js';
-import { toJobProgress, describeState } from './event.js';
+import { toJobProgress } from './event.js';
 import { formatLogLines } from './stderr-groups.js';
 
 /** Minimum interval between two progress lines (ms). */
@@ -28,14 +28,10 @@ export function createProgressView(options: ViewOptions): ProgressView {
   return options.showBar ? new BarView(options) : new LineView(options);
 }
 
-/**
- * Returns the text for a note, for standard error, or for the state `finalizing`. The user must see this state, because the job continues
- * although all items are done.
- */
+/** Returns the text for a note or for standard error. */
 function formatMessage(event: JobEvent): string | undefined {
   if (event.event === 'log') return formatLogLines(event);
-  if (event.event === 'note') return `note: ${event.message}`;
-  return event.event === 'state' && event.state === 'finalizing' ? describeState(event) : undefined;
+  return event.event === 'note' ? `note: ${event.message}` : undefined;
 }
 
 class LineView implements ProgressView {

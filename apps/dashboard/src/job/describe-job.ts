@@ -37,13 +37,12 @@ export function toParticipantCells({ node, mode, items, fetchedBytes, leftBecaus
 }
 
 function describeState(
-  { failure, wallMs, hookFailure, items }: JobView,
+  { failure, wallMs, items }: JobView,
   { state, waiting, summary }: JobRow,
   now: number,
 ): string[] {
   if (failure !== undefined)
     return [`${endSentence(failure.message)}${failure.hint === undefined ? '' : ` ${endSentence(failure.hint)}`}`];
-  if (hookFailure !== undefined) return [`The hook of the script failed: ${endSentence(hookFailure.message)}`];
   // A job without items has no progress panel, so its duration is shown here.
   if (state === 'succeeded' && items.total === 0 && wallMs !== undefined) return [`It took ${formatDuration(wallMs)}.`];
   // The progress shows how many slots a running job uses.

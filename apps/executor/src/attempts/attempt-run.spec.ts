@@ -98,7 +98,6 @@ const toAssignment = (kind: PartKind, to = 1): Assignment =>
   createAssignment({
     kind,
     to,
-    ...(kind === 'hook' && { decision: { id: 'j-succeeded', outcome: 'succeeded', decidedAt: 1 } }),
   });
 
 describe('an attempt without progress', () => {
@@ -124,11 +123,11 @@ describe('an attempt without progress', () => {
     return afterMs === undefined ? undefined : { afterMs, reason: (end as Commit).request.failures[0]?.message };
   }
 
-  it.each(['map', 'split', 'reduce', 'gather', 'main', 'hook'] as const)(
+  it.each(['map', 'split', 'reduce', 'gather', 'main'] as const)(
     'continues, unless the job has a timeout: %s',
     async (kind) => {
       expect(await runUntilKilled(kind)).toBeUndefined();
-      const name = { map: 'item 1', hook: 'on_success' }[kind as string] ?? kind;
+      const name = kind === 'map' ? 'item 1' : kind;
       const reason = `${name}: no progress for 20 s; raise --set progress-timeout`;
       expect(await runUntilKilled(kind, 20_000)).toEqual({ afterMs: 20_000, reason });
     },

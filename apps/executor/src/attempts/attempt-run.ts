@@ -19,7 +19,6 @@ import type { ItemOutputs } from '../commands/item-outputs.js';
 import { CopyAttempt, type Slot } from './parts/copy-attempt.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
-import { runWithLease } from './lease.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import { StartPermits } from '../rate/start-times.js';
 import type { WorkingAttempt } from '../running/running-items.js';
@@ -328,9 +327,7 @@ export class AttemptRun {
     try {
       this.#check();
       if (work.kind === 'map') this.#early.open(worker.runtime);
-      const run = (): Promise<RunResult> => this.#recall.run(worker, work, this.#onDivided);
-      const held = { ...this.context, worker, attempt: this.#attempt.part.ref, signal: this.#stop.signal };
-      const end = await (this.assignment.kind === 'hook' ? runWithLease(held, run) : run());
+      const end = await this.#recall.run(worker, work, this.#onDivided);
       this.#check();
       return end;
     } finally {

@@ -69,8 +69,6 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
     }
     case 'main':
       return { ...base, kind: 'main', pages: inputs.stdin };
-    case 'hook':
-      return { ...base, kind: 'hook', ...toHook(spec, part, inputs) };
   }
 }
 
@@ -107,23 +105,6 @@ function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['option
     wallMs: own?.wallMs,
   };
 }
-
-type Hook = Pick<Extract<Work, { kind: 'hook' }>, 'decisionId' | 'leaseMs' | 'about'>;
-
-/** Returns the decision and the argument for a hook. @throws TypeError if the assignment of a hook has no decision. */
-function toHook(spec: JobSpec, part: Assignment, { store, signal }: Inputs): Hook {
-  const { decision } = part;
-  if (decision === undefined) throw new TypeError(`${part.part} has no decision`);
-  const base = { decisionId: decision.id, leaseMs: limits.hookLeaseMs };
-  if (decision.outcome === 'failed') return { ...base, about: { error: toHookError(decision.failure) } };
-  const pages = createOutputPages(store, part, { kind: getResultKind(spec.functions), bucket: 0 }, signal);
-  return { ...base, about: { pages } };
-}
-
-/** Returns the argument of `on_failure`: a plain object that is never empty. */
-const toHookError = (failure: Failure | undefined): Record<string, unknown> => ({
-  ...(failure ?? { code: 'ITEM_FAILED', message: 'the job failed; the reason is no longer known' }),
-});
 
 function toItems(spec: JobSpec, pages: Pages | undefined): { base: number } | { pages: Pages } {
   if (spec.input.kind === 'range') return { base: spec.input.from };

@@ -2,7 +2,7 @@
 const reasons = {
   unrequested: 'the job keeps no files. To get them, run it with --output-dir DIR',
   imported: 'it was written while the script was imported. Open it inside a function such as map or gather',
-  step: 'split, on_success and on_failure return no files. Write it in map, reduce, gather or main',
+  step: 'split returns no files. Write it in map, reduce, gather or main',
   special: 'it is a link or a special file. Write a regular file, for example with cp instead of ln',
 } as const;
 export type DiscardReason = keyof typeof reasons;

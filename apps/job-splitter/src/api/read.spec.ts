@@ -210,25 +210,6 @@ describe('reading a job', () => {
       expect((await cancel()).body).toMatchObject({ status: 409, code: 'JOB_ENDED' });
     });
 
-    it('can neither be cancelled nor read while they are finalizing, and show the decision', async () => {
-      const job = await submitJob();
-      const decision = { id: `${getJobId(job)}-succeeded`, outcome: 'succeeded' as const, decidedAt: 1 };
-      Object.assign(job, { state: 'finalizing', decision });
-      const path = `/v1/jobs/${getJobId(job)}`;
-      const { body } = await api.rest.post(`${path}/cancel`);
-      expect(body).toMatchObject({
-        status: 409,
-        code: 'JOB_FINALIZING',
-        detail: expect.stringContaining('has succeeded'),
-      });
-      expect((await get(`${path}/results`)).body).toMatchObject({
-        status: 409,
-        code: 'JOB_UNFINISHED',
-        detail: expect.stringContaining('is finalizing: on_success runs'),
-      });
-      expect((await get(path)).body).toMatchObject({ state: 'finalizing', decision: { outcome: 'succeeded' } });
-      expect((await get('/v1/jobs?state=finalizing')).body.jobs).toHaveLength(1);
-    });
 
     it.each(['j-nothere', 'not%20an%20id', '..%2f'])('%s is not found', async (id) => {
       expect((await get(`/v1/jobs/${id}`)).body).toMatchObject({ status: 404, code: 'JOB_NOT_FOUND' });

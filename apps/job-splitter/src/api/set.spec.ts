@@ -39,7 +39,6 @@ describe('PATCH /v1/jobs/{id}', () => {
   });
 
   it.each([
-    ['finalizing', 'JOB_FINALIZING'],
     ['succeeded', 'JOB_ENDED'],
   ] as const)('refuses a job in the state %s', async (state, code) => {
     const id = await submit(mapJob);

@@ -53,8 +53,8 @@ describe('creating a job with one part', () => {
   it('assigns the part to this node, and lets its commit end the job', async () => {
     free = 1;
     expect(await create(one, 1)).toMatchObject([{ part: 'map:0-1', attempt: 1, items: 1, mayEndJob: true }]);
-    const withHook = { ...one, functions: { on_success: true } };
-    expect((await create(withHook, 1)).at(-1)).not.toHaveProperty('mayEndJob');
+    const withGather = { ...one, functions: { gather: true } };
+    expect((await create(withGather, 1)).at(-1)).not.toHaveProperty('mayEndJob');
   });
 
   it('leaves the job to the leader if this node is busy, or if the job depends on other nodes', async () => {

@@ -164,7 +164,7 @@ export class Scripts {
 
 /** Matches a statement of Python that possibly takes a function of the job from a module next to the script. */
 const importsFunction =
-  /\bfrom [\w.]+ import(?: \*| (?:\([^)]{0,2000}|[^\n(]{0,200})\b(?:split|map|map_item|combine|reduce|gather|main|on_success|on_failure)\b)/;
+  /\bfrom [\w.]+ import(?: \*| (?:\([^)]{0,2000}|[^\n(]{0,200})\b(?:split|map|map_item|combine|reduce|gather|main)\b)/;
 
 /** Returns whether a parser without the folder of a script has found all its functions. */
 const isComplete = ({ functions }: { readonly functions?: Functions | undefined }, text: string): boolean =>

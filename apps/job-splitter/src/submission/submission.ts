@@ -235,14 +235,12 @@ function checkMap({ map, split }: Functions, { filename }: CheckedCode): void {
 }
 
 function selectFunctions(defined: Functions, { language, filename }: CheckedCode): Functions {
-  const { on_success, on_failure } = defined;
-  if (!defined.map && defined.main) return { ...mainOnly, on_success, on_failure };
+  if (!defined.map && defined.main) return mainOnly;
   if (!defined.map) {
     throw new Fault('SCRIPT_NO_FUNCTION', `${filename} defines neither map nor main`, {
       field: 'code.text',
       expected:
-        'map(item) or main(params); optionally split(params), reduce(key, values), combine(key, values), ' +
-        'gather(results), on_success(results), on_failure(error)',
+        'map(item) or main(params); optionally split(params), reduce(key, values), combine(key, values), gather(results)',
       hint: examples[language ?? 'python'],
     });
   }

@@ -26,10 +26,6 @@ export class JobEntity {
   @Column('bigint') created_at!: number;
   @Column('bigint') touched_at!: number;
   @Column('bigint', { nullable: true }) finished_at!: number | null;
-  @Column('boolean') on_success!: boolean;
-  @Column('boolean') on_failure!: boolean;
-  @Column('json', { nullable: true }) decision!: object | null;
-  @Column('text', { nullable: true }) hook_failure!: string | null;
   @Column('boolean') ran_landlock!: boolean;
   @Column('boolean') ran_none!: boolean;
   @Column('boolean') gathers!: boolean;

@@ -87,41 +87,6 @@ describe('the locks of the store', () => {
     expect((await s.commit(job, part!)).outcome).toBe('committed');
   });
 
-  describe('of a hook', () => {
-    const hook = formatPartId('hook', 0, 1, 0);
-    const createFinalizingJob = async () => {
-      const job = await s.create(
-        createJobSpec({ input: { kind: 'range', from: 0, to: 0 }, functions: { on_success: true } }),
-      );
-      await s.advance(job, 'succeeded');
-      await s.save(job, { attempts: [[hook, 1]] });
-      return job;
-    };
-    const confirm = (job: JobId) =>
-      store.stageOutput({ attempt: { job, generation: 1, part: hook, attempt: 1 }, rows: [] }, new Uint8Array());
-
-    it('delay the start of its cooldown until the end of its attempt can be stored', async () => {
-      const job = await createFinalizingJob();
-      await rival.query('select from jobs for update');
-      const ended = s.save(job, { ended: [[hook, 1]] });
-      const freed = await whenWaiting('select (extract(epoch from clock_timestamp()) * 1000)::bigint::text as now');
-      await ended;
-      const { parts } = await store.listParts({ job, limit: 10 });
-      expect(parts[0]?.attempts[0]?.endedAt).toBeGreaterThanOrEqual(Number(freed));
-    });
-
-    it('delay a confirmation until the end of the attempt is committed, and then reject the confirmation', async () => {
-      const job = await createFinalizingJob();
-      await rival.query(`update open_parts set attempts = '[[1,"node-1",1,1,1,"lost"]]'`);
-      expect(await behindRival(confirm(job))).toEqual({ outcome: 'staleAttempt' });
-    });
-
-    it('are released after a confirmation', async () => {
-      const job = await createFinalizingJob();
-      expect(await confirm(job)).toEqual({ outcome: 'staged' });
-      await rival.query('select from open_parts for update nowait');
-    });
-  });
 
   it('do not delay commits while the leader creates parts', async () => {
     const job = await s.create();

@@ -1,5 +1,5 @@
 import { type BlockHead, type JobSpec, getOwner, limits } from '@das/contracts';
-import { findOnlyPart, getDefinedHooks, type getFirstState, getOpenFacts } from '@das/store';
+import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
 import { toColumnText } from '../tables/job-rows.js';
@@ -48,12 +48,11 @@ export async function createJobInsert(request: Request, first: First, raw: Uint8
 function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number): Sql {
   const { job, name, code, functions, options, command } = spec;
   const open = getOpenFacts(spec);
-  const { onSuccess, onFailure } = getDefinedHooks(spec);
   return sql`
     insert into jobs (id, name, code, spec, state, sealed, items, cut,
-      retries, retry_delay_ms, reduces, gathers, on_success, on_failure, command, is_sample, open_input, is_kept, owner)
+      retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner)
     select ${job}, ${toColumnText(name)}, ${code}, ${JSON.stringify(spec)}, ${state}, ${sealed}, ${items}, ${cut},
-      ${options.retries}, ${options.retryDelayMs ?? null}, ${functions.reduce}, ${functions.gather}, ${onSuccess}, ${onFailure},
+      ${options.retries}, ${options.retryDelayMs ?? null}, ${functions.reduce}, ${functions.gather},
       ${command?.once === true ? '{}' : null}, ${options.sample !== undefined},
       ${open ? JSON.stringify(open) : null}, ${options.keep !== false}, ${getOwner(spec)}`;
 }

@@ -1,12 +1,11 @@
 import { type Failure, type JobState, isJobEnded } from '@das/contracts';
-import type { AdvanceDecision, PartTally } from '@das/store';
+import type { PartTally } from '@das/store';
 import { encodePartKind, encodeEndedState } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import { inline, nowMs, sql } from '../database/sql.js';
 import { type FactsRow, failedItems, createStateEvent } from '../tables/job-rows.js';
 import { createEventInsert } from '../tables/event-rows.js';
 
-const hookCode = inline(encodePartKind('hook'));
 const mapCode = inline(encodePartKind('map'));
 const failedCode = inline(encodeEndedState('failed'));
 const cancelledCode = inline(encodeEndedState('cancelled'));
@@ -15,15 +14,14 @@ const cancelledCode = inline(encodeEndedState('cancelled'));
  * Counts the parts that determine the next state of the job. Reads only the open parts and the failed ones. So
  * the cost does not grow with the size of the job.
  */
-export async function countParts(query: Query, { no, generation, state }: FactsRow): Promise<PartTally> {
+export async function countParts(query: Query, { no, generation }: FactsRow): Promise<PartTally> {
   const ofJob = sql`job_no = ${no} and generation = ${generation}`;
   const [tally] = await query<PartTally>(
     sql`select exists (select from open_parts where ${ofJob})::int as open,
        exists (select from parts where ${ofJob} and fatal) as fatal,
        (select ${failedItems} from parts where ${ofJob} and state = ${failedCode}) as failed`,
   );
-  const hook = state === 'finalizing' ? await findHookFailure(query, no, generation) : undefined;
-  return { ...(tally ?? { open: 0, failed: 0, fatal: false }), hook };
+  return tally ?? { open: 0, failed: 0, fatal: false };
 }
 
 /** Returns whether an item of the job has succeeded. */
@@ -34,34 +32,15 @@ export async function hasDoneItem(query: Query, { no, generation }: FactsRow): P
   return rows.length > 0;
 }
 
-async function findHookFailure(query: Query, jobNo: number, generation: number): Promise<Failure | undefined> {
-  const [failed] = await query<{ failure: string }>(
-    sql`select failure from parts where job_no = ${jobNo} and generation = ${generation} and fatal and kind = ${hookCode}`,
-  );
-  return failed && (JSON.parse(failed.failure) as Failure);
-}
-
-type Move = Pick<AdvanceDecision, 'failure' | 'decision' | 'hookFailure'>;
-
-/**
- * Changes the state of a job. The caller must have locked the job's row. If the new state is `finalizing` or ended, the open parts of the
- * job are cancelled. A decision is written once and never changes.
- */
-export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobState, move: Move = {}): void {
-  const { failure, decision, hookFailure } = move;
-  if (isJobEnded(to) || to === 'finalizing') endOpenParts(writeAtCommit, job);
+/** Changes the state of a job. The caller must have locked the job's row. If the job ends, its open parts are cancelled. */
+export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobState, failure?: Failure): void {
+  if (isJobEnded(to)) endOpenParts(writeAtCommit, job);
   writeAtCommit(
-    sql`update jobs set state = ${to}, failure = ${toJson(failure)}, decision = coalesce(decision, ${toJson(decision)}),
-     hook_failure = ${toJson(hookFailure)}, finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}`,
+    sql`update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
+     finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}`,
   );
-  const told = { ...(failure && { failure }), ...(hookFailure && { hookFailure }) };
-  const outcome = decision ? { outcome: decision.outcome } : {};
-  writeAtCommit(
-    createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, { ...told, ...outcome })]),
-  );
+  writeAtCommit(createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, failure)]));
 }
-
-const toJson = (value: object | undefined): string | null => (value ? JSON.stringify(value) : null);
 
 function endOpenParts(writeAtCommit: WriteAtCommit, job: FactsRow): void {
   writeAtCommit(

@@ -1,9 +1,9 @@
 import { type SaveDecision, type StoredPart, decideAdvance, decideCancel, decideSave, listOmitted } from '@das/store';
-import { createCancelFailure, parsePartId } from '@das/contracts';
+import { createCancelFailure } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
-import { nowMs, sql, toTable } from '../database/sql.js';
+import { sql, toTable } from '../database/sql.js';
 import { createFitUpsert } from '../tables/job-node-rows.js';
 import { type FactsRow, findRecord, requireRow, lockJobs } from '../tables/job-rows.js';
 import { moveJob, countParts, hasDoneItem } from './move-job.js';
@@ -32,11 +32,10 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
     const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [...named.keys()], 'no key update')]);
     if (term !== request.leaderRef.term) return { outcome: 'staleTerm', term, stale: [] };
     const parts = await loadParts(query, jobs, named);
-    const heldMs = await getHookLockTime(query, request);
     const decided = [...named.keys()].map((id) => {
       const job = jobs.get(id);
       const mine = new Map(parts.get(job?.no ?? 0)?.map(({ part }) => [part.part, part]));
-      return { id, job, decision: decideSave({ id, job, parts: mine, request, now: heldMs ?? job?.now ?? 0 }) };
+      return { id, job, decision: decideSave({ id, job, parts: mine, request, now: job?.now ?? 0 }) };
     });
     const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
     writeActs(writeAtCommit, writing);
@@ -47,17 +46,6 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
     if (fits.length > 0) writeAtCommit(createFitUpsert(fits));
     return { outcome: 'saved', term, ...listOmitted(decided) };
   });
-
-/**
- * Returns the time at which the cooldown of a hook starts, or undefined if the request ends no hook. Call this after the row of the hook
- * was locked, because the hook can then no longer renew its lease.
- * Do not use `job.now` instead. It was read before the transaction waited for locks, so it can be too early.
- */
-async function getHookLockTime(query: Query, { ended }: StoreRequest<'savePlan'>): Promise<number | undefined> {
-  if (!ended.some(({ part }) => parsePartId(part)?.kind === 'hook')) return undefined;
-  const [row] = await query<{ now: number }>(sql`select ${nowMs} as now`);
-  return row?.now;
-}
 
 /** Returns the parts that the request names, grouped by job. The value of each part is its generation. */
 function groupParts(request: StoreRequest<'savePlan'>): Map<JobId, Map<PartId, number>> {
@@ -121,8 +109,8 @@ export const advanceJob: StoreOperation<'advanceJob'> = (db, request) =>
     if (term !== request.leaderRef.term) return { outcome: 'staleTerm' };
     const job = requireRow(request.job, jobs.get(request.job));
     const done = request.unlessDone === true && (await hasDoneItem(query, job));
-    const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request, job.now);
-    if (decided.to) moveJob(writeAtCommit, job, decided.to, decided);
+    const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
+    if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
     const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
     if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
     const record = await findRecord(query, request.job);
@@ -137,7 +125,7 @@ export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, ...request
     const { outcome, spec } = decideCancel(before, open > 0, request);
     if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
     if (outcome === 'cancelled')
-      moveJob(writeAtCommit, job, 'cancelled', { failure: createCancelFailure(request.reason) });
+      moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
     const record = await findRecord(query, id);
     return { outcome, ...(record && { job: record }) };
   });

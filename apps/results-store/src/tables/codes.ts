@@ -7,7 +7,7 @@ import { type Sql, raw } from '../database/sql.js';
  * Enums of the contracts, stored as small numbers because millions of rows contain them. Only append values, because stored rows keep their
  * numbers.
  */
-export const partKinds: readonly PartKind[] = ['split', 'map', 'reduce', 'gather', 'main', 'hook'];
+export const partKinds: readonly PartKind[] = ['split', 'map', 'reduce', 'gather', 'main'];
 export const outputKinds: readonly OutputKind[] = ['map', 'shuffle', 'reduce', 'gather', 'main', 'command', 'files'];
 export const endedPartStates: readonly StoredPart['state'][] = ['committed', 'failed', 'cancelled', 'replaced'];
 

@@ -1,6 +1,5 @@
 import {
   type CommandRun,
-  type Decision,
   type Failure,
   Fault,
   type JobCounts,
@@ -30,7 +29,6 @@ export interface FactsRow extends JobFacts {
   readonly id: JobId;
   /** True if the job has a `gather` step. */
   readonly gathers: boolean;
-  readonly decision: Decision | null;
   readonly finished_at: number | null;
   readonly ran_landlock: boolean;
   readonly ran_none: boolean;
@@ -42,16 +40,16 @@ export interface FactsRow extends JobFacts {
   /** Time on the clock of the database when the row was read (ms). */
   readonly now: number;
 }
-const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers, on_success as "onSuccess", on_failure as "onFailure",
-  decision, finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now,
+const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers,
+  finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now,
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
 
 export type RecordRow = FactsRow &
   Pick<
     JobEntity,
-    'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'
+    'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'
   >;
-export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at, name, owner, code, rejected`;
+export const recordColumns = sql`${factColumns}, spec, failure, command, created_at, name, owner, code, rejected`;
 
 /**
  * The locks on the row of a job.
@@ -129,8 +127,6 @@ function decodeJob(row: RecordRow): JobRecord {
     ...(row.kept > 0 && { kept: row.kept }),
     ...(row.rejected > 0 && { rejected: row.rejected }),
     ...(row.failure !== null && { failure: JSON.parse(row.failure) as Failure }),
-    ...(row.decision !== null && { decision: row.decision }),
-    ...(row.hook_failure !== null && { hookFailure: JSON.parse(row.hook_failure) as Failure }),
     ...(toWeakSandboxes(row).length > 0 && { sandboxes: toWeakSandboxes(row) }),
     ...(row.command !== null && 'startedAt' in row.command && { command: row.command as CommandRun }),
     ...(row.finished_at !== null && { finishedAt: row.finished_at }),
@@ -208,14 +204,12 @@ export function toFailures(row: Omit<CountsRow, keyof SumsRow>): Pick<JobCounts,
   };
 }
 
-type Reason = Pick<Extract<JobEvent, { event: 'state' }>, 'failure' | 'outcome' | 'hookFailure'>;
-
 export function createStateEvent(
   job: JobId,
   at: number,
   state: JobState,
   generation: number,
-  reason: Reason = {},
+  failure?: Failure,
 ): JobEvent {
-  return { event: 'state', job, at, state, generation, ...reason };
+  return { event: 'state', job, at, state, generation, ...(failure && { failure }) };
 }

@@ -78,7 +78,7 @@ const followPipe: Task = {
 };
 
 const runAllSteps: Task = {
-  title: 'split, reduce, gather, a hook and the objects work in the folder',
+  title: 'split, reduce, gather and the objects work in the folder',
   files: {
     'project/a.txt': 'x y x',
     'project/b.txt': 'y x',
@@ -98,13 +98,10 @@ def reduce(word, digests):
 
 def gather(results):
     return [each["value"] + len(Path(each["key"] + os.environ["SUFFIX"]).read_text()) for each in results]
-
-def on_success(results):
-    Path("done").write_text(f"{sum(results)}\\n")
 `,
   },
   profile: 'export SUFFIX=.found',
-  serial: `printf 'x y x|x y x|y x' > x.found; printf 'x y x|y x' > y.found; echo 29 > done; echo 18; echo 11`,
+  serial: `printf 'x y x|x y x|y x' > x.found; printf 'x y x|y x' > y.found; echo 18; echo 11`,
   das: 'das run job.py',
   prints: /^18\n11\n$/,
 };

@@ -5,7 +5,6 @@ import {
   type JobRecord,
   type JobState,
   type JobView,
-  type Outcome,
   type PartsPage,
   cancelJob,
   changeJob,
@@ -25,7 +24,7 @@ import { ApiSettings, apiLimits } from '../shared/config.js';
 import { checkChanges } from './check-changes.js';
 import { type JobEndSignal, JobSignals } from './job-end-signals.js';
 import { itemsMax, listRunningItems } from './running-items.js';
-import { getHookName, toJobView } from './view.js';
+import { toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
 import type { Caller } from '../shared/caller.js';
 
@@ -82,14 +81,13 @@ export class Jobs {
 
   /**
    * Changes options of a job. The request can be repeated.
-   * @throws Fault JOB_FINALIZING; JOB_ENDED; JOB_NOT_FOUND; the faults of {@link checkChanges}.
+   * @throws Fault JOB_ENDED; JOB_NOT_FOUND; the faults of {@link checkChanges}.
    */
   async change(id: string, changes: JobChanges): Promise<JobView> {
     const { record } = await this.store.readJob(id);
     const { job } = record.spec;
     if (!isJobEnded(record.state)) checkChanges(record, changes, this.clock.now());
     const { outcome, job: current } = (await this.store.ask(changeJob, { job, changes })).body;
-    if (outcome === 'decided') throw createFinalizingFault(job, current.decision, 'changed');
     if (outcome === 'ended')
       throw new Fault('JOB_ENDED', `job ${job} has ended (${current.state}), so its options can no longer be changed`, {
         hint: `das retry ${job}${current.state === 'succeeded' ? ' --all' : ''} runs it again, and accepts other options`,
@@ -100,7 +98,7 @@ export class Jobs {
   /**
    * Cancels a job, and waits for a limited time until it has ended. `isUrgent`: its running items get no time to end. The request can be
    * repeated.
-   * @throws Fault JOB_FINALIZING while the job is finalizing; JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
+   * @throws Fault JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
   async cancel(id: string, caller?: Caller, isUrgent = false): Promise<JobView> {
     const job = await this.store.resolve(id);
@@ -116,7 +114,6 @@ export class Jobs {
       ended.close();
     }
     const view = await this.read(job);
-    if (view.state === 'finalizing') throw createFinalizingFault(job, view.decision, 'cancelled');
     if (isJobEnded(view.state) && view.state !== 'cancelled')
       throw new Fault('JOB_ENDED', `job ${job} has ${view.state} and can no longer be cancelled`);
     return view;
@@ -180,10 +177,3 @@ export class Jobs {
     return (await this.waitForEnd(record.spec.job, signal, ms - first)).record;
   }
 }
-
-const createFinalizingFault = (job: JobId, decision: { outcome: Outcome } | undefined, verb: string): Fault =>
-  new Fault(
-    'JOB_FINALIZING',
-    `job ${job} can no longer be ${verb}: it has ${decision?.outcome ?? 'ended'}, and ${getHookName(decision?.outcome)} is running`,
-    { hint: 'run das job events -f to wait for its end' },
-  );

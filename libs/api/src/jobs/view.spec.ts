@@ -52,17 +52,6 @@ describe('the view of a job', () => {
     expect(['venv' in plain, 'sandboxes' in plain]).toEqual([false, false]);
   });
 
-  it('has the decision while the job is finalizing, but no failure before the end', () => {
-    const failure = { code: 'ITEM_RAISED', message: 'no' };
-    const decision = { id: 'j-1-failed', outcome: 'failed' as const, failure, decidedAt: record.createdAt };
-    const finalizing: JobRecord = { ...record, state: 'finalizing', decision };
-    const view = toJobView(finalizing, undefined);
-    expect(jobViewSchema.parse(view)).toEqual(view);
-    expect(view.decision).toEqual({ id: 'j-1-failed', outcome: 'failed', decidedAt: view.createdAt });
-    expect([view.failure, view.hookFailure]).toEqual([undefined, undefined]);
-    const ended = toJobView({ ...finalizing, state: 'failed', failure, hookFailure: failure }, undefined);
-    expect(jobViewSchema.parse(ended)).toMatchObject({ failure, hookFailure: failure });
-  });
 
   it('reports all items as committed if a succeeded job has no counts', () => {
     expect(toJobView({ ...record, state: 'succeeded' }, undefined).items.committed).toBe(7);

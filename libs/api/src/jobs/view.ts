@@ -1,10 +1,8 @@
 import {
-  type Decision,
   type Failure,
   type JobCounts,
   type JobRecord,
   type JobView,
-  type Outcome,
   changeableFields,
   getOpenInput,
   isJobEnded,
@@ -44,15 +42,13 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     items: { total: record.items, final: record.sealed, ...toShownCounts(counted, record.rejected) },
     traceId: findTraceId(spec.traceparent),
     openParts: counts?.open ?? 0,
-    ...(record.decision === undefined && !isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
+    ...(!isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
     createdAt: toIsoString(record.createdAt),
     ...(spec.options.deadlineMs && { deadlineAt: toIsoString(record.createdAt + spec.options.deadlineMs) }),
     ...finished,
     limits: spec.options.limits,
     ...(record.sandboxes === undefined ? {} : { sandboxes: record.sandboxes }),
     failure: record.failure,
-    ...(record.decision === undefined ? {} : { decision: toDecisionView(record.decision) }),
-    hookFailure: record.hookFailure,
   };
 }
 
@@ -69,17 +65,6 @@ function toCommandView(run: JobRecord['command']): NonNullable<JobView['command'
     ...(endedAt === undefined ? {} : { endedAt: toIsoString(endedAt) }),
   };
 }
-
-/** Converts the decision of a job for the API. Omits the failure, because the API reports a failure only after the job has ended. */
-const toDecisionView = ({ id, outcome, decidedAt }: Decision): NonNullable<JobView['decision']> => ({
-  id,
-  outcome,
-  decidedAt: toIsoString(decidedAt),
-});
-
-/** Returns the name of the hook that runs for an outcome. */
-export const getHookName = (outcome: Outcome | undefined): string =>
-  outcome === 'failed' ? 'on_failure' : 'on_success';
 
 function toFinishTimes(createdAt: number, at: number): Pick<JobView, 'finishedAt' | 'wallMs'> {
   return { finishedAt: toIsoString(at), wallMs: Math.max(0, at - createdAt) };

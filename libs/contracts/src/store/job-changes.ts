@@ -29,9 +29,9 @@ export const jobChangesSchema = z.strictObject({
 });
 export type JobChanges = z.infer<typeof jobChangesSchema>;
 
-/** Changes options of a job whose outcome is open. A repeated request has the outcome `same`. */
+/** Changes options of a job that has not ended. A repeated request has the outcome `same`. */
 export const changeJob = defineOperation(
   'store.change-job',
   z.object({ job: jobIdSchema, changes: jobChangesSchema }),
-  z.object({ outcome: z.enum(['changed', 'same', 'decided', 'ended']), job: jobRecordSchema }),
+  z.object({ outcome: z.enum(['changed', 'same', 'ended']), job: jobRecordSchema }),
 );

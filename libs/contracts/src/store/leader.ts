@@ -90,9 +90,6 @@ export const savePlan = defineOperation(
  * - A step or a whole part failed.
  * - The job can still get items.
  * - Some items do not belong to parts yet.
- * If the script has a hook for the end state, the job becomes `finalizing` first. The same transaction saves the end state as the job's
- * decision, creates the part of the hook and cancels the open parts. After the hook has ended, the leader repeats the request, and the job
- * ends. If the repeated request names another end state than the decision, the store returns `decided`.
  */
 export const advanceJob = defineOperation(
   'store.advance-job',
@@ -103,7 +100,7 @@ export const advanceJob = defineOperation(
     to: jobStateSchema,
     failure: failureSchema
       .optional()
-      .describe('reason of the failure; for a job that is finalizing: why the hook failed'),
+      .describe('reason of the failure'),
     /** If this number differs from the number that the store has counted, the store returns `partsOpen` and changes nothing. */
     failed: count('number of failed items that the leader knows').optional(),
     unlessDone: z
@@ -113,10 +110,10 @@ export const advanceJob = defineOperation(
     parts: z.array(newPartSchema).max(10_000),
   }),
   z.object({
-    outcome: z.enum(['advanced', 'partsOpen', 'decided', 'jobEnded', 'staleTerm']),
+    outcome: z.enum(['advanced', 'partsOpen', 'jobEnded', 'staleTerm']),
     job: jobRecordSchema
       .optional()
-      .describe('the current job; it may be `finalizing` if the request was for an end state'),
+      .describe('the current job'),
   }),
   { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );

@@ -128,7 +128,7 @@ export const cancelJob = defineOperation(
     graceMs: count('time in which running items may end (ms); without it, their parts are discarded').optional(),
   }),
   z.object({
-    outcome: z.enum(['cancelled', 'cancelling', 'alreadyCancelled', 'decided', 'ended', 'unknown']),
+    outcome: z.enum(['cancelled', 'cancelling', 'alreadyCancelled', 'ended', 'unknown']),
     job: jobRecordSchema.optional(),
   }),
 );

@@ -96,18 +96,6 @@ export const limits = {
   retryDelayMsMax: 600_000,
   /** Longest pause before a retry that a script can request with `das.Retry` (ms). */
   retryAfterMsMax: 24 * 3600 * 1000,
-  /** Interval at which an executor asks the store whether the attempt of a hook is still live (ms). */
-  hookConfirmMs: 1_000,
-  /**
-   * The executor stops the worker of a hook if the store has not confirmed the attempt for this time (ms). The time counts from the moment
-   * when the executor sent the last request that the store confirmed.
-   */
-  hookLeaseMs: 3_000,
-  /**
-   * Minimum time between the end of a hook's attempt and the start of the next one (ms). It is `hookLeaseMs`, plus 1 s for stopping the
-   * worker and for clock drift.
-   */
-  hookCooldownMs: 4_000,
   messageChars: 4_000,
   /** Maximum number of ranges with which a submission names the items that have begun in place. */
   begunRangesMax: 256,

@@ -22,7 +22,7 @@ describe('the assignment of a job with one part', () => {
     });
   });
 
-  it.each(['reduce', 'gather', 'on_success'])('does not let the commit end a job with %s', (step) => {
+  it.each(['reduce', 'gather'])('does not let the commit end a job with %s', (step) => {
     const job = createJobRecord('j', 1, { spec: { functions: { ...functions, [step]: true } } });
     expect(toFirstAssignment(job, part)).not.toHaveProperty('mayEndJob');
   });

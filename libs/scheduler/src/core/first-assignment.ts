@@ -2,8 +2,8 @@ import { type Assignment, type JobRecord, type OpenPart, type PartKind, isFinalS
 
 /** Returns whether the job succeeds when all parts of this kind are committed. */
 export function canEndWith({ state, sealed, spec }: JobRecord, kind: PartKind): boolean {
-  const { reduce, gather, on_success: hook } = spec.functions;
-  return sealed && hook !== true && isFinalStep(kind, state, { reduces: reduce, gathers: gather });
+  const { reduce, gather } = spec.functions;
+  return sealed && isFinalStep(kind, state, { reduces: reduce, gathers: gather });
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Decision, Failure, JobState, ReplyOf, RequestOf, advanceJob } from '@das/contracts';
+import type { Failure, JobState, ReplyOf, RequestOf, advanceJob } from '@das/contracts';
 import type { StoredPart } from './parts.js';
 
 export type AdvanceRequest = RequestOf<typeof advanceJob>;
@@ -11,10 +11,6 @@ export interface AdvanceDecision {
   readonly parts: readonly StoredPart[];
   /** Reason of the failure, if the job fails. */
   readonly failure?: Failure | undefined;
-  /** The new decision, if the job becomes `finalizing`. */
-  readonly decision?: Decision;
-  /** Reason why the hook failed. Only set if the job ends after a failed hook. */
-  readonly hookFailure?: Failure | undefined;
 }
 
 /** State of a job's parts in its current generation. */
@@ -27,6 +23,4 @@ export interface PartTally {
   readonly fatal: boolean;
   /** True if an item has succeeded. Only set if the request has `unlessDone`. */
   readonly done?: boolean;
-  /** Reason why the hook failed permanently. Only set for finalizing jobs. */
-  readonly hook?: Failure | undefined;
 }

@@ -8,7 +8,6 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { createRequestError } from './invalid-request.js';
-import { decideEnd, decideOutcome, needsHook } from './outcome.js';
 import { type JobFacts, type StoredPart, toStoredPart } from './parts.js';
 import type { AdvanceRequest, AdvanceOutcome, AdvanceDecision, PartTally } from './advance-decision.js';
 
@@ -22,18 +21,15 @@ const stepKinds: readonly PartKind[] = ['reduce', 'gather', 'main'];
  * A job can always change to `failed`, unless the leader has counted too many failed items, or sets `unlessDone` and an item has succeeded.
  * It can always change to `cancelled`. For every other change, all items must have a result, and the leader must know the same number of failed items as the store.
  * If a change is not possible, the outcome is `partsOpen`, and the leader reads the job again.
- * If the script has a hook for the requested state, the job becomes `finalizing` first. After the hook, the job can end only in the
- * requested state.
  * @throws InvalidRequestError if the state cannot be requested. Nothing has changed.
  */
-export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceRequest, now: number): AdvanceDecision {
+export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceRequest): AdvanceDecision {
   const { to } = request;
   const stay = (outcome: AdvanceOutcome): AdvanceDecision => ({ outcome, parts: [] });
   if (!targets.includes(to)) throw createRequestError('to', `one of ${targets.join(', ')}`);
   if (request.generation !== job.generation) return stay(isJobEnded(job.state) ? 'jobEnded' : 'partsOpen');
   if (job.state === to) return stay('advanced');
   if (isJobEnded(job.state)) return stay('jobEnded');
-  if (job.decision) return decideEnd(job.decision, tally, request);
   if (request.unlessDone === true && tally.done === true) return stay('partsOpen');
   // After lost messages, a leader can count a failure twice. The job must not fail because of that.
   if ((request.failed ?? 0) > tally.failed) return stay('partsOpen');
@@ -42,7 +38,6 @@ export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceR
   if (steps.some((step, i) => step.part !== request.parts[i]?.part || !stepKinds.includes(step.kind)))
     throw createRequestError('parts', 'reduce, gather or main parts whose IDs match their ranges');
   if (steps.length > 0 && to !== 'gathering') throw createRequestError('parts', 'no parts, because the job ends');
-  if (needsHook(job, to)) return decideOutcome(request, to, now);
   return { outcome: 'advanced', to, parts: steps, failure: request.failure };
 }
 
@@ -52,11 +47,11 @@ function mayMoveOn(job: JobFacts, { open, failed, fatal }: PartTally, known: num
 
 /**
  * Returns whether the commit of a part completes its job, without a further request of the leader. This requires that no part is open, that
- * nothing has failed, and that no step or hook follows. The caller has locked the job for update and has written the commit in the same
+ * nothing has failed, and that no step follows. The caller has locked the job for update and has written the commit in the same
  * transaction.
  */
 export function completesJob(kind: PartKind, job: JobFacts & { readonly gathers: boolean }, tally: PartTally): boolean {
-  if (job.decision || needsHook(job, 'succeeded') || !mayMoveOn(job, tally, 0)) return false;
+  if (!mayMoveOn(job, tally, 0)) return false;
   return isFinalStep(kind, job.state, job);
 }
 

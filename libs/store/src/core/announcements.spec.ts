@@ -82,9 +82,9 @@ describe('the announcements after a transaction', () => {
     ],
     [
       'advanceJob',
-      'a job that runs its hook first',
-      { job, to: 'failed' },
-      { outcome: 'advanced', job: { state: 'finalizing' } },
+      'a job that continues with its steps',
+      { job, to: 'gathering' },
+      { outcome: 'advanced', job: { state: 'gathering' } },
       [events],
     ],
     ['advanceJob', 'an earlier leader', { job, to: 'failed' }, { outcome: 'staleTerm' }, []],

@@ -101,7 +101,6 @@ const rules: { readonly [N in Name]: Rule<N> } = {
   },
   advanceJob({ job }, { outcome, job: current }) {
     if (outcome !== 'advanced') return [];
-    // The resulting state counts, not the requested one. A job with a hook is still `finalizing`.
     if (current === undefined || !isJobEnded(current.state)) return [announceEvents(job)];
     return [announceEvents(job), { kind: 'jobEnded', body: { job, state: current.state } }];
   },

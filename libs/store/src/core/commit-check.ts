@@ -8,7 +8,6 @@ const rowKinds: Readonly<Record<PartKind, readonly OutputKind[]>> = {
   reduce: ['reduce', 'files'],
   gather: ['gather', 'files'],
   main: ['main', 'files'],
-  hook: [],
 };
 
 /**

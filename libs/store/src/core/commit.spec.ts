@@ -18,8 +18,7 @@ class Table {
   now = 1_000;
 
   get facts(): JobFacts {
-    const hooks = { onSuccess: false, onFailure: false };
-    return { state: 'running', generation: 1, sealed: true, items, cut: this.cut, retries, reduces: false, ...hooks };
+    return { state: 'running', generation: 1, sealed: true, items, cut: this.cut, retries, reduces: false };
   }
   get open(): StoredPart[] {
     return [...this.parts.values()].filter(isPartOpen);

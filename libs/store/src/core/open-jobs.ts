@@ -24,7 +24,7 @@ export interface OpenTimes extends Pick<JobFacts, 'state' | 'sealed' | 'openInpu
 
 /** Decides what happens to an open job now. The lease still applies after the seal, because nobody else wants the results. */
 export function decideExpiry(job: OpenTimes, now: number): ReplyOf<typeof expireJob>['outcome'] {
-  if (!job.openInput || isJobEnded(job.state) || job.state === 'finalizing') return 'same';
+  if (!job.openInput || isJobEnded(job.state)) return 'same';
   if (now - job.touchedAt >= job.openInput.leaseMs) return 'cancelled';
   return !job.sealed && now - job.addedAt >= job.openInput.idleMs ? 'sealed' : 'same';
 }

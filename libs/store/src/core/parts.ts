@@ -1,6 +1,5 @@
 import {
   type AttemptTiming,
-  type Decision,
   type EndedAttempt,
   type Failure,
   type JobState,
@@ -102,11 +101,6 @@ export interface JobFacts {
   readonly retryDelayMs?: number | null | undefined;
   /** True if the script defines `reduce`. `map` then produces keys and values, so a failed item gets no error line in the output. */
   readonly reduces: boolean;
-  /** True if the script defines the hook `on_success`. */
-  readonly onSuccess: boolean;
-  readonly onFailure: boolean;
-  /** The final outcome. Only set if the script has a hook for this outcome. Never changes. */
-  readonly decision?: Decision | null | undefined;
 }
 
 /**
@@ -148,24 +142,13 @@ export function withAttempts(part: StoredPart, attempts: readonly StoredAttempt[
   return { ...part, attempts: kept, state: live ? 'assigned' : 'pending' };
 }
 
-/**
- * Returns the time until another attempt of this part may start (ms). Only hooks have this cooldown. It begins when an attempt ends. During
- * the cooldown, the lease of that attempt expires, and its node stops the worker. So two runs of a hook never overlap. Runs of other parts
- * can overlap.
- */
-export function calculateHookCooldown({ kind, attempts }: StoredPart, now: number): number {
-  if (kind !== 'hook') return 0;
-  const ends = attempts.flatMap(({ state, endedAt }) => (state === 'ended' && endedAt !== undefined ? [endedAt] : []));
-  return ends.length === 0 ? 0 : Math.max(0, Math.ceil(Math.max(...ends) + limits.hookCooldownMs - now));
-}
-
 /** Converts an open part to the form that the leader loads. `now` is the time of the store. A part that cannot have a pause needs none. */
 export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): OpenPart {
   const live = part.attempts.filter(({ state }) => state === 'live').map(({ attempt, node }) => ({ attempt, node }));
   const { kind, from, to, tries, avoid, notBefore = 0, needsMemory, returns = 0, hadSecond, pin, copy } = part;
   const last = part.attempts.at(-1);
   const state = live.length > 0 ? ('assigned' as const) : ('pending' as const);
-  const cooldownMs = Math.max(calculateHookCooldown(part, now), Math.ceil(notBefore - now));
+  const cooldownMs = Math.ceil(notBefore - now);
   const rest = {
     ...(cooldownMs > 0 && { cooldownMs }),
     ...(needsMemory === true && { needsMemory }),
@@ -178,22 +161,17 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
   return { part: part.part, kind, from, to, tries, avoid, state, lastAttempt: getLastAttempt(part), live, ...rest };
 }
 
-/**
- * When a job ends, its open parts are cancelled. Most parts are cancelled at `decidedAt`, or at `finishedAt` if the job has no decision.
- * The part of the hook is always cancelled at `finishedAt`.
- */
+/** When a job ends, its open parts are cancelled. */
 export interface JobEnd {
-  readonly decision?: Pick<Decision, 'decidedAt'> | null | undefined;
   readonly finishedAt?: number | null | undefined;
 }
 
 /** Returns the attempts of a part. Attempts that were live when the job ended are still stored as live, but returned as ended. */
-export function listAttempts(part: StoredPart, { decision, finishedAt }: JobEnd): readonly StoredAttempt[] {
+export function listAttempts(part: StoredPart, { finishedAt }: JobEnd): readonly StoredAttempt[] {
   if (isPartOpen(part)) return part.attempts;
-  const cancelledAt = (part.kind === 'hook' ? undefined : decision?.decidedAt) ?? finishedAt ?? undefined;
   return part.attempts.map((a) => {
     if (a.state !== 'live') return a;
-    return { ...a, state: 'ended', reason: spareReasons.jobEnded, endedAt: Math.max(a.startedAt, cancelledAt ?? 0) };
+    return { ...a, state: 'ended', reason: spareReasons.jobEnded, endedAt: Math.max(a.startedAt, finishedAt ?? 0) };
   });
 }
 

@@ -20,8 +20,6 @@ const facts = (change: Partial<JobFacts> = {}): JobFacts => ({
   cut: 10,
   retries: 1,
   reduces: false,
-  onSuccess: false,
-  onFailure: false,
   ...change,
 });
 const live = (part: StoredPart): StoredPart =>

@@ -2,8 +2,6 @@ import { type NewPart, type ReplyOf, type RequestOf, type savePlan, isJobEnded, 
 import type { JobId, PartId } from '@das/kernel';
 import { type JobFacts, type StoredPart, toStoredPart, getLastAttempt, isPartOpen, withAttempts } from './parts.js';
 
-import { mayStart } from './outcome.js';
-
 type SaveRequest = RequestOf<typeof savePlan>;
 
 /** The changes that a leader requests, and the stored state of one of the changed jobs. */
@@ -84,9 +82,7 @@ function acceptParts(
   const misnamed = asked.some((part) => toStoredPart(part).part !== part.part);
   let at = job.cut;
   const continues = maps.every((part) => part.tries === 0 && part.from === at && (at = part.to) > part.from);
-  // The outcome of a `finalizing` job can no longer change, so its remaining items are not divided into parts.
-  const cuts = job.state !== 'finalizing' || cut === job.cut;
-  const whole = continues && at === cut && cut <= job.items && cuts && !misnamed;
+  const whole = continues && at === cut && cut <= job.items && !misnamed;
   if (!whole) return { parts: misnamed ? [] : timely, cut: job.cut, stale: true };
   return { parts: [...timely, ...maps], cut, stale: timely.length < steps.length };
 }
@@ -97,8 +93,6 @@ function removeDuplicates(parts: readonly StoredPart[]): StoredPart[] {
 
 function canCreateStep(job: JobFacts, part: StoredPart): boolean {
   if (part.to !== part.from + 1) return false;
-  // A leader cannot create the part of a hook. The store creates it together with the decision.
-  if (part.kind === 'hook') return false;
   if (part.kind === 'split') return job.state === 'splitting';
   return part.kind === 'main' ? job.state === 'running' : job.state === 'gathering';
 }
@@ -112,7 +106,7 @@ function startAttempt(
   if (!part || !isPartOpen(part)) return 'stale';
   const known = part.attempts.find(({ attempt }) => attempt === act.attempt);
   if (known) return known.state === 'live' && known.node === act.node ? 'same' : 'stale';
-  if (act.attempt <= getLastAttempt(part) || !mayStart(part, now)) return 'stale';
+  if (act.attempt <= getLastAttempt(part)) return 'stale';
   const attempt = { attempt: act.attempt, node: act.node, term, state: 'live' as const, startedAt: now };
   return withAttempts({ ...part, copy: act.copy, ...(act.isSecond === true && { hadSecond: true }) }, [
     ...part.attempts,

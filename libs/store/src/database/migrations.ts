@@ -17,7 +17,6 @@ const up = [
     items bigint not null, cut bigint not null default 0, retries integer not null, reduces boolean not null,
     code text not null, spec text not null, failure text,
     created_at bigint not null default ${now}, touched_at bigint not null default ${now}, finished_at bigint,
-    on_success boolean not null default false, on_failure boolean not null default false, decision json, hook_failure text,
     ran_landlock boolean not null default false, ran_none boolean not null default false, gathers boolean not null default false,
     command json, name text not null default '', input_of integer, results_of integer[], kept bigint not null default 0,
     next_start_at double precision not null default 0, rate_revision integer not null default 0,

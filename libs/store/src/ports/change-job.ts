@@ -13,7 +13,7 @@ import {
 
 /** The result of a request to change options of a job. */
 export type ChangeDecision =
-  | { readonly outcome: 'same' | 'decided' | 'ended' }
+  | { readonly outcome: 'same' | 'ended' }
   | {
       readonly outcome: 'changed';
       readonly spec: JobSpec;
@@ -26,7 +26,6 @@ export type ChangeDecision =
 /** Applies changes to the options of a job. A pause keeps the option `concurrency`, and every other value of it ends the pause. */
 export function decideChange({ spec, state }: Pick<JobRecord, 'spec' | 'state'>, changes: JobChanges): ChangeDecision {
   if (isJobEnded(state)) return { outcome: 'ended' };
-  if (state === 'finalizing') return { outcome: 'decided' };
   const { paused: wasPaused = false, revision = 0, ...rest } = spec;
   const paused = changes.concurrency === undefined ? wasPaused : changes.concurrency === 0;
   const options = mergeOptions(spec.options, paused ? { ...changes, concurrency: undefined } : changes);

@@ -156,7 +156,7 @@ class Batch:
             size += len(item) + 1
             self._bytes += len(item) + 1
             self.end += 1
-        self._mapper.state.view[4] = self.end
+        self._mapper.state.view[3] = self.end
         self._given_all = not lines
         return b''.join(lines)
 

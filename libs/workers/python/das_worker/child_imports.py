@@ -40,7 +40,7 @@ import os as _os
 with open(_os.path.join(_os.path.dirname(__file__), 'job.json'), encoding='utf-8') as _file:
     _job = _json.load(_file)
 params, job, node = _job['params'], _job['job'], _job['node']
-part = attempt = decision_id = None
+part = attempt = None
 traceparent = _os.environ.get('TRACEPARENT')
 
 

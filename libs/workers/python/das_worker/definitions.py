@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
-FUNCTIONS = ('split', 'map', 'combine', 'reduce', 'gather', 'main', 'on_success', 'on_failure')
+FUNCTIONS = ('split', 'map', 'combine', 'reduce', 'gather', 'main')
 # Another name for the function `map` of a script, so that the script can also call the built-in function `map`.
 MAP_ALIAS = 'map_item'
 LITERALS = (

@@ -30,7 +30,7 @@ from .script import Script
 from .splitting import Differs, split
 from .stacks import Stacks
 from .state import State
-from .steps import gather, hook, hook_name, main_step, reduce_bucket, step_failure
+from .steps import gather, main_step, reduce_bucket, step_failure
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -99,7 +99,7 @@ class Worker:
             limits.allow_cpu(self.cpu_ms)
         self.state.locks.begin('overlap' in head)
         self.state.view[0] = head['from']
-        self.state.view[4] = 0
+        self.state.view[3] = 0
         output = self.state.output
         if output:
             output.begin(head)
@@ -169,15 +169,13 @@ class Worker:
                 return {'items': reduce_bucket(self.channel, script, self.state)}
             if kind == 'gather':
                 return {'items': gather(self.channel, script, head)}
-            if kind == 'hook':
-                return {'items': hook(self.channel, script, self.state, head)}
             return {'items': main_step(self.channel, script)}
         except Closed:
             raise
         except Differs as fault:
             return {'differs': str(fault)}
         except BaseException as thrown:
-            return {'failure': step_failure(hook_name(head) if kind == 'hook' else kind, thrown)}
+            return {'failure': step_failure(kind, thrown)}
 
 
 def flush_prints() -> None:

@@ -190,7 +190,7 @@ class Mapper:
         """Sends the finished results. Raises Full after a stop, or after the time slice if an item has run."""
         self.flush()
         now = monotonic()
-        if (now >= self.slice_end and self.at > self.first) or (self.obeys_stop and self.view[3] >= FINISH):
+        if (now >= self.slice_end and self.at > self.first) or (self.obeys_stop and self.view[2] >= FINISH):
             raise Full
         self.due_at = min(now + self.flush_s, self.slice_end)
 

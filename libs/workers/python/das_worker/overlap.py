@@ -61,7 +61,7 @@ class Overlap:
 
     def run(self) -> JsonObject:
         """Returns the content of the `X` frame. Raises Closed if the part is cancelled."""
-        self._state.view[4] = self._next
+        self._state.view[3] = self._next
         self._state.on_progress = self._record_progress
         self._state.running = self._running
         self._state.call_in_main = self._call_in_main
@@ -116,14 +116,14 @@ class Overlap:
 
     def _start(self) -> None:
         item = Started(self._next)
-        self._state.view[4] = self._next + 1
+        self._state.view[3] = self._next + 1
         self._runner.allow_cpu(len(self._running) + 1)
         token = current.set(item)
         future = self._runner.start(self._next)
         current.reset(token)
         if future is None:
             # The journal is closed, so the part ends when its running items have ended.
-            self._state.view[4] = self._next
+            self._state.view[3] = self._next
             return
         self._running[item] = future
         future.add_done_callback(self._wake)
@@ -140,7 +140,7 @@ class Overlap:
             item.ran_s += min(passed_s, now - item.since)
             if future.done():
                 self._end(item, future.result())
-            elif self._state.view[3] >= REPORT:
+            elif self._state.view[2] >= REPORT:
                 self._give_up(item, {'code': 'ITEM_INTERRUPTED', 'message': 'stopped'})
             elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
                 self._give_up(item, {'code': 'ITEM_TIMEOUT', 'message': 'no progress'})

@@ -60,7 +60,6 @@ class Script:
         """Sets the properties of the module `das` that describe the current part."""
         self.das.part = head['part']
         self.das.attempt = head['attempt']
-        self.das.decision_id = head.get('decisionId')
         self.das.traceparent = head.get('traceparent')
         if self.das.traceparent:
             os.environ['TRACEPARENT'] = self.das.traceparent
@@ -175,7 +174,6 @@ def make_das(head: JsonObject, state: State) -> Any:
     das.job = head['job']
     das.part = None
     das.attempt = None
-    das.decision_id = None
     das.traceparent = None
     das.cancelled = lambda: state.cancelled
     das.output_dir = lambda: find_output_dir(state.output)

@@ -104,8 +104,8 @@ def ordered(spool: Spool, source: int) -> Iterator[tuple[Any, bytes, JsonObject]
 
 
 class Results:
-    """The argument of `gather` and `on_success`: an iterable with a length. It can be read repeatedly. Its content is
-    in files and never in memory as a whole."""
+    """The argument of `gather`: an iterable with a length. It can be read repeatedly. Its content is in files and never
+    in memory as a whole."""
 
     def __init__(self, spool: Spool, keyed: bool) -> None:
         self._spool = spool

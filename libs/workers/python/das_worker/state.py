@@ -28,13 +28,12 @@ current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
 
 class State:
-    """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the number of times that the
-    executor has confirmed that a hook may still run. `view[3]`: the stage of a stop. `view[4]`: the end of the started
-    items, if several run at once."""
+    """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the stage of a stop.
+    `view[3]`: the end of the started items, if several run at once."""
 
     def __init__(self, locks: Locks) -> None:
         handle = os.open(FILE, os.O_RDWR)
-        self._map = mmap.mmap(handle, 40)
+        self._map = mmap.mmap(handle, 32)
         os.close(handle)
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
@@ -59,7 +58,7 @@ class State:
     @property
     def is_part_ending(self) -> bool:
         """Whether the part must start no further item."""
-        return self.view[3] >= FINISH or (self.journal is not None and self.journal.is_closed)
+        return self.view[2] >= FINISH or (self.journal is not None and self.journal.is_closed)
 
     def advance(self) -> None:
         self.view[1] += 1

@@ -1,5 +1,5 @@
-"""Runs the steps of a job: `reduce`, `gather`, `main` and the two hooks. If the script has no `gather`, the results of
-all buckets are merged in the order of their keys instead."""
+"""Runs the steps of a job: `reduce`, `gather` and `main`. If the script has no `gather`, the results of all buckets are
+merged in the order of their keys instead."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from . import failures
 from .convert import unpack_table
 from .encode import check_result, decode_lines, encode, to_bytes
 from .keys import canonical, order
-from .lease import Lease
 from .mapping import FLUSH_BYTES, describe
 from .script import is_async, wants_params
 from .spool import Results, Spool, merged
@@ -113,39 +112,6 @@ def gather(channel: Channel, script: Script, head: JsonObject) -> int:
         return count
     finally:
         spool.close()
-
-
-def hook(channel: Channel, script: Script, state: State, head: JsonObject) -> int:
-    """Calls `on_success` or `on_failure`, depending on the outcome of the job. The result of the function is ignored. A
-    generator function runs until it has yielded all values."""
-    lease = Lease(state, head['leaseMs'] / 1000)
-    try:
-        return run_hook(channel, script, head)
-    finally:
-        lease.end()
-
-
-def run_hook(channel: Channel, script: Script, head: JsonObject) -> int:
-    if 'error' in head:
-        exhaust(script, script.caller('on_failure', 1)(head['error']))
-        return 0
-    spool = Spool()
-    try:
-        receive(channel, spool.add)
-        exhaust(script, script.caller('on_success', 1)(Results(spool, False)))
-        return spool.lines
-    finally:
-        spool.close()
-
-
-def exhaust(script: Script, value: object) -> None:
-    if hasattr(value, '__next__') or hasattr(value, '__anext__'):
-        for _ in script.each(value):
-            pass
-
-
-def hook_name(head: JsonObject) -> str:
-    return 'on_failure' if 'error' in head else 'on_success'
 
 
 def main_step(channel: Channel, script: Script) -> int:

@@ -47,13 +47,10 @@ export interface ScriptFailure {
   readonly ending?: ItemEnding | undefined;
 }
 
-/** The name of a part in messages: its kind or, for a hook, the name of the function. */
-export type PartLabel = Exclude<PartKind, 'hook'> | 'on_success' | 'on_failure';
-
-const getStepName = (kind: PartLabel, item: number): string => (kind === 'map' ? nameItem(item) : kind);
+const getStepName = (kind: PartKind, item: number): string => (kind === 'map' ? nameItem(item) : kind);
 
 /** Returns the failure of an item during which the worker exited or was killed by the system. */
-export function createCrashFailure(kind: PartLabel, item: number, exit: Exit): Failure {
+export function createCrashFailure(kind: PartKind, item: number, exit: Exit): Failure {
   return {
     code: 'ITEM_CRASHED',
     message: `${getStepName(kind, item)}: ${describeExit(exit)}`,
@@ -87,7 +84,7 @@ export interface ExitCause {
 
 /** Returns the failure of the item that a worker was processing when it ended. */
 export function createExitFailure(
-  kind: PartLabel,
+  kind: PartKind,
   item: number,
   exit: Exit,
   { ended, memory, timeoutMs }: ExitCause,
@@ -100,7 +97,7 @@ export function createExitFailure(
 const limitBySignal: Readonly<Record<string, LimitKind>> = { SIGXCPU: 'cpu', SIGXFSZ: 'file' };
 
 /** Returns the failure for an exceeded limit of the job. */
-const createLimitFailure = (kind: PartLabel, item: number, { message, hint }: LimitMessage): Failure => ({
+const createLimitFailure = (kind: PartKind, item: number, { message, hint }: LimitMessage): Failure => ({
   code: 'ITEM_LIMIT',
   message: `${getStepName(kind, item)}: ${message}`,
   hint,
@@ -121,7 +118,7 @@ export function explainFailure(
 }
 
 /** Returns the failure of an attempt that made no progress until the job's timeout. */
-export function createTimeoutFailure(kind: PartLabel, item: number, timeoutMs: number): Failure {
+export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: number): Failure {
   return {
     code: 'ITEM_TIMEOUT',
     message: `${getStepName(kind, item)}: no progress for ${formatSeconds(timeoutMs)} s; raise --set progress-timeout`,

@@ -17,7 +17,6 @@ const modules = [
   'functions',
   'inspecting',
   'keys',
-  'lease',
   'left-files',
   'locks',
   'mapping',

@@ -32,7 +32,6 @@ export interface Runtime {
 export interface WorkerStateFile {
   /** Returns the position that the worker has last written. Also works after the worker has exited. */
   readPosition(): WorkerPosition;
-  confirm(): void;
   requestStop(stage: StopStage): void;
   readonly mailbox: Mailbox;
   close(): Promise<void>;
@@ -219,14 +218,7 @@ export type Work =
       readonly keyed: boolean;
     })
   /** `pages`: the standard input of a command that runs once. */
-  | (WorkBase & { readonly kind: 'main'; readonly pages?: Pages | undefined })
-  | (WorkBase & {
-      readonly kind: 'hook';
-      readonly decisionId: string;
-      readonly leaseMs: number;
-      /** `on_success` receives the lines of the result, and `on_failure` the reason why the job failed. */
-      readonly about: { readonly pages: Pages } | { readonly error: Readonly<Record<string, unknown>> };
-    });
+  | (WorkBase & { readonly kind: 'main'; readonly pages?: Pages | undefined });
 
 /** A request of a script for one of its locks. A script can send it while its part runs. */
 export type ScriptLockRequest =
@@ -329,11 +321,6 @@ export interface RuntimeWorker {
   /** Runs a part. Rejects only with errors of the caller's sink or pages. After a rejection, the worker cannot be used again. */
   run(work: Work, sink: WorkSink): Promise<RunResult>;
   readPosition(): WorkerPosition;
-  /**
-   * Extends the lease of the running hook by another `leaseMs`. Without this confirmation, the worker kills itself, even if the executor is
-   * suspended.
-   */
-  confirm(): void;
   /** Reaches even code that never returns to the event loop. A worker gets no further part afterwards. */
   requestStop(stage: StopStage): void;
   /** Ends the current run with the output that has arrived, although the worker continues. */

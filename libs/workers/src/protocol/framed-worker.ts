@@ -23,7 +23,7 @@ import { type Frame, FrameReader, createFrame, createJsonFrame, createNumberedFr
 import { RunReceiver } from './run-receiver.js';
 import { inspectedSchema, loadedSchema } from './schemas.js';
 import { HelperFiles } from './helper-files.js';
-import { encodeWorkHeader, getPages } from './work-frames.js';
+import { encodeWorkHeader } from './work-frames.js';
 
 /** The content of the first frame for a worker. {@link FramedWorker} also adds the process ID of the executor. */
 export type WorkerStart = Readonly<Record<string, unknown>>;
@@ -74,10 +74,6 @@ export class FramedWorker implements RuntimeWorker {
 
   readPosition(): WorkerPosition {
     return this.stateFile.readPosition();
-  }
-
-  confirm(): void {
-    this.stateFile.confirm();
   }
 
   requestStop(stage: StopStage): void {
@@ -135,7 +131,7 @@ export class FramedWorker implements RuntimeWorker {
         this.#send(createJsonFrame('H', heads satisfies readonly BlockHead[]));
       this.#send(createFrame('E'));
     } else {
-      const pages = getPages(work);
+      const { pages } = work;
       if (pages === undefined) return;
       await this.#feedPages(pages, receiver, ({ source }) => source);
       if (!receiver.ended) this.#send(createFrame('E'));

@@ -13,11 +13,9 @@ import {
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
-const progressBytes = 40;
-/** Position in the file at which the number of confirmations is stored (bytes). */
-const confirmationsAt = 16;
-const stopStageAt = 24;
-const startedAt = 32;
+const progressBytes = 32;
+const stopStageAt = 16;
+const startedAt = 24;
 /** Positions of the question of the mailbox and of its replies (bytes). The file is that long only after the first question. */
 const questionAt = 256;
 const repliesAt = 512;
@@ -27,8 +25,8 @@ const noItem = 2n ** 64n - 1n;
 /**
  * Creates the file through which the worker and the executor share state. The worker can map the file into its memory. The executor can
  * read the file even after the worker has exited.
- * The file contains five numbers, little endian: [u64 item][u64 progress][u64 confirmations][u64 stop stage][u64 end of the started items].
- * The executor writes the third and the fourth, and the worker the others.
+ * The file contains four numbers, little endian: [u64 item][u64 progress][u64 stop stage][u64 end of the started items].
+ * The executor writes the third, and the worker the others.
  * @throws the system error; no file is left open.
  */
 export async function openStateFile(context: LaunchContext): Promise<WorkerStateFile> {
@@ -46,7 +44,6 @@ export async function openStateFile(context: LaunchContext): Promise<WorkerState
 
 function createStateFile(handle: number): WorkerStateFile {
   const buffer = Buffer.alloc(progressBytes);
-  const confirmations = Buffer.alloc(8);
   let open = true;
   const readPosition = (): WorkerPosition => {
     if (open) readSync(handle, buffer, 0, progressBytes, 0);
@@ -57,10 +54,6 @@ function createStateFile(handle: number): WorkerStateFile {
       startedUpTo: Number(buffer.readBigUInt64LE(startedAt)) || undefined,
     };
   };
-  const confirm = (): void => {
-    confirmations.writeBigUInt64LE(confirmations.readBigUInt64LE() + 1n);
-    if (open) writeSync(handle, confirmations, 0, confirmations.length, confirmationsAt);
-  };
   let stageNumber = 0;
   const requestStop = (stage: StopStage): void => {
     stageNumber = Math.max(stageNumber, stopStages.indexOf(stage) + 1);
@@ -68,7 +61,6 @@ function createStateFile(handle: number): WorkerStateFile {
   };
   return {
     readPosition,
-    confirm,
     requestStop,
     mailbox: createMailbox(handle, () => open),
     close: async () => {

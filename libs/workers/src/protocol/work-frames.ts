@@ -11,10 +11,6 @@ export function encodeWorkHeader(work: Work): Record<string, unknown> {
     to: work.range.to,
   };
   if (work.kind === 'gather') return { ...base, merge: work.merge, keyed: work.keyed };
-  if (work.kind === 'hook') {
-    const error = 'error' in work.about ? { error: work.about.error } : {};
-    return { ...base, decisionId: work.decisionId, leaseMs: work.leaseMs, ...error };
-  }
   if (work.kind === 'main') return { ...base, hasInput: work.pages !== undefined };
   if (work.kind === 'split') return { ...base, itemsMax: work.itemsMax };
   if (work.kind !== 'map') return base;
@@ -30,10 +26,4 @@ export function encodeWorkHeader(work: Work): Record<string, unknown> {
     jobSlot: work.jobSlot,
     endsAtFailure: work.endsAtFailure,
   };
-}
-
-/** Returns the input of a step. Returns undefined for a step without input, such as `on_failure` and most `main` steps. */
-export function getPages(work: Exclude<Work, { kind: 'map' | 'split' }>): Pages | undefined {
-  if (work.kind !== 'hook') return work.pages;
-  return 'pages' in work.about ? work.about.pages : undefined;
 }

@@ -20,7 +20,6 @@ const modules = [
   'shadowed_map',
   'retrying',
   'failures',
-  'lease',
   'definitions',
   'inspecting',
   'locks',

@@ -219,48 +219,23 @@ const twice = () => das.lock('stock', {}, () => told(take));
 const ways = [elsewhere, child, twice, () => told(() => take('a b')), () => told(() => take('stock', { wait: -1 })), () => imported];
 export const map = (item) => ways[item]();
 `,
-  hooks: `
-import das from 'das';
-export const map = () => das.decisionId;
-export function* onSuccess(results) {
-  console.log('succeeded', das.decisionId, results.length, JSON.stringify([...results]), JSON.stringify([...results]));
-  yield 'this result is ignored';
-}
-export async function onFailure(error) {
-  if (error.code === 'RAISE') throw new RangeError('not this one');
-  console.log('failed', das.decisionId, JSON.stringify(error));
-}
-`,
-  endlessHook: `
-import { spawn } from 'node:child_process';
-const sleep = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-export const map = (item) => item;
-export function on_failure() {
-  spawn('sleep', ['1000']);
-  for (let n = 0; ; n += 1) {
-    console.log('', n);
-    sleep(10);
-  }
-}
-`,
   brokenSyntax: 'export function map(item) {\n  return (;\n}\n',
   computesParams: `
 export const map = (item) => item;
 export const PARAMS = { n: 'abc'.length };
 `,
-  definesThree: `
+  definesTwo: `
 console.log('this must not run');
 import { reduce } from 'node:process';
-export function map(item) { return item; }
-export const gather = async (results) => [];
-const onFailure = console.log;
+export async function map(item) { return item; }
+const gather = console.log;
 export const PARAMS = { rate: { default: -0.5 }, 'names': ['a'] };
-export { onFailure };
+export { gather };
 function main() {}
 export const split = 'train';
 const combine = [map];
 export { combine };
-export default { reduce: null, onSuccess: -1, combine };
+export default { reduce: null, main: -1, combine };
 `,
 };
 

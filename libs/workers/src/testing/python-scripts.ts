@@ -209,40 +209,19 @@ def map(item):
     ways = [elsewhere, forked, twice, lambda: told(lambda: take("a b")), lambda: told(lambda: take(wait=-1)), lambda: imported]
     return ways[item]()
 `,
-  hooks: `
-import das, json
-text = lambda value: json.dumps(value, ensure_ascii=False, separators=(",", ":"))
-def map(item): return das.decision_id
-def on_success(results):
-    print("succeeded", das.decision_id, len(results), text(list(results)), text(list(results)))
-    yield "this result is ignored"
-async def on_failure(error):
-    if error["code"] == "RAISE": raise ValueError("not this one")
-    print("failed", das.decision_id, text(error))
-`,
-  endlessHook: `
-import itertools, subprocess, time
-def map(item): return item
-def on_failure(error):
-    subprocess.Popen(["sleep", "1000"])
-    for n in itertools.count():
-        print("", n)
-        time.sleep(0.01)
-`,
   brokenSyntax: 'def map(item):\n    return (\n',
   computesParams: `
 def map(item): return item
 PARAMS = {"n": len("abc")}
 `,
-  definesThree: `
+  definesTwo: `
 print("this must not run")
 from functools import reduce
-def map(item): return item
-async def gather(results): return []
-on_failure = print
+async def map(item): return item
+gather = print
 split = "train"
 combine: list = [len]
-reduce, on_success, other = None, f"{-1}" + "x", print
+reduce, main, other = None, f"{-1}" + "x", print
 PARAMS = {"rate": {"default": -0.5}, "names": ["a"]}
 if __name__ == "__main__":
     def main(): pass

@@ -93,20 +93,10 @@ export interface RuntimeScripts extends MapScripts {
   readonly wrongLocks: string;
   /** For each item of {@link wrongLocks}: a text that the result of the item contains. */
   readonly refusedLocks: readonly string[];
-  /**
-   * `on_success` is a generator. It prints "succeeded <decision ID> <number of lines> <lines> <lines again>", with the lines as compact
-   * JSON.
-   * `on_failure` is asynchronous. It prints "failed <decision ID> <error as JSON>". If the error has the code RAISE, it raises "not this
-   * one" instead.
-   * `map` returns the decision ID, which is null.
-   */
-  readonly hooks: string;
-  /** `on_failure` starts a child process that sleeps forever, and then prints a number every 10 ms. `map` returns the item. */
-  readonly endlessHook: string;
   /** Has a syntax error in line 2. */
   readonly brokenSyntax: string;
-  /** Defines `map` and an asynchronous `gather`, imports `reduce` from another module, and assigns a value to `on_failure`. */
-  readonly definesThree: string;
+  /** Defines an asynchronous `map`, imports `reduce` from another module, and assigns a function to `gather`. */
+  readonly definesTwo: string;
   /** Computes PARAMS with other code of the script, instead of writing all values in it. */
   readonly computesParams: string;
 }

@@ -15,7 +15,7 @@ from .lock_errors import LockLost as LockLost
 from .lock_errors import LockTimeout as LockTimeout
 
 # An unrelated package on PyPI is also called `das`, so the name alone proves nothing.
-_das: Any = sys.modules['das'] if hasattr(sys.modules.get('das'), 'decision_id') else None
+_das: Any = sys.modules['das'] if hasattr(sys.modules.get('das'), 'output_dir') else None
 
 
 class Lock(Protocol):

@@ -168,7 +168,6 @@ export class ExpectedJobs {
     if (job.state === this.#state) return;
     if (this.ended) this.fail('an ended job stays as it is', `${this.job}: ${this.#state}, then ${job.state}`);
     this.#state = job.state;
-    if (this.ended) this.#checkHook(job);
     if (job.state === 'succeeded') this.#checkComplete(job);
     if (job.state === 'failed') this.#checkAllRan(job);
     if (this.ended && [...job.parts.values()].some(isPartOpen))
@@ -187,16 +186,6 @@ export class ExpectedJobs {
     if (this.isHopeless) return;
     if (!sealed || ran.length < items)
       this.fail('failed items do not end a job early', `${this.job}: ${ran.length} of ${items} items have run`);
-  }
-
-  /** Checks that a job with a hook ends with the outcome that the hook has seen, and only after the hook. */
-  #checkHook({ spec, state, decision, parts }: MemoryJob): void {
-    if (spec.functions.on_success !== true || state === 'cancelled') return;
-    const hasRun = [...parts.values()].some(
-      (part) => part.kind === 'hook' && ['committed', 'failed'].includes(part.state),
-    );
-    if (decision?.outcome !== state || !hasRun)
-      this.fail('a job ends after its hook, with the same outcome', `${this.job} ${state}, hook: ${decision?.outcome}`);
   }
 
   #checkComplete({ spec, sealed, items, failure }: MemoryJob): void {

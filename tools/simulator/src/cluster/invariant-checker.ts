@@ -59,7 +59,7 @@ export class InvariantChecker {
     const job = this.data().jobs.get(id);
     const part = job?.generation === generation ? job.parts.get(name) : undefined;
     const attempt = part?.attempts.find((a) => a.attempt === number);
-    const hasReturned = attempt?.end === 'nodeLost' && part?.kind !== 'hook' && part?.kind !== 'split';
+    const hasReturned = attempt?.end === 'nodeLost' && part?.kind !== 'split';
     this.#mayCommit = part !== undefined && isPartOpen(part) && (attempt?.state === 'live' || hasReturned);
     this.#hasRival =
       attempt?.state === 'live' && part?.attempts.some((a) => a !== attempt && a.state === 'live') === true;

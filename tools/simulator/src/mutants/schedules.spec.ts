@@ -21,11 +21,10 @@ function startCluster(mutation: Mutation = {}): Cluster {
 }
 
 /** Submits a job of 12 parts with one item each. They are assigned within 500 ms. */
-function submit(cluster: Cluster, msPerItem: number, hook: 'on_success' | 'none' = 'none'): void {
+function submit(cluster: Cluster, msPerItem: number): void {
   const { options, functions } = createSpec();
   const input = { kind: 'range' as const, from: 0, to: 12 };
-  const hooks = { ...functions, on_success: hook === 'on_success' };
-  const spec = createSpec({ input, functions: hooks, options: { ...options, itemsPerPart: 1 } });
+  const spec = createSpec({ input, functions, options: { ...options, itemsPerPart: 1 } });
   const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const plan: JobPlan = { spec, items: 12, blockItems: 4, msPerItem, submitAtMs: cluster.time.now, ...noFaults };
   cluster.users.submit(plan);
@@ -123,41 +122,3 @@ it('the commit of an ended attempt is rejected, regardless of the term that assi
   expect(hasLogged(cluster, `commitPart of ${victim?.name}`, 'staleAttempt')).toBe(true);
 });
 
-describe('a job with a hook', () => {
-  const getStoredJob = (cluster: Cluster) => cluster.store.data.jobs.get(createSpec().job)!;
-  const findHook = (cluster: Cluster) => [...getStoredJob(cluster).parts.values()].find(({ kind }) => kind === 'hook');
-  /** Returns a cluster in which the hook runs. The hook takes as long as four items. */
-  function startHook(msPerItem: number): Cluster {
-    const cluster = startCluster();
-    submit(cluster, msPerItem, 'on_success');
-    for (let i = 0; i < 1_000 && findHook(cluster)?.attempts.length !== 1; i++) cluster.runUntil(cluster.time.now + 10);
-    expect(getStoredJob(cluster)).toMatchObject({ state: 'finalizing', decision: { outcome: 'succeeded' } });
-    return cluster;
-  }
-
-  it('keeps its decision and ends with it if the leader crashes during the hook', () => {
-    const cluster = startHook(1_000);
-    const { decision } = getStoredJob(cluster);
-    const leader = requireLeader(cluster);
-    leader.crash();
-    cluster.runUntil(cluster.time.now + 5_000);
-    leader.start();
-    settle(cluster);
-    expect(getStoredJob(cluster)).toMatchObject({ state: 'succeeded', decision, hookFailure: undefined });
-    expect(findHook(cluster)?.state).toBe('committed');
-  });
-
-  it('starts its hook on another node only after the cooldown if the first node is suspended', () => {
-    const cluster = startHook(1_000);
-    const holder = cluster.nodes.find(({ name }) => name === findHook(cluster)?.attempts[0]?.node)!;
-    holder.pause();
-    cluster.runUntil(cluster.time.now + 30_000);
-    holder.resume();
-    settle(cluster);
-    const [first, second] = findHook(cluster)!.attempts;
-    expect([first?.state, second?.state]).toEqual(['ended', 'committed']);
-    expect(second!.node).not.toBe(holder.name);
-    expect(second!.startedAt - first!.endedAt!).toBeGreaterThanOrEqual(limits.hookCooldownMs);
-    expect(getStoredJob(cluster).state).toBe('succeeded');
-  });
-});

@@ -14,7 +14,6 @@ import {
   type LimitKind,
   type RunResult,
   type ScriptFailure,
-  type PartLabel,
   createExitFailure,
   createImportFailure,
   createScriptFailure,
@@ -192,7 +191,7 @@ export abstract class PartCommits {
   #explainExit(item: number, exit: Exit, cause: ExitCause): Failure {
     const itemText = this.context.findItemText?.(item);
     const failure = {
-      ...createExitFailure(toPartLabel(this.part), item, exit, cause, this.context.bounds.words),
+      ...createExitFailure(this.part.kind, item, exit, cause, this.context.bounds.words),
       ...(itemText !== undefined && { itemText }),
     };
     // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
@@ -300,10 +299,4 @@ function shorten(failure: ItemFailure): ItemFailure {
     ...(itemText !== undefined && { itemText: cut(itemText) }),
     ...(traceback !== undefined && traceback.length > 3 * shortChars && { traceback: undefined }),
   };
-}
-
-/** Returns the name of a part in failure messages. */
-function toPartLabel({ kind, decision }: Assignment): PartLabel {
-  if (kind !== 'hook') return kind;
-  return decision?.outcome === 'failed' ? 'on_failure' : 'on_success';
 }

@@ -233,6 +233,6 @@ const rejectSurplus = (): Promise<never> => Promise.reject(new Error('the worker
 /** Returns the collector for the output of a part. */
 function createRows(spec: JobSpec, { kind, from }: Assignment): MapRows | PairRows | StepRows {
   if (kind === 'map') return spec.functions.reduce ? new PairRows(from) : new MapRows(from);
-  // Parts of the kinds `split` and `hook` produce no output rows, so any collector works for them.
-  return new StepRows(kind === 'split' || kind === 'hook' ? 'main' : kind, from);
+  // A part of `split` produces no output rows, so any collector works for it.
+  return new StepRows(kind === 'split' ? 'main' : kind, from);
 }

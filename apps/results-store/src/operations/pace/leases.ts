@@ -19,6 +19,6 @@ export const expireJob: StoreOperation<'expireJob'> = (db, request) =>
     const outcome = decideExpiry(job, job.now);
     if (outcome === 'sealed') await seal(query, job);
     if (outcome === 'cancelled' && job.openInput)
-      moveJob(writeAtCommit, job, 'cancelled', { failure: createLeaseFailure(job.openInput) });
+      moveJob(writeAtCommit, job, 'cancelled', createLeaseFailure(job.openInput));
     return { outcome };
   });

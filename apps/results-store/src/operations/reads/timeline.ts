@@ -1,4 +1,4 @@
-import { type Decision, type RequestOf, type readTimeline as operation, timelineLimits } from '@das/contracts';
+import { type RequestOf, type readTimeline as operation, timelineLimits } from '@das/contracts';
 import {
   type BinRange,
   type Cell,
@@ -25,7 +25,6 @@ interface TimedJob {
   readonly now: number;
   readonly created_at: number;
   readonly finished_at: number | null;
-  readonly decision: Decision | null;
   /** The nodes that the request selects. */
   readonly nodes?: readonly string[] | undefined;
 }
@@ -78,7 +77,7 @@ export const readTimeline: StoreOperation<'readTimeline'> = (db, request) =>
 const scanTimeline: StoreOperation<'readTimeline'> = async (db, request) => {
   const { job: id, from, to, recentMs, attemptsMax, nodes, runningNodes } = request;
   const [row] = await db.query<TimedJob>(
-    sql`select no, generation, created_at, finished_at, decision, ${nowMs} as now from jobs where id = ${id}`,
+    sql`select no, generation, created_at, finished_at, ${nowMs} as now from jobs where id = ${id}`,
   );
   const job = { ...requireRow(id, row), nodes };
   const { now, created_at: startedAt, finished_at: finishedAt } = job;
@@ -131,7 +130,7 @@ async function readOpen(query: Query, job: TimedJob): Promise<SlotAttempt[]> {
 
 async function readEnded(query: Query, job: TimedJob, condition: Sql, max: number) {
   const rows = await query<PartEntity>(sql`select * from parts where ${usedSlot(job)} and ${condition} limit ${max}`);
-  const end = { decision: job.decision, finishedAt: job.finished_at };
+  const end = { finishedAt: job.finished_at };
   return keepSelected(
     job,
     rows.flatMap((row) => listSlotAttempts(toEndedPart(row), end)),

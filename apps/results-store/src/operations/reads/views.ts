@@ -187,7 +187,7 @@ export const listParts: StoreOperation<'listParts'> = async (db, request) => {
     request.failedOnly === true ? [] : await selectParts(entities, OpenPartEntity, job, request).getMany(),
     await selectParts(entities, PartEntity, job, request).andWhere(isListed).getMany(),
   ]);
-  const end = { decision: job.decision, finishedAt: job.finished_at };
+  const end = { finishedAt: job.finished_at };
   const all = removeDuplicates([...open.map(openPart), ...ended.map(toEndedPart)]).sort(comparePosition);
   const views = all.slice(0, request.limit).map((part) => toPartView(part, end));
   const parts = takeFittingJson(views, limits.pageBytesMax);

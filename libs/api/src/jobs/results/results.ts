@@ -5,7 +5,7 @@ import type { TypedReply } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { type BytesPage, readPages } from '../../shared/read-pages.js';
 import { NoResultFault } from '../problem.js';
-import { toFailure, getHookName } from '../view.js';
+import { toFailure } from '../view.js';
 import { parseCursor } from './cursor.js';
 
 export type RowsPage = TypedReply<ReplyOf<typeof readOutput>>;
@@ -50,8 +50,7 @@ export class Results {
 export function withResult(record: JobRecord): JobRecord {
   const job = record.spec.job;
   if (!isJobEnded(record.state)) {
-    const hook = record.decision === undefined ? '' : `: ${getHookName(record.decision.outcome)} runs`;
-    throw new Fault('JOB_UNFINISHED', `job ${job} is ${record.state}${hook}`, {
+    throw new Fault('JOB_UNFINISHED', `job ${job} is ${record.state}`, {
       hint: 'set waitMs to wait for the end of the job, or partial to read what is done; over REST, ?follow streams the results',
     });
   }

@@ -48,7 +48,6 @@ describe('toRow', () => {
     ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, {}],
     ['The first items run', { committed: 0 }, {}],
     ['All items are done. The last steps combine the results', { state: 'gathering' }, {}],
-    ['The hook of the script runs', { state: 'finalizing' }, {}],
     ['All slots are busy', {}, { slots: 0 }],
     ['Its next items start soon', {}, { slots: 0, freeSlots: 1 }],
     ['Its input is being uploaded', { state: 'submitted' }, { slots: 0 }],

@@ -73,7 +73,6 @@ function summarize(job: StoredRow, row: Omit<JobRow, 'summary'>, context: RowCon
 
 function describeProgress({ state, failed }: StoredRow, { rate, leftMs }: Omit<JobRow, 'summary'>): string {
   if (state === 'gathering') return 'All items are done. The last steps combine the results';
-  if (state === 'finalizing') return 'The hook of the script runs';
   const facts = [
     ...(rate === undefined ? [] : [`${formatCount(rate)} items/s`]),
     ...(leftMs === undefined ? [] : [`${formatEstimate(leftMs)} left`]),

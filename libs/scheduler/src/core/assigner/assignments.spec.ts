@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
 
-const spec = (step: 'map' | 'main' | 'gather' | 'reduce' | 'on_success') => ({
+const spec = (step: 'map' | 'main' | 'gather' | 'reduce') => ({
   functions: { ...noFunctions, map: step !== 'main', [step]: true },
 });
 /** Returns the field `mayEndJob` of every assignment that was sent. */
@@ -77,7 +77,6 @@ describe('the last part of a job', () => {
     ['the end of the input', createJobRecord('j', 1, { sealed: false, state: 'splitting' })],
     ['a gather', createJobRecord('j', 1, { spec: spec('gather') })],
     ['a reduce', createJobRecord('j', 1, { spec: spec('reduce') })],
-    ['a hook', createJobRecord('j', 1, { spec: spec('on_success') })],
   ])('is not marked before %s', (_, record) => {
     const cluster = Scenario.withNode(1);
     cluster.load(record);

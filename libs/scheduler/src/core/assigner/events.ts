@@ -30,7 +30,6 @@ import { setDeadline } from './conditions/deadlines.js';
 import { calculatePace } from './copies/pace.js';
 import { finishTakeBack } from './copies/take-backs.js';
 import { finishDeferred } from './plan-limits.js';
-import { applyDecision } from './decision.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { awaitSuccess } from './failed-items.js';
 import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
@@ -89,7 +88,7 @@ export type AssignerEvent =
   | {
       readonly kind: 'advanced';
       readonly job: JobId;
-      readonly outcome: 'advanced' | 'partsOpen' | 'decided' | 'jobEnded';
+      readonly outcome: 'advanced' | 'partsOpen' | 'jobEnded';
       readonly record?: JobRecord | undefined;
       readonly parts: readonly NewPart[];
       /** The request was to fail the job unless an item has succeeded. */
@@ -257,7 +256,7 @@ function onSendRejected(state: AssignerState, event: RefusedAttempts, now: numbe
 
 /**
  * Ends an attempt that its node returned, so that the part becomes pending again. Another node is preferred for the next attempt. If nodes
- * returned the part too often, the job fails. If the part is a hook, only the hook fails.
+ * returned the part too often, the job fails.
  */
 function returnPart(
   state: AssignerState,
@@ -277,9 +276,7 @@ function returnPart(
       applyFit(state, job, live.node, { kind: 'returned', attempt: toAttemptKey(live.ref), reason: cause }, now);
     if (part.returned >= state.config.returnsMax) {
       const message = `no node could run ${describePart(part.part)} in ${part.returned} tries. The last reason: ${reason}`;
-      const failure = { ...cause, message, part: part.part };
-      if (part.kind === 'hook') job.hookFailure ??= failure;
-      else job.fatal ??= failure;
+      job.fatal ??= { ...cause, message, part: part.part };
     }
   }
   endAttempt(state, live, reason, now, { unstarted, cause: 'returned', isReturn: true });
@@ -299,9 +296,8 @@ function onAttemptsRejected(state: AssignerState, event: RefusedAttempts, now: n
 function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 'advanced' }>, now: number): void {
   const job = state.jobs.get(event.job);
   if (job === undefined) return;
-  // True if the job was reloaded after this request was sent. The reply is then outdated, and the hook of the job is possibly already
-  // running.
-  const isLate = !job.advancing || job.record.decision !== undefined;
+  // True if the job was reloaded after this request was sent. The reply is then outdated.
+  const isLate = !job.advancing;
   job.advancing = false;
   state.changed.add(event.job);
   if (event.outcome === 'partsOpen' && event.unlessDone === true && awaitSuccess(job, now)) return;
@@ -312,6 +308,5 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   takeChangedOptions(job, event.record, now);
   job.record = { ...event.record, spec: job.record.spec, cut: Math.max(event.record.cut, job.record.cut) };
   job.progressed = true;
-  if (event.record.decision !== undefined) return applyDecision(state, job, now);
   for (const part of event.parts) addPart(state, job, part, now);
 }

@@ -56,8 +56,8 @@ export function awaitSuccess(job: TrackedJob, now: number): boolean {
 
 /** Returns whether no further part of the job may start, because too many items failed. */
 export function isHalted(job: TrackedJob): boolean {
-  const { spec, decision, sealed, items } = job.record;
-  if (spec.options.halt === undefined || decision !== undefined) return false;
+  const { spec, sealed, items } = job.record;
+  if (spec.options.halt === undefined) return false;
   const [, limit] = spec.options.halt.split('=');
   if (limit === undefined) return exceedsTolerance(job);
   if (!limit.endsWith('%')) return countFailedItems(job) >= Number(limit);

@@ -2,7 +2,6 @@ import {
   type Failure,
   type JobState,
   type NewPart,
-  type Outcome,
   type PartKind,
   createCancelFailure,
   formatPartId,
@@ -35,7 +34,6 @@ const noStep: NextStep = { kind: 'none' };
  * every change of state.
  */
 export function decideNextStep(job: TrackedJob): NextStep {
-  if (job.record.decision !== undefined) return decideAfterHook(job, job.record.decision.outcome);
   const { cancelling } = job.record.spec;
   if (cancelling !== undefined)
     return { kind: 'advance', to: 'cancelled', parts: [], failure: createCancelFailure(cancelling.reason) };
@@ -49,8 +47,6 @@ export function decideNextStep(job: TrackedJob): NextStep {
       return job.record.spec.input.kind === 'none' ? decideAfterMain(job) : decideAfterMaps(job);
     case 'gathering':
       return decideAfterSteps(job);
-    // The outcome of a finalizing job is saved in `decision`, so the first line of this function handles the job.
-    case 'finalizing':
     case 'submitted':
     case 'succeeded':
     case 'failed':
@@ -88,19 +84,6 @@ function decideAfterSteps(job: TrackedJob): NextStep {
 }
 
 const successStep: NextStep = { kind: 'advance', to: 'succeeded', parts: [] };
-
-/**
- * Ends a job whose outcome is saved, after its hook has ended. A failed hook does not change the outcome. If the hook cannot run, the job
- * ends without it, and the reason is stored.
- */
-function decideAfterHook(job: TrackedJob, to: Outcome): NextStep {
-  const failure = job.hookFailure ?? findStoreFailure(job);
-  if (failure !== undefined) return { kind: 'advance', to, parts: [], failure };
-  return job.parts.size === 0 ? { kind: 'advance', to, parts: [] } : noStep;
-}
-
-/** Returns the part that runs the hook. The store has already created the same part. */
-export const createHookPart = (job: TrackedJob): NewPart => createPart(job, 'hook', 0);
 
 /**
  * Creates the part of the step, unless this leader already created or loaded it. If the store already has the part, the store reports the

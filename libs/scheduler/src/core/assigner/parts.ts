@@ -237,7 +237,6 @@ export function endAttempt(
   const pinned =
     job && part && pinPart(job, part, pin ?? (!unstarted && mayHaveRunInPlace(job, live) ? {} : undefined));
   state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
-  if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;
   if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);
 }
@@ -352,7 +351,7 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
 }
 
 export function toAssignment(state: AssignerState, job: TrackedJob, part: TrackedPart, live: LiveAttempt): Assignment {
-  const { spec, generation, sealed, items, decision } = job.record;
+  const { spec, generation, sealed, items } = job.record;
   const lines = part.kind === 'map' ? selectLines(job, part.from, part.to) : undefined;
   return {
     job: spec.job,
@@ -364,7 +363,6 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     to: part.to,
     tries: part.tries,
     ...(sealed ? { items } : {}),
-    ...(part.kind === 'hook' ? { decision } : {}),
     ...(lines === undefined ? {} : { lines }),
     ...(live.slots === 1 ? {} : { slots: live.slots }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),

@@ -56,7 +56,7 @@ export interface TrackedPart {
   lastAttempt: number;
   /** The part has had a second attempt, so it gets no further one. */
   hadSecond: boolean;
-  /** Time before which no attempt of the part may start: the end of the cooldown of a hook, or of the pause before a retry. */
+  /** Time before which no attempt of the part may start: the end of the pause before a retry. */
   cooldownUntil: number;
   readonly live: Map<number, LiveAttempt>;
   /** The attempt that the leader ended last. Its node may have been silent only, and can still commit it. */
@@ -122,8 +122,6 @@ export class TrackedJob {
   fits = new JobFits();
   /** For each node, the number of open parts whose pin suspects it. */
   readonly suspicions = new Map<NodeId, number>();
-  /** Reason why the hook cannot run. The job then ends without it. */
-  hookFailure: Failure | undefined;
   /**
    * A request to change the state of the job is in progress. Until the reply arrives, the leader starts no part of the job and sends no
    * other request to change its state.
@@ -286,12 +284,9 @@ export function notify(state: AssignerState, job: TrackedJob, message: string): 
   state.notes.push({ job: job.record.spec.job, message: message.slice(0, limits.messageChars) });
 }
 
-/** Fails the job. If its outcome is already decided, only its hook fails. */
+/** Fails the job, unless it has an earlier reason to fail. */
 export function failJob(job: TrackedJob, { message, ...rest }: Failure): void {
-  job[job.record.decision === undefined ? 'fatal' : 'hookFailure'] ??= {
-    ...rest,
-    message: message.slice(0, limits.messageChars),
-  };
+  job.fatal ??= { ...rest, message: message.slice(0, limits.messageChars) };
 }
 
 /**

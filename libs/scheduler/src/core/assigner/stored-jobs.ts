@@ -142,7 +142,7 @@ function keepChangedOptions(before: TrackedJob, after: TrackedJob): void {
 }
 
 /** The states of a job within one generation, in order. */
-const stages: readonly JobState[] = ['submitted', 'splitting', 'running', 'gathering', 'finalizing'];
+const stages: readonly JobState[] = ['submitted', 'splitting', 'running', 'gathering'];
 
 /**
  * Updates a known job with values from the store: its items, whether it is sealed, and its failures. Its open parts do not change, because
@@ -160,10 +160,7 @@ function refreshJob(
   state.changed.add(record.spec.job);
   job.failedStored = Math.max(job.failedStored, counts.failed);
   if (record.cut > job.record.cut) readNewParts(state, job, record.cut, now);
-  const wasDecided = record.decision !== undefined && job.record.decision === undefined;
-  // The reply to the advance brings the decision, or starts a reload.
-  if (wasDecided && job.advancing) return;
-  if (wasDecided || hasMissedParts(job, counts, now)) startReload(state, record.spec.job, 'poll');
+  if (hasMissedParts(job, counts, now)) startReload(state, record.spec.job, 'poll');
   // Ignore a record that was read before the last change of the job's state.
   if (stages.indexOf(record.state) < stages.indexOf(job.record.state) || record.items < job.record.items) return;
   if (job.record.sealed && !record.sealed) return;

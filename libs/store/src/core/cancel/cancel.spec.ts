@@ -10,7 +10,6 @@ describe('a request to cancel', () => {
     ['splitting', 'cancelling'],
     ['running', 'cancelling'],
     ['gathering', 'cancelled'],
-    ['finalizing', 'decided'],
     ['cancelled', 'alreadyCancelled'],
     ['failed', 'ended'],
   ])('a job that is %s and has open parts: %s', (state, outcome) =>

@@ -7,7 +7,7 @@ export interface CancelDecision {
 }
 
 /**
- * Decides on a request to cancel a job. A `finalizing` or ended job can no longer be cancelled. If items may be running, the job is only
+ * Decides on a request to cancel a job. An ended job can no longer be cancelled. If items may be running, the job is only
  * marked, and the leader ends it after their commits. A repeated request can shorten the grace period.
  */
 export function decideCancel(
@@ -18,7 +18,6 @@ export function decideCancel(
   if (job === undefined) return { outcome: 'unknown' };
   const { state, spec } = job;
   if (state === 'cancelled') return { outcome: 'alreadyCancelled' };
-  if (state === 'finalizing') return { outcome: 'decided' };
   if (isJobEnded(state)) return { outcome: 'ended' };
   const mayRunItems = hasOpenPart && state !== 'gathering' && spec.input.kind !== 'none' && job.isUnreadable !== true;
   if (graceMs === undefined || !mayRunItems) return { outcome: 'cancelled' };

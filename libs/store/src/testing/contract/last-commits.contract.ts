@@ -102,7 +102,7 @@ export function lastCommitRules(given: NewScenario): void {
       expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
     });
 
-    it.each(['gather', 'reduce', 'on_success'] as const)(
+    it.each(['gather', 'reduce'] as const)(
       'does not complete a job whose script defines %s',
       async (step) => {
         const [job, part] = await whole(s, { functions: { [step]: true } });

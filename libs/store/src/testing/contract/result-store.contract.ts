@@ -7,7 +7,6 @@ import { commandOutputRules } from './command-output.contract.js';
 import { commitRules } from './commits.contract.js';
 import { sessionRules } from './sessions.contract.js';
 import { openJobRules } from './open-jobs.contract.js';
-import { outcomeRules } from './outcome.contract.js';
 import { inputRules } from './input.contract.js';
 import { lastCommitRules } from './last-commits.contract.js';
 import { liveAttemptRules } from './live-attempts.contract.js';
@@ -48,7 +47,6 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       savePlanRules,
       commitRules,
       lastCommitRules,
-      outcomeRules,
       retryRules,
       stagingRules,
       timingRules,

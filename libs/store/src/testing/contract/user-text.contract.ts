@@ -24,19 +24,15 @@ export function userTextRules(given: NewScenario): void {
       expect((await s.store.getJob({ job })).job?.spec).toMatchObject(change);
     });
 
-    it('does not prevent a failed item, a decision or a failure from being stored', async () => {
+    it('does not prevent a failed item or a failure from being stored', async () => {
       const [job, part] = await s.start(
-        createJobSpec({ ...change, options: { retries: 0 }, functions: { on_failure: true } }),
+        createJobSpec({ ...change, options: { retries: 0 } }),
       );
       await s.commit(job, part, { done: [[1, 10]], more: { failures: [{ ...failure, item: 0 }] } });
       const [loaded] = (await s.store.loadJobs({ job })).jobs;
       expect(loaded?.counts.firstFailure).toMatchObject(failure);
       const request = { leaderRef: s.leaderRef(), job, generation: 1, to: 'failed' as const, parts: [], failure };
-      expect((await s.store.advanceJob(request)).job?.decision?.failure).toEqual(failure);
-      const hook = formatPartId('hook', 0, 1, 0);
-      await s.save(job, { attempts: [[hook, 1]] });
-      await s.commit(job, hook, { done: [], more: { fatal: failure } });
-      expect((await s.store.advanceJob(request)).job).toMatchObject({ state: 'failed', hookFailure: failure });
+      expect((await s.store.advanceJob(request)).job).toMatchObject({ state: 'failed', failure });
     });
 
     it('does not prevent an attempt from being ended, nor a job from being cancelled', async () => {

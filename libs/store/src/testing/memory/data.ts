@@ -1,7 +1,6 @@
 import {
   type BlockHead,
   type CommandRun,
-  type Decision,
   Fault,
   type Failure,
   type JobCounts,
@@ -25,7 +24,6 @@ import type { JobNode } from '../../ports/participants.js';
 import { getAge } from '../../core/input.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
-import { getDefinedHooks } from '../../core/outcome.js';
 import type { ResultStore } from '../../ports/result-store.js';
 import type { StoredToken } from '../../ports/token-rules.js';
 
@@ -56,8 +54,6 @@ export interface MemoryJob {
   /** Number of changes of the rate. */
   rateRevision: number;
   failure: Failure | undefined;
-  decision: Decision | undefined;
-  hookFailure: Failure | undefined;
   sandboxes: readonly WeakSandbox[] | undefined;
   readonly nodeWork: Map<NodeId, JobNode>;
   command: CommandRun | undefined;
@@ -163,14 +159,14 @@ export function requireJob({ data }: MemoryContext, id: JobId): MemoryJob {
 }
 
 export function toJobFacts(job: MemoryJob): JobFacts {
-  const { state, generation, sealed, items, cut, spec, decision } = job;
+  const { state, generation, sealed, items, cut, spec } = job;
   const { retries, retryDelayMs } = spec.options;
   const facts = { state, generation, sealed, items, cut, retries, retryDelayMs, reduces: spec.functions.reduce };
-  return { ...facts, ...getDefinedHooks(spec), decision, openInput: getOpenFacts(spec) };
+  return { ...facts, openInput: getOpenFacts(spec) };
 }
 
 export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'clock'>): JobRecord {
-  const { spec, state, generation, sealed, items, cut, failure, decision, hookFailure, createdAt, finishedAt } = job;
+  const { spec, state, generation, sealed, items, cut, failure, createdAt, finishedAt } = job;
   const sandboxes = job.sandboxes && [...job.sandboxes];
   return {
     ...(job.kept > 0 && { kept: job.kept }),
@@ -182,8 +178,6 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
     items,
     cut,
     failure,
-    decision,
-    hookFailure,
     sandboxes,
     command: job.command,
     createdAt,
@@ -209,25 +203,20 @@ export function countParts(parts: readonly StoredPart[], kept = 0): JobCounts {
   };
 }
 
-const kinds = ['split', 'map', 'reduce', 'gather', 'main', 'hook'] as const;
+const kinds = ['split', 'map', 'reduce', 'gather', 'main'] as const;
 
 /** Compares two parts by their order in lists and pages. */
 export function comparePosition(a: StoredPart, b: StoredPart): number {
   return kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || a.from - b.from || a.to - b.to || a.tries - b.tries;
 }
 
-/**
- * Changes the state of a job and adds an event. If `to` is `finalizing` or a final state, the open parts of the job are
- * cancelled.
- */
+/** Changes the state of a job and adds an event. If the job ends, its open parts are cancelled. */
 export function moveJob(context: MemoryContext, job: MemoryJob, to: JobState, failure?: Failure): void {
   const now = toEpochMs(context.clock.now());
   job.state = move(jobTransitions, job, to, 'the store').state;
   if (isJobEnded(to)) {
     job.finishedAt = now;
     job.failure = failure;
-  }
-  if (isJobEnded(to) || to === 'finalizing') {
     for (const part of job.parts.values())
       if (isPartOpen(part)) job.parts.set(part.part, { ...part, state: 'cancelled' });
     job.staged.clear();
@@ -236,17 +225,14 @@ export function moveJob(context: MemoryContext, job: MemoryJob, to: JobState, fa
 }
 
 export function publishState(context: MemoryContext, job: MemoryJob): void {
-  const { state, generation, failure, hookFailure, decision, spec } = job;
-  const told = { ...(failure && { failure }), ...(hookFailure && { hookFailure }) };
-  const outcome = state === 'finalizing' && decision ? { outcome: decision.outcome } : {};
+  const { state, generation, failure, spec } = job;
   publishEvent(context, {
     event: 'state',
     job: spec.job,
     at: context.clock.now(),
     state,
     generation,
-    ...outcome,
-    ...told,
+    ...(failure && { failure }),
   });
 }
 

@@ -45,8 +45,6 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     nextStartAt: 0,
     rateRevision: 0,
     failure: undefined,
-    decision: undefined,
-    hookFailure: undefined,
     sandboxes: undefined,
     nodeWork: new Map(),
     command: undefined,

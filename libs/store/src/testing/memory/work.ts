@@ -50,10 +50,8 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
 export const advanceJob: MemoryOperation<'advanceJob'> = (context, request) => {
   if (request.leaderRef.term !== context.data.term) return { outcome: 'staleTerm' };
   const job = requireJob(context, request.job);
-  const tally = { ...toTally(job), done: hasDoneItem(job), hook: findHookFailure(job) };
-  const decided = decideAdvance(toJobFacts(job), tally, request, context.clock.now());
-  job.decision ??= decided.decision;
-  job.hookFailure ??= decided.hookFailure;
+  const tally = { ...toTally(job), done: hasDoneItem(job) };
+  const decided = decideAdvance(toJobFacts(job), tally, request);
   if (decided.to) moveJob(context, job, decided.to, decided.failure);
   for (const part of decided.parts) job.parts.set(part.part, part);
   return { outcome: decided.outcome, job: toJobRecord(job, context) };
@@ -66,9 +64,6 @@ function toTally(job: MemoryJob): PartTally {
 
 const hasDoneItem = (job: MemoryJob): boolean =>
   [...job.parts.values()].some(({ kind, state }) => kind === 'map' && state === 'committed');
-
-const findHookFailure = (job: MemoryJob) =>
-  [...job.parts.values()].find(({ kind, state }) => kind === 'hook' && state === 'failed')?.failure;
 
 export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);

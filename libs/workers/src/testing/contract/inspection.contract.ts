@@ -6,9 +6,9 @@ export function inspectionRules({ it, fresh, code }: StartHarness, scripts: Runt
   describe('an inspection', () => {
     it('returns the functions that a script defines, without running it', async () => {
       const { worker, prints } = await fresh();
-      const { functions, params } = await worker.inspect(code(scripts.definesThree));
-      const none = { split: false, combine: false, reduce: false, main: false, on_success: false };
-      expect(functions).toEqual({ ...none, map: true, gather: true, on_failure: true });
+      const { functions, params } = await worker.inspect(code(scripts.definesTwo));
+      const none = { split: false, combine: false, reduce: false, main: false };
+      expect(functions).toEqual({ ...none, map: true, gather: true });
       expect(params).toEqual({ line: expect.any(Number), value: { rate: { default: -0.5 }, names: ['a'] } });
       expect(prints()).toBe('');
     });

@@ -10,7 +10,6 @@ const works: Readonly<Record<keyof LackingScripts['cannot'], Work>> = {
   reduce: { ...step, kind: 'reduce', pages },
   gather: { ...step, kind: 'gather', merge: false, keyed: false, pages },
   main: { ...step, kind: 'main' },
-  hook: { ...step, kind: 'hook', decisionId: 'd', leaseMs: 60_000, about: { error: { code: 'X', message: 'x' } } },
   pairs: mapRange(0, 1, 4),
 };
 

@@ -3,7 +3,6 @@ import { type StartHarness, type RuntimeHarness, useWorkers } from '../runtime-h
 import { runPart } from '../runtime-parts.js';
 import type { FilterScripts, LackingScripts, MapScripts, RuntimeScripts } from '../runtime-scripts.js';
 import { failureRules } from './failing.contract.js';
-import { hookRules } from './hooks.contract.js';
 import { inspectionRules } from './inspection.contract.js';
 import { itemRules } from './items.contract.js';
 import { lackingRules } from './lacking.contract.js';
@@ -21,7 +20,7 @@ const mapRules = [itemRules, resultRules, misbehaviourRules];
 
 /** The contract tests that the runtime of every script language must pass. */
 export function runtimeContract(name: string, start: () => Promise<RuntimeHarness>, scripts: RuntimeScripts): void {
-  const all = [...mapRules, failureRules, splitRules, stepRules, hookRules, inspectionRules, lockRules];
+  const all = [...mapRules, failureRules, splitRules, stepRules, inspectionRules, lockRules];
   describeContract({ name, start, scripts, cannot: {} }, all);
 }
 

@@ -15,7 +15,7 @@ import {
 /** A step takes as long as this number of items. */
 const stepItems = 4;
 
-/** A worker that runs a step: `reduce` of a bucket, `gather`, `main`, or a hook, which has no output. */
+/** A worker that runs a step: `reduce` of a bucket, `gather` or `main`. */
 export class StepWork implements Work {
   #hasEnded = false;
   readonly #lines: string[] = [];
@@ -24,7 +24,7 @@ export class StepWork implements Work {
 
   start(): void {
     const { spec, assignment } = this.run;
-    if (assignment.kind === 'main' || assignment.kind === 'hook') return this.#work();
+    if (assignment.kind === 'main') return this.#work();
     if (assignment.kind === 'reduce') return this.#read('shuffle', assignment.from, undefined);
     this.#read(spec.functions.reduce ? 'reduce' : 'map', 0, undefined);
   }
@@ -61,7 +61,6 @@ export class StepWork implements Work {
 
   #createResult(): string[] {
     const { spec, assignment } = this.run;
-    if (assignment.kind === 'hook') return [];
     if (assignment.kind === 'main') return createMainLines(spec);
     if (assignment.kind === 'reduce') return reduceLines(this.#lines);
     // If the script has no `gather`, the sorted buckets are merged.

@@ -30,11 +30,6 @@ describe('a job whose options change', () => {
     expect(cluster.state.jobs.get(job)?.record.spec.paused).toBe(true);
   });
 
-  it('runs its hook, although it was paused when it failed', () => {
-    const decision = { id: 'd', outcome: 'failed' as const, decidedAt: 0 };
-    const record = { ...change(1, {}, true), state: 'finalizing' as const, decision };
-    expect(Scenario.withNode(1).load(record, {}, [openPart('hook', 0, 1)]).attempts).toHaveLength(1);
-  });
 
   it.each([
     [undefined, 5_000, 1],

@@ -30,12 +30,4 @@ describe('a deadline', () => {
     expect(cluster.wait(1).do({ kind: 'tick' }).advances).toMatchObject([{ failure: { message } }]);
   });
 
-  it('does not apply to a job whose outcome is decided', () => {
-    const cluster = Scenario.withNode(1);
-    const decision = { id: 'd', outcome: 'succeeded' as const, decidedAt: 0 };
-    const live = [{ attempt: 1, node: parseNodeId('node-1') }];
-    const hook = openPart('hook', 0, 1, { state: 'assigned', lastAttempt: 1, live });
-    cluster.load({ ...record(0), state: 'finalizing', decision }, {}, [hook]);
-    expect(cluster.wait(70_000).do({ kind: 'tick' }).advances).toEqual([]);
-  });
 });

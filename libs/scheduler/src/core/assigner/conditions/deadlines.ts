@@ -9,12 +9,9 @@ export function setDeadline(job: TrackedJob, now: number): void {
   job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
 }
 
-/**
- * Fails the job if its deadline has passed. A job whose outcome is already saved does not fail, because only its hook is left to run. If no
- * part of the job runs, the failure message says why, for example because the nodes are drained.
- */
+/** Fails the job if its deadline has passed. If no part of the job runs, the message says why, for example because the nodes are drained. */
 export function failLateJob(state: AssignerState, job: TrackedJob, now: number): void {
-  if (job.deadline > now || job.fatal !== undefined || job.record.decision !== undefined) return;
+  if (job.deadline > now || job.fatal !== undefined) return;
   const { spec } = job.record;
   const waiting = job.liveAttempts > 0 ? undefined : explainWaiting(state, job, createWaitingContext(state, now, 0));
   const reason = waiting === undefined ? '' : `. ${waiting.text}`;

@@ -129,15 +129,6 @@ describe('a poll causes no reload', () => {
     expect(cluster.load(open, { open: 1 }).loads).toEqual([]);
     expect(cluster.wait(2_001).load(open, { open: 1 }).loads).toEqual([job]);
   });
-
-  it('if it overtakes the reply with the decision', () => {
-    cluster.load({ ...record, cut: 20 });
-    const decision = { id: 'j-succeeded', outcome: 'succeeded' as const, decidedAt: 0 };
-    const decided = { ...record, cut: 20, state: 'finalizing' as const, decision };
-    expect(cluster.load(decided, { open: 1 }).loads).toEqual([]);
-    const planned = cluster.do({ kind: 'advanced', job, outcome: 'advanced', record: decided, parts: [] });
-    expect(planned).toMatchObject({ loads: [], attempts: [{ part: 'hook:0-1' }] });
-  });
 });
 
 describe('a new leader', () => {

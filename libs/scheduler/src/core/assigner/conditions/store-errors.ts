@@ -54,12 +54,8 @@ export function recordStoreError(
 }
 
 /** Returns the reason of the last refusal if the store rejected {@link refusalsMax} requests for the job in a row. */
-export function findStoreFailure({ storeErrors, record }: TrackedJob): Failure | undefined {
-  if (storeErrors === undefined || storeErrors.refusals < refusalsMax) return undefined;
-  // If the outcome of the job is already saved, only the hook can fail. The failure then names the part of the hook.
-  return record.decision === undefined || storeErrors.failure === undefined
-    ? storeErrors.failure
-    : { ...storeErrors.failure, part: formatPartId('hook', 0, 1, 0) };
+export function findStoreFailure({ storeErrors }: TrackedJob): Failure | undefined {
+  return storeErrors !== undefined && storeErrors.refusals >= refusalsMax ? storeErrors.failure : undefined;
 }
 
 export const isPaused = ({ storeErrors }: TrackedJob, now: number): boolean =>

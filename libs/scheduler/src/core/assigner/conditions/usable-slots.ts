@@ -26,10 +26,10 @@ const countWorkers = (state: AssignerState, job: TrackedJob): number =>
 export const needsJobSlots = ({ record: { spec } }: TrackedJob): boolean =>
   spec.command !== undefined && spec.functions.map;
 
-/** Returns how many live attempts the user permits. A pause does not apply to the hook, because a finalizing job cannot be resumed. */
+/** Returns how many live attempts the user permits. */
 export function getAttemptsMax(job: TrackedJob): number {
-  const { spec, decision } = job.record;
-  if (spec.paused === true && decision === undefined) return 0;
+  const { spec } = job.record;
+  if (spec.paused === true) return 0;
   const { concurrency } = spec.options;
   return Math.min(typeof concurrency === 'number' ? concurrency : Number.POSITIVE_INFINITY, countRateSlots(job));
 }

@@ -98,17 +98,6 @@ describe('a job that some nodes cannot run', () => {
     expect(cluster.plans.slice(-1)[0]?.attempts.filter(({ node }) => node === 'node-1')).toEqual([]);
   });
 
-  it('ends without its hook if no node can run the hook', () => {
-    const decision = { id: 'd', outcome: 'succeeded' as const, decidedAt: 1 };
-    cluster.sendHeartbeat('node-1', 1);
-    const functions = { ...createJobRecord('j', 1).spec.functions, on_success: true };
-    const record = createJobRecord('j', 1, { state: 'finalizing', cut: 1, decision, spec: { functions } });
-    const [attempt] = cluster.load(record, {}, [openPart('hook', 0, 1)]).attempts;
-    expect(cluster.finish(attempt!, refusal('node-1')).advances).toEqual([]);
-    expect(cluster.wait(awayMs).sendHeartbeat('node-1', 1).advances).toMatchObject([
-      { to: 'succeeded', failure: { code: 'VENV_UNAVAILABLE' } },
-    ]);
-  });
 });
 
 describe('a job that no available node can run', () => {

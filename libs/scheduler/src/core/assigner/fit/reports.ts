@@ -42,9 +42,9 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
 
 /** Takes the states that earlier leaders have saved. */
 export function restoreFits(state: AssignerState, job: TrackedJob, stored: readonly NodeFit[], now: number): void {
-  const { state: stage, spec, items, kept = 0, decision } = job.record;
+  const { state: stage, spec, items, kept = 0 } = job.record;
   const wasSplit = spec.functions.split && items > 0;
-  if (job.counts.committed > kept || wasSplit || stage === 'gathering' || decision?.outcome === 'succeeded')
+  if (job.counts.committed > kept || wasSplit || stage === 'gathering')
     job.fits.ranAt = now;
   for (const { node, fit } of stored) {
     job.fits.set(node, fit);

@@ -24,7 +24,7 @@ export function awaitFinishedItems(state: AssignerState, job: TrackedJob, next: 
   const sinceMs = before === undefined || before.graceMs === endlessMs ? now : before.sinceMs;
   const isAwaited = ({ committing }: LiveAttempt): boolean =>
     isPatient || now - sinceMs < waitMsMax[committing ? 'committing' : 'running'];
-  const awaited = isPatient || endsEarly(job, next) ? listItemAttempts(job).filter(isAwaited) : [];
+  const awaited = isPatient || endsEarly(next) ? listItemAttempts(job).filter(isAwaited) : [];
   if (awaited.length === 0) job.stopping = undefined;
   else if (before === undefined || now >= before.repeatAt || graceMs < before.graceMs) {
     job.stopping = { sinceMs, graceMs, repeatAt: now + repeatMs };
@@ -34,11 +34,8 @@ export function awaitFinishedItems(state: AssignerState, job: TrackedJob, next: 
 }
 
 /** The store can refuse a step with `unlessDone`. The job then continues, so none of its items may be interrupted. */
-const endsEarly = ({ record }: TrackedJob, next: NextStep): boolean =>
-  next.kind === 'advance' &&
-  (next.to === 'cancelled' || next.to === 'failed') &&
-  next.unlessDone !== true &&
-  record.decision === undefined;
+const endsEarly = (next: NextStep): boolean =>
+  next.kind === 'advance' && (next.to === 'cancelled' || next.to === 'failed') && next.unlessDone !== true;
 
 const listItemAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ kind, live }) => (kind === 'map' ? [...live.values()] : []));
