@@ -1,6 +1,5 @@
 // @tier slice
 // The outcome of a job must not depend on how its items are cut into parts.
-import loadWabt from 'wabt';
 import { clusterForTests, parseLines, shared } from './harness.js';
 
 const running = clusterForTests(shared.twoNodes);
@@ -21,24 +20,6 @@ const waiter = `export const map = (n) => new Promise((done) => setTimeout(done,
 const pause = (item: string): string => `if [ ${item} = ${last} ]; then sleep 600; else sleep 0.1; fi; echo ${item}`;
 const toCommand = (text: string) => ({ code: { language: 'command', text }, command: { results: 'json' } });
 
-/** Copies each line after a pause. Loops forever at the line `21`. */
-const wat = `(module
-  (import "wasi_snapshot_preview1" "fd_read" (func $read (param i32 i32 i32 i32) (result i32)))
-  (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
-  (import "wasi_snapshot_preview1" "poll_oneoff" (func $poll (param i32 i32 i32 i32) (result i32)))
-  (memory (export "memory") 1)
-  (func (export "_start")
-    (i32.store (i32.const 0) (i32.const 512))
-    (i64.store (i32.const 88) (i64.const 100_000_000))
-    (loop $next
-      (i32.store (i32.const 4) (i32.const 64))
-      (drop (call $read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 4)))
-      (if (i32.eqz (i32.load (i32.const 4))) (then return))
-      (loop $pause
-        (drop (call $poll (i32.const 64) (i32.const 128) (i32.const 1) (i32.const 8)))
-        (br_if $pause (i32.eq (i32.load16_u (i32.const 512)) (i32.const 0x3132))))
-      (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))
-      (br $next))))`;
 
 /** Runs a job with the smallest parts and with one part. In both, only the last item must fail, with a message that contains `reason`. */
 async function compareCuts(name: string, job: object, reason: string): Promise<void> {
@@ -68,11 +49,9 @@ const compareAll = (jobs: Record<string, object>, options: object, reason: strin
 
 describe('a limit fails the same item with small and with large parts', () => {
   it('--timeout', async () => {
-    const { buffer } = (await loadWabt()).parseWat('module.wat', wat).toBinary({});
     const jobs = {
       Python: python(sleeper),
       JavaScript: javascript,
-      WebAssembly: { code: { language: 'wasm', text: Buffer.from(buffer).toString('base64') } },
       'a command': toCommand(pause('{}')),
       'a command that reads many lines': toCommand(lines),
       'Python with several items at once': { ...python(sleeper), itemsPerSlot: 2 },

@@ -5,10 +5,6 @@ import { Gate } from './gate.js';
 import { clusterForTests, shared, until, parseLines } from './harness.js';
 import { listDescendants, readLines } from './processes.js';
 
-/** A WebAssembly module that copies its input (base64). Its source is `echo` in libs/workers/src/testing/wasm-modules.ts. */
-const echo =
-  'AGFzbQEAAAABJAZgBH9/f38Bf2AEf39/fwF/YAF/AGACf38Bf2ADf39/AGAAAAKJAQQWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQdmZF9yZWFkAAAWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhmZF93cml0ZQABFndhc2lfc25hcHNob3RfcHJldmlldzEJcHJvY19leGl0AAIWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhhcmdzX2dldAADAwMCBAUFAwEAAgcTAgZtZW1vcnkCAAZfc3RhcnQABQpYAhsAQQAgATYCAEEEIAI2AgAgAEEAQQFBCBABGgs6AQF/A0BBAEGAgAQ2AgBBBEGAgAQ2AgBBAEEAQQFBCBAAGkEIKAIAIgAEQEEBQYCABCAAEAQMAQsLCwsBAA==';
-
 const running = clusterForTests(shared.threeNodes);
 
 /** Returns the process ID of a JavaScript worker of this cluster whose script has created the file `e2e-busy`. */
@@ -55,10 +51,4 @@ export function* gather(results: Iterable<{ key: string; value: number }>) { for
     ]);
   });
 
-  it('a WebAssembly module can map items', async () => {
-    const code = { filename: 'echo.wasm', text: echo };
-    const job = await running.runJob({ code, input: { range: [0, 1_000] } });
-    expect(job).toMatchObject({ state: 'succeeded' });
-    expect(parseLines(await running.node(2).results(job.id))).toEqual(Array.from({ length: 1_000 }, (_, n) => n));
-  });
 });

@@ -92,7 +92,7 @@ export const scriptFlags: Flags = {
   },
   code: {
     '--entry <file>': 'script to run in a folder or archive (default: main, job, __main__, index, or the only one)',
-    '--set language=<name>': 'language of the script: python, javascript or wasm (default: by the file extension)',
+    '--set language=<name>': 'language of the script: python or javascript (default: by the file extension)',
   },
 };
 

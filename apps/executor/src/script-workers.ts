@@ -88,7 +88,7 @@ export class ScriptWorkers {
       const forNode = { ...start, runtime: new NodeRuntime(node.path), launcher, slots, atRest: 1 };
       const families = [
         { languages: ['python', 'command'], pool },
-        { languages: ['javascript', 'wasm'], pool: new WorkerPool(forNode), missing: node.missing },
+        { languages: ['javascript'], pool: new WorkerPool(forNode), missing: node.missing },
       ] as const;
       pools = new WorkerPools(
         families,

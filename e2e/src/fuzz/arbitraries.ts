@@ -94,8 +94,8 @@ const input = fc.oneof(
 const script = fc.tuple(head, functions).map(([before, defined]) => ({ text: before + defined }));
 const strangeCode = fc.record(
   {
-    filename: fc.oneof(fc.constantFrom('job.py', 'job.js', 'job.ts', 'job.sh', 'job.wasm'), text),
-    language: fc.oneof(fc.constantFrom('python', 'javascript', 'command', 'wasm', 'cobol'), text),
+    filename: fc.oneof(fc.constantFrom('job.py', 'job.js', 'job.ts', 'job.sh'), text),
+    language: fc.oneof(fc.constantFrom('python', 'javascript', 'command', 'cobol'), text),
     entry: text,
     bundle: fc.oneof(fc.constant('0'.repeat(64)), text),
   },

@@ -45,7 +45,7 @@ const codeSchema = z.strictObject({
     .max(limits.codeBytesMax)
     .optional()
     .describe(
-      'the script or the command, or a WebAssembly module as base64; omitted if the request has a part `code` or a `bundle`, unless these contain the files for a command',
+      'the script or the command; omitted if the request has a part `code` or a `bundle`, unless these contain the files for a command',
     ),
   bundle: digestSchema.optional().describe('digest of a stored code bundle (GET /v1/code/{digest})'),
   entry: bundlePathSchema

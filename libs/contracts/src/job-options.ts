@@ -68,7 +68,6 @@ export const jobOptionsSchema = z.strictObject({
     group: 'common',
     help: 'allow a sandbox job to use the network of the nodes',
     fallback: 'only jobs in place have the network',
-    needs: 'native',
   }),
   env: defineOption(variablesSchema, {
     flag: '--env',
@@ -83,7 +82,6 @@ export const jobOptionsSchema = z.strictObject({
     group: 'code',
     help: 'folders or files of the nodes that a sandbox may read',
     fallback: 'none; in place, all that you may read',
-    needs: 'native',
   }),
   write: defineOption(nodePathsSchema, {
     flag: '--write',
@@ -91,7 +89,6 @@ export const jobOptionsSchema = z.strictObject({
     group: 'code',
     help: 'folders of the nodes that a sandbox may read, write and create',
     fallback: 'none; in place, all that you may write',
-    needs: 'native',
   }),
   outputFiles: defineOption(z.boolean(), {
     flag: '--output-dir',
@@ -100,7 +97,6 @@ export const jobOptionsSchema = z.strictObject({
     group: 'common',
     help: 'with --sandbox: keep the files in the working directory',
     fallback: 'they are discarded',
-    needs: 'native',
   }),
   strictJson: defineOption(z.boolean(), {
     flag: '--set strict-json',

@@ -1,15 +1,13 @@
 /** Parses a script without running it. Returns which functions of a job (`map`, `reduce` …) it exports, or its first syntax error. */
 import { definedAmong } from './functions.mjs';
 import { evaluated, isTypeScript, needTypeScript, withoutTypes } from './typescript.mjs';
-import { inspectWasm } from './wasm.mjs';
 
 const textChars = 300;
 /** Maximum length of a message (characters). A message can contain a long name from the script. */
 const messageChars = 1_000;
 let acorn;
 
-export async function inspectScript(channel, { language, filename, text }) {
-  if (language === 'wasm') return inspectWasm(text);
+export async function inspectScript(channel, { filename, text }) {
   acorn ??= evaluated('acorn', await channel.fetch('acorn'));
   if (isTypeScript(filename)) await needTypeScript(channel);
   try {

@@ -16,7 +16,6 @@ import { Differs, split } from './splitting.mjs';
 import { serveStacks } from './stacks.mjs';
 import { State } from './state.mjs';
 import { gather, mainStep, reduceBucket, stepFailure } from './steps.mjs';
-import { WasmProgram } from './wasm.mjs';
 
 /** Kills the worker and the background processes that the script started, because their results are no longer needed. */
 function endGroup() {
@@ -38,7 +37,6 @@ function checkAccess(folder) {
 class NodeWorker {
   #sources = new Sources();
   #script;
-  #program;
   #leftFiles;
   #left;
   #watchQuestions;
@@ -63,10 +61,6 @@ class NodeWorker {
   async #load(head) {
     this.#watchQuestions();
     try {
-      if (head.language === 'wasm') {
-        this.#program = await WasmProgram.load(head, this.channel, this.state);
-        return null;
-      }
       for (const folder of [head.folder, head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
       this.state.limitMessages = head.limits?.words;
@@ -90,11 +84,6 @@ class NodeWorker {
 
   async #run(head) {
     this.state.at(head.from);
-    if (this.#program !== undefined) {
-      const done = await this.#program.run(head);
-      this.state.at(head.to);
-      return done;
-    }
     this.#script.begin(head);
     this.state.locks.begin(head.overlap !== undefined);
     this.state.output?.begin(head);

@@ -9,7 +9,6 @@ describe('the language of a script', () => {
     ['job.cjs', 'javascript'],
     ['job.ts', 'javascript'],
     ['job.mts', 'javascript'],
-    ['filter.wasm', 'wasm'],
   ])('of %s is %s', (script, language) => {
     expect(resolveLanguage(script, undefined)).toBe(language);
   });
@@ -30,7 +29,7 @@ describe('the language of a script', () => {
     }
     expect(details).toMatchObject({
       expected: expect.stringContaining('.py, .js, .mjs'),
-      hint: expect.stringContaining('python|javascript|wasm'),
+      hint: expect.stringContaining('python|javascript'),
     });
   });
 });

@@ -49,5 +49,5 @@ export function parseJobOptions(
 const omittedByExec = ['--output-dir', '--set progress-timeout'];
 /** The options of a job that apply to a command that runs once. */
 export const execFields = optionFields.filter(
-  ({ flag, needs }) => [undefined, 'native', 'steps'].includes(needs) && !omittedByExec.includes(flag),
+  ({ flag, needs }) => [undefined, 'steps'].includes(needs) && !omittedByExec.includes(flag),
 );

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
 import type { FoundFile } from '@das/bundles';
-import { detectLanguage, limits, optionFields, wasmBytesMax } from '@das/contracts';
+import { detectLanguage, limits, optionFields } from '@das/contracts';
 import { resolveLanguage } from '../core/language.js';
 import { getFlagValue, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
@@ -118,9 +118,9 @@ export async function resolveFile(
     checkInterpreter(script, bytes);
     return { code, spec: toCommandSpec('file', more, options) };
   }
-  if ((options.language ?? detectLanguage(script)) !== 'wasm') checkText(script, bytes);
+  checkText(script, bytes);
   const language = resolveLanguage(script, options.language);
-  checkSize(script, bytes, language === 'wasm' ? wasmBytesMax : limits.codeBytesMax);
+  checkSize(script, bytes, limits.codeBytesMax);
   if (language === 'command') checkInterpreter(script, bytes);
   if (language === 'command') return { code, spec: toCommandSpec('file', more, options) };
   if (options.language !== undefined || !hasShebang(bytes)) {

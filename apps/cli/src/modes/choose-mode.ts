@@ -23,7 +23,6 @@ export function needsSandbox({ options }: ModeContext, script?: string): boolean
   const reasons = {
     [`a job from ${process.platform}`]: process.platform !== 'linux',
     'an archive': script !== undefined && isArchive(script),
-    WebAssembly: (options.language ?? detectLanguage(script ?? '')) === 'wasm',
     'a command with --each': options.each === true,
   };
   const [reason] = Object.entries(reasons).find(([, applies]) => applies) ?? [];

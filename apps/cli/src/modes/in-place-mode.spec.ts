@@ -43,7 +43,7 @@ describe('the mode of a job', () => {
     expect(proofs.map(Boolean)).toEqual([isInPlace]);
   });
 
-  it.each([[['run', 'a.zip']], [['run', 'a.wasm']], [['exec', '--each', 'true']]])(
+  it.each([[['run', 'a.zip']], [['exec', '--each', 'true']]])(
     'of %j is not in place',
     async (words) =>
       expect((await das(words[0]!, '--no-sandbox', ...words.slice(1))).err).toContain('always runs in a sandbox'),

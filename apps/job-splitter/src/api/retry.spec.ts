@@ -50,7 +50,6 @@ describe('the checks of a submission', () => {
   const once = { command: { words: ['true'], once: true } };
   const main = { code: { text: 'def main(params): pass' } };
   const command = { ...map, code: { language: 'command', text: 'cat' } };
-  const wasm = { ...map, code: { language: 'wasm', text: 'def map(' } };
   it.each([
     ['retries', { ...once, retries: 2 }],
     ['limits.logBytes', { ...once, limits: { logBytes: 1 } }],
@@ -61,7 +60,6 @@ describe('the checks of a submission', () => {
     ['tolerate', { ...main, tolerate: 1 }],
     ['itemsPerPart', { ...main, itemsPerPart: 1 }],
     ['limits.outputFileBytes', { ...command, limits: { outputFileBytes: 1 } }],
-    ['outputFiles', { ...wasm, outputFiles: true }],
     ['retires', { ...map, retires: 1 }],
     ['job', { ...map, job: 'j-1' }],
   ])('refuse %s over REST and NATS if it would have no effect', async (field, submission) => {

@@ -25,7 +25,6 @@ describe('the mode of a job', () => {
     [{ outputFiles: false }, undefined, undefined],
     [{ limits: { scratchBytes: 2 ** 30 } }, 'limits.scratchBytes', undefined],
     [{ limits: { wallMs: 1_000 } }, undefined, undefined],
-    [{ code: { language: 'wasm', text: 'AA' } }, 'code.language', undefined],
     [{ code: { language: 'command', text: 'ls', bundle } }, 'code.bundle', undefined],
     [{ code: { language: 'javascript', bundle } }, 'code.bundle', undefined],
     [{ code: { language: 'python', bundle } }, undefined, undefined],

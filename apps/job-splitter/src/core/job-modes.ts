@@ -44,12 +44,6 @@ const refusedInPlace: readonly Refusal[] = [
     hint: 'remove this limit, or add --sandbox',
   },
   {
-    field: 'code.language',
-    applies: ({ code }) => code?.language === 'wasm',
-    message: 'a WebAssembly module cannot run in place',
-    hint: 'use --sandbox',
-  },
-  {
     field: 'code.bundle',
     applies: ({ code }) => code?.bundle !== undefined && (code.language ?? 'python') !== 'python',
     message: 'in place, only a Python script can be sent as a bundle',

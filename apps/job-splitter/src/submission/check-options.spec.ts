@@ -5,8 +5,8 @@ const check = (limits: object, language: JobSpec['language']) => () =>
   checkOptions({ limits } as Submission, { language, functions: { map: true }, input: { kind: 'blocks' } } as JobSpec);
 
 describe.each([{ cpuMs: 1_000 }, { fileBytes: 1_024 }])('the limit %j', (limits) => {
-  it.each(['javascript', 'wasm'] as const)('is refused for %s, whose workers cannot set it', (language) => {
-    expect(check(limits, language)).toThrow('applies only to Python scripts, commands and programs');
+  it('is refused for JavaScript, whose workers cannot set it', () => {
+    expect(check(limits, 'javascript')).toThrow('applies only to Python scripts, commands and programs');
   });
 
   it.each(['python', 'command'] as const)('is accepted for %s', (language) => {
@@ -18,8 +18,6 @@ it.each<[Partial<Submission>, JobSpec['language'], string | undefined]>([
   [{ itemsPerSlot: 5, itemsPerPart: 4 }, 'python', 'cannot provide 5 items'],
   [{ itemsPerSlot: 5, itemsPerPart: 5 }, 'python', undefined],
   [{ itemsPerSlot: 5, outputFiles: true }, 'javascript', undefined],
-  [{ itemsPerSlot: 5 }, 'wasm', 'except WebAssembly'],
-  [{ rate: '1/s' }, 'wasm', 'except WebAssembly'],
 ])('checks %j for %s: %s', (options, language, reason) => {
   const kind = { language, functions: { map: true }, input: { kind: 'blocks' } } as JobSpec;
   const checking = expect(() => checkOptions(options as Submission, kind));

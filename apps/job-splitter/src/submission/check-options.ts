@@ -29,15 +29,13 @@ export function checkOptions(submission: Submission, { language, functions, inpu
   const isCommand = language === 'command' && functions.map;
   const has: Record<OptionNeed, boolean> = {
     items: functions.map,
-    singleItems: functions.map && language !== 'wasm',
     reduce: functions.reduce,
     steps: !functions.map || functions.reduce || functions.gather,
     python: language === 'python',
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),
-    native: language !== 'wasm',
     // Node.js cannot lower the limits of its own process, and a worker starts before its job is known.
-    processLimits: language !== 'javascript' && language !== 'wasm',
+    processLimits: language !== 'javascript',
     repeatable: submission.command?.once !== true,
     storedFiles: submission.outputFiles === true || language === 'python' || language === 'javascript',
   };

@@ -195,7 +195,6 @@ type SyntaxFault = NonNullable<ReplyOf<typeof inspectScript>['fault']>;
 const parsers: Readonly<Record<Language, string>> = {
   python: 'a script that Python 3 can parse',
   javascript: 'a script that Node.js can parse after its types are removed',
-  wasm: 'a WASI command module (preview 1), encoded as base64',
   command: 'shell text that bash can parse',
 };
 

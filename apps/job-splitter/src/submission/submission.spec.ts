@@ -29,7 +29,7 @@ describe('a submission', () => {
     [
       'another language',
       { code: { text: 'x', language: 'cobol' } },
-      { code: 'SCRIPT_LANGUAGE', details: { expected: 'python, javascript, wasm, command' } },
+      { code: 'SCRIPT_LANGUAGE', details: { expected: 'python, javascript, command' } },
     ],
     ['an empty script', { code: { text: ' \n\t' } }, { code: 'SCRIPT_EMPTY' }],
     ['half a range', { ...script, input: { range: [1] } }, { details: { field: 'input.range' } }],
@@ -55,7 +55,6 @@ describe('a submission', () => {
     [{ text: 'x' }, 'python'],
     [{ text: 'x', filename: 'anything' }, 'python'],
     [{ text: 'x', filename: 'a.mts' }, 'javascript'],
-    [{ text: 'x', filename: 'a.wasm' }, 'wasm'],
     [{ text: 'x', filename: 'a.py', language: 'javascript' }, 'javascript'],
   ])('detects the language of the script %j as %s', (code, language) => {
     expect(parseSubmission({ code }).code.language).toBe(language);

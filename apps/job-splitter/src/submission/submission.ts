@@ -184,11 +184,6 @@ export function planJob(
   if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };
   const input = earlier === undefined ? toInputKind(submission, functions) : toStoredInput(earlier.input);
-  if (input.kind === 'blocks' && input.files === true && code.language === 'wasm')
-    throw new Fault('INPUT_UNEXPECTED', 'WebAssembly modules cannot open input files', {
-      field: 'input',
-      hint: 'send the content as items',
-    });
   checkOptions(submission, { language: code.language, functions, input });
   const defaults = {
     ...jobDefaults,
@@ -220,7 +215,6 @@ const mainOnly: Functions = { split: false, map: false, combine: false, reduce: 
 const examples: Readonly<Record<Language, string>> = {
   python: 'define def map(item): … at the top level of the script',
   javascript: 'export function map(item) { … } directly; functions whose names are computed at run time are not found',
-  wasm: 'build a WASI command',
   command: 'send items with the job, or use a command that runs once',
 };
 

@@ -1,5 +1,5 @@
-import { archiveHeadBytes, findArchiveKind, decodeSource } from '@das/bundles';
-import { Fault, isWasm, limits, wasmBytesMax } from '@das/contracts';
+import { archiveHeadBytes, findArchiveKind } from '@das/bundles';
+import { limits } from '@das/contracts';
 import { createBodyTooLargeFault } from './body.js';
 import { apiLimits } from '../shared/config.js';
 
@@ -55,17 +55,6 @@ export async function readCode(chunks: AsyncIterable<Uint8Array>, onArchive: () 
   }
   const whole = Buffer.concat(kept);
   return archive ? { archive: whole } : { source: whole };
-}
-
-/**
- * Returns a script as text, and a WebAssembly module as base64.
- * @throws Fault PAYLOAD_TOO_LARGE; SCRIPT_SYNTAX if the bytes are not text.
- */
-export function decodeCode(bytes: Buffer, filename: string, language: string | undefined): string {
-  if (!isWasm(bytes)) return decodeSource(bytes, filename, language);
-  const text = bytes.toString('base64');
-  if (text.length <= limits.codeBytesMax) return text;
-  throw createBodyTooLargeFault('code', wasmBytesMax);
 }
 
 const isArchive = (kept: readonly Uint8Array[]): boolean => findArchiveKind(Buffer.concat(kept)) !== undefined;

@@ -1,11 +1,12 @@
 import { Transform } from 'node:stream';
 import { Busboy, type BusboyFileStream, type BusboyInstance } from '@fastify/busboy';
+import { decodeSource } from '@das/bundles';
 import { Fault, limits } from '@das/contracts';
 import type { InputFile } from '@das/input';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import type { Request } from 'express';
 import { collect, parseJson } from './body.js';
-import { type CodePart, decodeCode, readCode } from './code-part.js';
+import { type CodePart, readCode } from './code-part.js';
 import { onIdleBody, createUploadIdleFault } from './idle-body.js';
 import { TransferDeadline } from './transfer-deadline.js';
 
@@ -266,7 +267,7 @@ function mergeCode(code: unknown, part: SmallPart): object {
   if (part.source === undefined) return named;
   const { filename, language } = named as Readonly<Record<string, unknown>>;
   const [name = 'job.py', kind] = [filename, language].map((value) => (typeof value === 'string' ? value : undefined));
-  return { ...named, text: decodeCode(part.source, name, kind) };
+  return { ...named, text: decodeSource(part.source, name, kind) };
 }
 
 const createInvalidFault = (message: string, expected: string): Fault =>

@@ -18,13 +18,11 @@ export type OptionGroup = keyof typeof optionGroups;
 /** Properties that a job must have for an option to take effect. The texts complete the sentence "the option applies only to …". */
 export const optionNeeds = {
   items: 'jobs with items',
-  singleItems: 'jobs with items, except WebAssembly modules',
   reduce: 'scripts that define reduce',
   steps: 'jobs with reduce, gather or main, and commands that run once',
   python: 'Python scripts',
   command: 'commands and programs with items',
   lines: 'commands and programs whose items are not files',
-  native: 'code other than WebAssembly modules',
   processLimits: 'Python scripts, commands and programs',
   repeatable: 'jobs other than commands that run once (das exec)',
   storedFiles: 'scripts, and other jobs that keep their files (--output-dir)',

@@ -19,7 +19,6 @@ export const schedulingOptions = {
     group: 'scheduling',
     help: 'number of slots that each worker occupies, and the value of OMP_NUM_THREADS',
     fallback: '1',
-    needs: 'native',
   }),
   gpus: defineOption(z.int().min(0).max(64), {
     flag: '--gpus',
@@ -27,7 +26,6 @@ export const schedulingOptions = {
     group: 'scheduling',
     help: 'number of GPUs that each worker has for itself',
     fallback: '0',
-    needs: 'native',
   }),
   placement: defineOption(placementSchema, {
     flag: '--label',
@@ -57,7 +55,7 @@ export const schedulingOptions = {
     group: 'scheduling',
     help: 'number of items that each worker runs at the same time, if they mostly wait; it multiplies --jobs',
     fallback: '1',
-    needs: 'singleItems',
+    needs: 'items',
   }),
   rate: defineOption(rateSchema, {
     flag: '--rate',
@@ -65,7 +63,7 @@ export const schedulingOptions = {
     group: 'scheduling',
     help: 'maximum number of items that start in the whole job, retries included, like 100/s, 20/m or 500/h',
     fallback: 'no limit',
-    needs: 'singleItems',
+    needs: 'items',
   }),
   secondAttempts: defineOption(z.boolean(), {
     flag: '--set second-attempts',

@@ -31,7 +31,7 @@ function listLibraryFolders(interpreter: string): string[] {
   return tryOr(() => readdirSync(folder), []).some((name) => name.startsWith('libnode.so')) ? [folder] : [];
 }
 
-/** Runs JavaScript, TypeScript and WebAssembly with the Node.js that runs this process. */
+/** Runs JavaScript and TypeScript with the Node.js that runs this process. */
 export class NodeRuntime implements Runtime {
   readonly language = 'javascript';
   readonly createStateFile = openStateFile;

@@ -38,8 +38,6 @@ const modules = [
   'steps',
   'typescript',
   'waits',
-  'wasm',
-  'wasm-run',
 ] as const;
 
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');

@@ -42,7 +42,7 @@ describe('the pools of a node', () => {
     });
     const first = { languages: ['python'] as const, pool: new WorkerPool({ ...python, slots }) };
     nodePool = new WorkerPool({ ...node, slots, atRest: 1 });
-    const second = { languages: ['javascript', 'wasm'] as const, pool: nodePool };
+    const second = { languages: ['javascript', 'command'] as const, pool: nodePool };
     pools = new WorkerPools([first, second], clock, (error) => void faults.push(error), noVenvs, noWorkspaces);
     await pools.open();
     await waitForStart();
@@ -67,7 +67,7 @@ describe('the pools of a node', () => {
   it('keep one worker per slot after a job of the runtime, and only one after some time without jobs', async () => {
     clock.advance(3_000);
     await until(() => nodePool.size === 1);
-    const worker = await pools.acquire({ language: 'wasm', job: 'a', generation: 1 });
+    const worker = await pools.acquire({ language: 'command', job: 'a', generation: 1 });
     clock.advance(takenMs);
     await until(() => nodePool.size === 1 + slots);
     pools.release(worker);
@@ -82,7 +82,7 @@ describe('the pools of a node', () => {
     pools.release(worker);
     const other = await pools.acquire({ language: 'python', job: 'a', generation: 1 });
     expect(other).not.toBe(worker);
-    expect(await pools.acquire({ language: 'wasm', job: 'a', generation: 1 })).toBe(worker);
+    expect(await pools.acquire({ language: 'command', job: 'a', generation: 1 })).toBe(worker);
   });
 
   it('report a runtime that cannot start, and use it when it can', async () => {

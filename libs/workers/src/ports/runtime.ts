@@ -57,7 +57,7 @@ export interface WorkerPosition {
 export interface ScriptText {
   readonly language: Language;
   readonly filename: string;
-  /** The source text. For a WebAssembly module, its bytes in base64. */
+  /** The source text. */
   readonly text: string;
   /** For an inspection in place: the real folder of the script, whose modules can define its functions. */
   readonly codeFolder?: string | undefined;

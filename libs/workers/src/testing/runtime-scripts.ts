@@ -1,5 +1,4 @@
 import type { Language } from '@das/contracts';
-import type { StepKind } from '../ports/runtime.js';
 
 /** The scripts that every runtime supports, because they use only `map`. */
 export interface FilterScripts {
@@ -10,11 +9,6 @@ export interface FilterScripts {
    * the parameters.
    */
   readonly identity: string;
-}
-
-/** The scripts for a runtime that supports only `map`, and its message for each unsupported step. */
-export interface LackingScripts extends FilterScripts {
-  readonly cannot: Readonly<Record<StepKind | 'pairs', string>>;
 }
 
 /** The scripts for the contract tests of `map`. They are written in the language of each runtime, and behave in the same way. */

@@ -33,7 +33,7 @@ from .pickling import encode
 from .pool import Pool
 from .progress import create_bar, format_table
 from .results import Results
-from .script_files import needs_sandbox
+from .script_files import is_archive
 from .scripts import Job, run_script
 from .shutdown import shut_down
 from .tally import Tally
@@ -204,13 +204,13 @@ class Cluster:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
         `options` are the keywords of `Cluster`, and the fields of a submission in snake case, such as `deadline_ms`.
-        Archives and WebAssembly always run in a sandbox.
+        Archives always run in a sandbox.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
         keywords = {**self._given, **options, 'params': dict(params) if params else None}
-        if needs_sandbox(path):
+        if is_archive(path):
             if keywords.get('sandbox') is False:
-                raise ValueError(f'{path.name} is an archive or WebAssembly, so it needs sandbox=True')
+                raise ValueError(f'{path.name} is an archive, so it needs sandbox=True')
             keywords['sandbox'] = True
         return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items)
 

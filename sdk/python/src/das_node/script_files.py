@@ -11,7 +11,6 @@ SCRIPT_SUFFIXES = ('.py', *JAVASCRIPT_SUFFIXES)
 # The names that the script of a folder can have, in the order of preference.
 ENTRY_STEMS = ('main', 'job', '__main__', 'index')
 ARCHIVE_SIGNATURES = (b'PK\x03\x04', b'PK\x05\x06', b'\x1f\x8b')
-WASM_SIGNATURE = b'\0asm'
 
 
 class Script(NamedTuple):
@@ -27,11 +26,6 @@ def is_archive(path: Path) -> bool:
     """Returns whether a file is a zip or tar archive."""
     head = _read_head(path)
     return head.startswith(ARCHIVE_SIGNATURES) or head[257:262] == b'ustar'
-
-
-def needs_sandbox(path: Path) -> bool:
-    """Returns whether a path is an archive or WebAssembly. Such code has no place among the files of the user."""
-    return is_archive(path) or _read_head(path).startswith(WASM_SIGNATURE)
 
 
 def read_script(path: Path, entry: str | None) -> Script:

@@ -23,7 +23,6 @@ describe('the hint about the sandbox', () => {
 
   it.each<[string, Partial<JobView>]>([
     ['a job in place', { workspace: 'a'.repeat(64) }],
-    ['a WebAssembly module', { code: { digest: 'a'.repeat(64), entry: 'job.wasm' } }],
     ['a failure of the cluster', { failure: { ...failure, code: 'NODE_NONE_FITS' } }],
   ])('is omitted for %s', (_, job) => expect(listHints(job)).toEqual([]));
 });

@@ -1,4 +1,4 @@
-import { type Failure, type JobView, detectLanguage, getMode } from '@das/contracts';
+import { type Failure, type JobView, getMode } from '@das/contracts';
 
 const hint =
   'the job ran in a sandbox, which has only what you send: add --include FILE for a missing file, --env NAME for a variable, or --network';
@@ -8,9 +8,8 @@ const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COM
 
 /** Returns the failure of a job. If the code of a sandbox job has failed, adds what such a job lacks. */
 export function withSandboxHint(job: JobView): Failure | undefined {
-  const { failure, code } = job;
-  // A WebAssembly module has no files and no network in any mode.
-  if (failure === undefined || getMode(job) === 'inPlace' || detectLanguage(code?.entry ?? '') === 'wasm')
+  const { failure } = job;
+  if (failure === undefined || getMode(job) === 'inPlace')
     return failure;
   // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
   const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;

@@ -1,11 +1,10 @@
 /// <reference types="jest" />
 import { type StartHarness, type RuntimeHarness, useWorkers } from '../runtime-harness.js';
 import { runPart } from '../runtime-parts.js';
-import type { FilterScripts, LackingScripts, MapScripts, RuntimeScripts } from '../runtime-scripts.js';
+import type { FilterScripts, MapScripts, RuntimeScripts } from '../runtime-scripts.js';
 import { failureRules } from './failing.contract.js';
 import { inspectionRules } from './inspection.contract.js';
 import { itemRules } from './items.contract.js';
-import { lackingRules } from './lacking.contract.js';
 import { lockRules } from './locks.contract.js';
 import { misbehaviourRules } from './misbehaving.contract.js';
 import { resultRules } from './results.contract.js';
@@ -34,14 +33,6 @@ export function mapContract(
   cannot: UnsupportedRules,
 ): void {
   describeContract({ name, start, scripts, cannot }, mapRules);
-}
-
-/**
- * The contract tests for a runtime that can only map lines to lines. It must pass the tests for items, and reject all other steps with a
- * message for the user.
- */
-export function filterContract(name: string, start: () => Promise<RuntimeHarness>, scripts: LackingScripts): void {
-  describeContract({ name, start, scripts, cannot: {} }, [itemRules, lackingRules]);
 }
 
 interface Contract<Scripts> {
