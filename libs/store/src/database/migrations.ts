@@ -54,7 +54,7 @@ const up = [
     from_item bigint not null, to_item bigint not null, not_before bigint not null default 0, job_no integer not null,
     returns integer not null default 0, generation smallint not null, kind smallint not null, tries smallint not null,
     staged boolean not null default false, needs_memory boolean not null default false, had_second boolean not null default false,
-    avoid text not null default '', attempts text not null,
+    avoid text not null default '', attempts text not null, pin text not null default '', last_copy text not null default '',
     primary key (job_no, generation, kind, from_item, to_item, tries)
   ) with (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 2000)`,
 
@@ -81,7 +81,7 @@ const up = [
   `create table commit_counters (job_no integer primary key, last_no integer not null) with (fillfactor = 50)`,
   // The sum of each node's commits for a job with a workspace. `fetched_bytes` is null for a node in place.
   `create table job_nodes (
-    items bigint not null, fetched_bytes bigint, job_no integer not null, node text not null, primary key (job_no, node)
+    items bigint not null, fetched_bytes bigint, job_no integer not null, node text not null, fit text, primary key (job_no, node)
   ) with (fillfactor = 50)`,
   `create table staged_outputs (
     part_from bigint not null, part_to bigint not null, from_item bigint not null, to_item bigint not null,
@@ -154,8 +154,6 @@ const up = [
     job text not null, kind text not null, key text, event text not null, primary key (job, seq)
   ) with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
   `create unique index events_key on events (job, key) where key is not null`,
-  // Without this index, the view of a job would read all its logs to find the nodes that have left.
-  `create index events_notes on events (job, seq) where kind = 'note'`,
   `create index events_stored_at on events (stored_at)`,
 ];
 
@@ -169,14 +167,6 @@ export interface Migration {
 export const migrations: readonly Migration[] = [
   // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
   { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
-  {
-    name: 'NodeFits_1798588800000',
-    statements: [
-      `drop index events_notes`,
-      `alter table job_nodes add column fit text`,
-      `alter table open_parts add column pin text not null default '', add column last_copy text not null default ''`,
-    ],
-  },
 ];
 
 /** The table in which TypeORM records the migrations that have run. */
