@@ -35,7 +35,7 @@ await withCluster({ nodes: 3, slots: 4 }, async (das, cluster) => {
       await sleep(4_000);
     }
     await sleep(20_000);
-    await record(['cluster', 'jobs', 'submit', 'commands']);
+    await record(['cluster', 'jobs', 'submit']);
   } finally {
     await browser.close();
   }

@@ -11,7 +11,7 @@ const differenceMax = 0.18;
  * The pages that are compared with their pictures. The page of a running job is not among them, because its timeline looks different at every
  * moment.
  */
-const pictures = ['cluster', 'jobs', 'submit', 'commands'];
+const pictures = ['cluster', 'jobs', 'submit'];
 
 describe('the web page', () => {
   const getBrowser = browserForTests();

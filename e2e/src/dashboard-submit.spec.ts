@@ -170,24 +170,6 @@ describe('the web page below a path of a proxy', () => {
     await page.goto(`${proxy.url}/#/`);
   });
 
-  it('runs a command on each node and stops it; its output survives a reload', async () => {
-    await page.getByRole('link', { name: 'Commands' }).click();
-    await page.getByLabel('Where it runs').selectOption('On each node (2)');
-    await page.getByLabel('Command', { exact: true }).fill('echo this is $DAS_NODE; sleep 60');
-    await page.keyboard.press('Enter');
-    await page.getByText('this is node-2').waitFor();
-    await page.getByRole('button', { name: 'Stop' }).press('Enter');
-    await page
-      .getByText(/Ended by SIGTERM after/)
-      .nth(1)
-      .waitFor();
-    await page.reload();
-    for (const node of ['node-1', 'node-2'])
-      await page
-        .getByRole('log', { name: `Output on ${node}` })
-        .getByText(`this is ${node}`)
-        .waitFor();
-  });
 
   it('drains and resumes a node with the keyboard alone', async () => {
     await page.goto(`${proxy.url}/#/`);
@@ -230,7 +212,6 @@ describe('the web page below a path of a proxy', () => {
   it('has no violation of the accessibility rules', async () => {
     const pages = [
       ['/submit', 'The script has no syntax errors.'],
-      ['/commands', 'this is node-1'],
       ['/nodes/node-2', 'executor is up'],
       ['/jobs/j-none', 'There is no job j-none'],
     ] as const;

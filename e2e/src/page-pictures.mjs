@@ -49,17 +49,6 @@ const listPages = (job) => [
       await page.mouse.move(0, 0);
     },
   },
-  {
-    name: 'commands',
-    path: '/commands',
-    text: 'Recent commands',
-    act: async (page) => {
-      await page.getByLabel('Where it runs').selectOption('On each node (3)');
-      await page.getByLabel('Command', { exact: true }).fill('uptime; df -h / | tail -1');
-      await page.keyboard.press('Enter');
-      await page.getByText('Exit code 0').nth(2).waitFor();
-    },
-  },
 ];
 
 /** Signs a browser context in without the form. The context must have a `baseURL`. */

@@ -1,7 +1,6 @@
 import { useCallback, useEffect, useState } from 'react';
 import { RequestError, queries, useSession } from '../api.js';
 import { ClusterPage } from '../cluster/cluster-page.js';
-import { CommandsPage } from '../commands/commands-page.js';
 import { JobPage } from '../job/job-page.js';
 import { JobsPage } from '../jobs/jobs-page.js';
 import { openStream } from '../live/connection.js';
@@ -72,7 +71,6 @@ function Content({ route }: { readonly route: Route }) {
   const [page, id, tab] = route.path;
   if (page === undefined) return <ClusterPage />;
   if (page === 'submit') return <SubmitPage query={route.query} />;
-  if (page === 'commands') return <CommandsPage id={id} />;
   if (page === 'nodes' && id !== undefined) return <NodePage key={id} name={id} />;
   if (page === 'jobs' && id === undefined) return <JobsPage query={route.query} />;
   if (page === 'jobs' && id !== undefined) return <JobPage key={id} id={id} path={tab} />;

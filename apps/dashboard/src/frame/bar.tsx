@@ -13,14 +13,12 @@ import { SearchDialog } from './search-dialog.js';
 const pages = [
   { path: '', name: 'Cluster' },
   { path: 'jobs', name: 'Jobs' },
-  { path: 'commands', name: 'Commands' },
 ] as const;
 
 /** The bar at the top of every page. */
 export function Bar({ page }: { readonly page: string }) {
   const canSubmit = useSupport('POST /v1/jobs');
   const session = useSession().data;
-  const canOperate = session?.scopes.some((scope) => scope === 'operate' || scope === 'admin') ?? true;
   const [isSearching, setSearching] = useState(false);
   useEffect(() => {
     const open = (event: KeyboardEvent): void => {
@@ -39,7 +37,6 @@ export function Bar({ page }: { readonly page: string }) {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(({ path }) => canOperate || path !== 'commands')
           .map(({ path, name }) => (
             <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
               {name}
