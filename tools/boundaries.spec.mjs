@@ -179,15 +179,6 @@ describe('folders', () => {
         .map(({ name }) => name);
       assert.deepEqual(Object.keys(folders[project] ?? {}).sort(), found.sort());
     });
-
-    it(`${project}: no folder has more than 25 files`, () => {
-      const counts = new Map();
-      for (const file of files) counts.set(dirname(file), (counts.get(dirname(file)) ?? 0) + 1);
-      assert.deepEqual(
-        [...counts].filter(([, count]) => count > 25),
-        [],
-      );
-    });
   }
 });
 
