@@ -25,7 +25,7 @@ export const projects = {
   },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
-  'libs/client': { das: ['kernel', 'contracts'], npm: [], node: false },
+  'libs/client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `supervisor`.
   'libs/sdk': {
     das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'],

@@ -1,3 +1,5 @@
+import { createParser } from 'eventsource-parser';
+
 /** A server-sent event. */
 export interface ServerEvent {
   readonly id: string | undefined;
@@ -25,15 +27,16 @@ export async function* splitLines(body: AsyncIterable<Uint8Array>): AsyncGenerat
 
 /** Yields the events of a stream, without comments (keep-alives). @throws Error if an event is too long. */
 export async function* readServerEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent, void> {
-  let id: string | undefined;
-  let [event, data] = ['message', ''];
-  for await (const line of splitLines(body)) {
-    if (line === '') {
-      if (data !== '') yield { id, event, data: data.slice(0, -1) };
-      [event, data] = ['message', ''];
-    } else if (line.startsWith('data:')) data += `${line.slice(5).replace(/^ /, '')}\n`;
-    else if (line.startsWith('event:')) event = line.slice(6).trim();
-    else if (line.startsWith('id:')) id = line.slice(3).trim();
-    if (data.length > eventCharsMax) throw new Error('the node sent an event that is too long');
+  const [decoder, events] = [new TextDecoder(), [] as ServerEvent[]];
+  const parser = createParser({
+    maxBufferSize: eventCharsMax,
+    onEvent: ({ id, event = 'message', data }) => events.push({ id, event, data }),
+    onError: ({ type }) => {
+      if (type === 'max-buffer-size-exceeded') throw new Error('the node sent an event that is too long');
+    },
+  });
+  for await (const chunk of body) {
+    parser.feed(decoder.decode(chunk, { stream: true }));
+    yield* events.splice(0);
   }
 }
