@@ -18,8 +18,7 @@ import {
   NodeRuntime,
   PythonRuntime,
   type StartOptions,
-  type Venv,
-  VenvPools,
+  type FindVenvStart,
   VenvRuntime,
   WorkerPool,
   WorkerPools,
@@ -94,7 +93,7 @@ export class ScriptWorkers {
         families,
         clock,
         onFault,
-        createVenvPools(start, sandbox, folders, slots, config),
+        createVenvFinder(sandbox, folders, config),
         new InPlacePool({ ...start, slots }, new InPlaceRuntimes(python)),
         gpus.all.length,
       );
@@ -125,35 +124,17 @@ export class ScriptWorkers {
 const isSandboxOptional = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean =>
   DAS_SLOTS === 0 && DAS_SANDBOX === 'auto';
 
-/** Any user may have created the Python of an environment, so it must not run without a sandbox unless the operator has chosen that. */
-async function refuseVenv(folder: string): Promise<Venv> {
-  const message = `this node has no sandbox in which the Python of ${folder} could parse the script`;
-  throw new NodeIncompatibleError('VENV_UNAVAILABLE', message, 'submit the job while a node with a sandbox runs');
-}
-
-/**
- * Creates the pools for virtual environments. The pool of an environment starts with the first job that needs it. Scripts can use only
- * environments that they can read in the sandbox, or that the node permits for `--read`.
- */
-function createVenvPools(
-  start: Omit<StartOptions, 'runtime' | 'launcher'> & { readonly gpus: GpuAllocator },
-  { launcher, readable, layer }: Sandbox,
-  folders: FolderAccess,
-  slots: number,
-  config: ExecutorConfig,
-): VenvPools {
-  const isRefused = layer === 'none' && isSandboxOptional(config);
-  const toStartOptions = (venv: Venv): StartOptions => ({
-    ...start,
-    launcher: withVenvFolders(launcher, venv, folders),
-    runtime: new VenvRuntime(venv),
-  });
-  return new VenvPools({
-    find: isRefused ? refuseVenv : (folder) => findPermittedVenv(folder, readable, folders),
-    createPool: (venv) => new WorkerPool({ ...toStartOptions(venv), gpus: start.gpus, slots, atRest: 0 }),
-    probe: (venv, signal) => probeWorker(toStartOptions(venv), signal),
-    clock: start.clock,
-  });
+/** Scripts can use only environments that they can read in the sandbox, or that the node permits for `--read`. */
+function createVenvFinder({ launcher, readable, layer }: Sandbox, folders: FolderAccess, config: ExecutorConfig): FindVenvStart {
+  return async (folder) => {
+    // Any user may have created the Python of an environment, so it must not run without a sandbox unless the operator has chosen that.
+    if (layer === 'none' && isSandboxOptional(config)) {
+      const message = `this node has no sandbox in which the Python of ${folder} could parse the script`;
+      throw new NodeIncompatibleError('VENV_UNAVAILABLE', message, 'submit the job while a node with a sandbox runs');
+    }
+    const venv = await findPermittedVenv(folder, readable, folders);
+    return { launcher: withVenvFolders(launcher, venv, folders), runtime: new VenvRuntime(venv) };
+  };
 }
 
 async function openSandboxFor(

@@ -48,7 +48,7 @@ export { type ExceededLimit, type LogListener, type LogStream, PooledWorker } fr
 export { WorkerPool } from './pool/worker-pool.js';
 export { InPlaceRuntimes, type OwnInterpreter } from './in-place/runtimes.js';
 export { InPlacePool } from './pool/in-place-pool.js';
-export { VenvPools } from './pool/venv-pools.js';
+export type { FindVenvStart } from './pool/venv-workers.js';
 export { type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules } from './python/worker-files.js';

@@ -9,7 +9,7 @@ import { SystemClock, createId } from '@das/platform';
 import { WorkerReaper, Scratch, NotStartedError, type Sandbox, openSandbox } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { probeWorker } from '../pool/probe-worker.js';
-import { VenvPools } from '../pool/venv-pools.js';
+import { VenvWorkers } from '../pool/venv-workers.js';
 import { WorkerPool } from '../pool/worker-pool.js';
 import type { StartOptions } from '../pool/start-worker.js';
 import type { Runtime } from '../ports/runtime.js';
@@ -33,7 +33,8 @@ describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in t
   let green: string;
   let reaper: WorkerReaper;
   let sandbox: Sandbox;
-  let pools: VenvPools;
+  let pool: WorkerPool;
+  let workers: VenvWorkers;
   beforeAll(async () => {
     const clock = new SystemClock();
     root = createTestFolder();
@@ -63,15 +64,12 @@ describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in t
       probe: (launcher) => probeWorker({ ...start(new PythonRuntime(interpreter)), launcher }),
     });
     const { launcher, readable } = sandbox;
-    pools = new VenvPools({
-      find: (folder) => findVenv(folder, readable),
-      createPool: (venv) => new WorkerPool({ ...start(new VenvRuntime(venv)), launcher, slots: 1, atRest: 0 }),
-      probe: (venv, signal) => probeWorker({ ...start(new VenvRuntime(venv)), launcher }, signal),
-      clock,
-    });
+    pool = new WorkerPool({ ...start(new PythonRuntime(interpreter)), launcher, slots: 1, atRest: 0 });
+    await pool.openEmpty();
+    workers = new VenvWorkers(pool, async (folder) => ({ runtime: new VenvRuntime(await findVenv(folder, readable)) }));
   });
   afterAll(async () => {
-    await pools.close();
+    await pool.close();
     await sandbox.close();
     await reaper.close();
     await venvs.close();
@@ -79,9 +77,9 @@ describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in t
   let jobs = 0;
   /** Returns the result of the script for item 0, or a list with its failure. */
   const ask = async (folder: string, text: string): Promise<unknown> => {
-    const worker = await pools.acquire(folder, { job: `j-${(jobs += 1)}`, generation: 1 });
+    const worker = await workers.acquire(folder, { job: `j-${(jobs += 1)}`, generation: 1 });
     const result = await runPython(worker.runtime, text);
-    pools.release(worker);
+    pool.release(worker);
     return result;
   };
 

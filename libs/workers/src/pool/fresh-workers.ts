@@ -19,6 +19,8 @@ export interface PoolOptions extends StartOptions {
 export interface OwnStart extends Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>> {
   /** Returns whether the starting worker waits for a file of a copy. */
   readonly isWaiting?: (() => boolean) | undefined;
+  /** Replaces the time limit of the start (ms). */
+  readonly readyMs?: number;
 }
 
 /** The running workers of a pool. */
@@ -82,8 +84,8 @@ export class FreshWorkers {
     this.#launching.add(launching);
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
-      // The folders of one job can be the cause, and must not make the node unready.
-      if (access.folders !== undefined) return;
+      // The folders or the interpreter of one job can be the cause, and must not make the node unready.
+      if ((access.folders ?? own.runtime) !== undefined) return;
       const nowMs = this.options.clock.monotonic();
       const sinceMs = this.failures?.sinceMs ?? nowMs;
       this.failures = error && { sinceMs, forMs: nowMs - sinceMs, error };
@@ -102,7 +104,7 @@ export class FreshWorkers {
     void worker.gone.then(() => all.delete(worker));
     let startingMs = 0;
     const cancel = this.options.clock.callEvery(readyCheckMs, () => {
-      if (own.isWaiting?.() !== true && (startingMs += readyCheckMs) === readyMs) worker.kill();
+      if (own.isWaiting?.() !== true && (startingMs += readyCheckMs) === (own.readyMs ?? readyMs)) worker.kill();
     });
     await withStartupError(worker, () => worker.runtime.ready).finally(cancel);
     return worker;

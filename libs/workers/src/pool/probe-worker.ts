@@ -42,22 +42,18 @@ export function isPermanentStartFailure(error: unknown): error is NotStartedErro
 }
 
 /**
- * Tests whether workers can be started: starts one, waits for its reply and stops it. An abort of `signal` cancels the test.
+ * Tests whether workers can be started: starts one, waits for its reply and stops it.
  * @throws NotStartedError with the worker's last line of output; no process or folder of the worker is left.
  */
-export async function probeWorker(options: StartOptions, signal?: AbortSignal): Promise<void> {
+export async function probeWorker(options: StartOptions): Promise<void> {
   const worker = await startWorker(options);
   let rejectWait: ((error: Error) => void) | undefined;
   const timeout = new Promise<never>((_resolve, reject) => (rejectWait = reject));
   const stop = options.clock.callAfter(probeMs, () => rejectWait?.(new LateError()));
-  const abort = (): void => rejectWait?.(signal?.reason as Error);
-  if (signal?.aborted === true) abort();
-  else signal?.addEventListener('abort', abort);
   try {
     await withStartupError(worker, () => Promise.race([checkReply(worker), timeout]));
   } finally {
     stop();
-    signal?.removeEventListener('abort', abort);
     worker.kill();
     await worker.gone;
   }

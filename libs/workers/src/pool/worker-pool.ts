@@ -136,18 +136,19 @@ export class WorkerPool {
   }
 
   /**
-   * Parses a script in a fresh worker without running it. The worker stays fresh, unless it had access to the `folder` of a bundle.
+   * Parses a script in a fresh worker without running it. The worker stays fresh, unless it has its `own` start, or had access to the
+   * `folder` of a bundle.
    * @throws WorkerExitedError, NotStartedError; NodeIncompatibleError if the worker does not have the version `python`.
    */
-  async inspect(code: ScriptText, folder?: string, python?: string): Promise<Inspection> {
-    const worker = this.#pick('', false) ?? (await this.#kinds[0].launch());
+  async inspect(code: ScriptText, folder?: string, python?: string, own?: OwnStart): Promise<Inspection> {
+    const worker = (own ? undefined : this.#pick('', false)) ?? (await this.#kinds[0].launch({}, own));
     const stop = this.options.clock.callAfter(inspectMs, () => worker.kill());
     try {
       checkPythonVersion(worker.runtime.python, python);
       const seen = folder === undefined ? undefined : await worker.process.bind(folder, 'code');
       const inspection = await worker.runtime.inspect(code, seen);
       // A worker that has seen the files of this bundle must not be used for another job.
-      if (worker.alive && folder === undefined) this.#addIdle(worker);
+      if (worker.alive && (folder ?? own) === undefined) this.#addIdle(worker);
       else worker.kill();
       return inspection;
     } catch (error) {

@@ -3,20 +3,10 @@ import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { NotStartedError } from '@das/sandbox';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
 import type { InPlacePool } from './in-place-pool.js';
-import { VenvPools } from './venv-pools.js';
 import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
 
-/** Waits until a condition is true. This needs several iterations of the event loop, because the start of a worker creates real files. */
-const none = async (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
-const noVenvs = new VenvPools({
-  find: none,
-  probe: none,
-  clock: new FakeClock(),
-  createPool: () => {
-    throw new Error('there are no virtual environments');
-  },
-});
+const noVenvs = (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
 const noWorkspaces = { size: 0, endJob: () => undefined, close: () => undefined } as unknown as InPlacePool;
 
 describe('the pools of a node', () => {

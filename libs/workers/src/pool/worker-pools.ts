@@ -6,7 +6,7 @@ import { checkPythonVersion } from '../python/python-version.js';
 import type { StartFailures } from './fresh-workers.js';
 import type { InPlaceBinding, InPlacePool } from './in-place-pool.js';
 import type { PooledWorker } from './pooled-worker.js';
-import type { VenvPools } from './venv-pools.js';
+import { type FindVenvStart, VenvWorkers } from './venv-workers.js';
 import type { WorkerPool } from './worker-pool.js';
 
 /** The worker pool of one runtime, and the languages that the runtime supports. */
@@ -31,12 +31,13 @@ export interface LanguageBinding extends InPlaceBinding {
 const laterMs = 3_000;
 
 /**
- * The worker pools of a node, one for each runtime. If the first pool cannot be opened, the node cannot start. The other pools are opened a
+ * The worker pools of a node, one for each runtime. The first one is for Python. If it cannot be opened, the node cannot start. The other pools are opened a
  * little later.
  */
 export class WorkerPools {
-  readonly #owners = new WeakMap<PooledWorker, Pick<WorkerPool, 'release'>>();
+  readonly #owners = new WeakMap<PooledWorker, WorkerPool>();
   readonly #opening: Array<Promise<void>> = [];
+  readonly #venvs: VenvWorkers;
   #cancel: Cancel = () => undefined;
 
   constructor(
@@ -47,11 +48,13 @@ export class WorkerPools {
      * workers again.
      */
     private readonly onFault: (error: unknown) => void,
-    private readonly venvs: VenvPools,
+    findVenvStart: FindVenvStart,
     readonly inPlace: InPlacePool,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
-  ) {}
+  ) {
+    this.#venvs = new VenvWorkers(runtimes[0].pool, findVenvStart);
+  }
 
   /**
    * Opens the first pool. Resolves when it has a worker.
@@ -67,8 +70,8 @@ export class WorkerPools {
     });
   }
 
-  get #all(): ReadonlyArray<VenvPools | WorkerPool> {
-    return [this.venvs, this.inPlace, ...this.runtimes.map(({ pool }) => pool)];
+  get #all(): readonly WorkerPool[] {
+    return [this.inPlace, ...this.runtimes.map(({ pool }) => pool)];
   }
 
   /** Number of running worker processes. */
@@ -87,10 +90,9 @@ export class WorkerPools {
    * version of Python.
    */
   async acquire({ isInPlace, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
-    const findPool = (): WorkerPool => (isInPlace === true ? this.inPlace : this.#findPool(binding.language));
-    const worker = await (venv === undefined
-      ? this.#acquireFrom(findPool(), (pool) => pool.acquire(binding))
-      : this.#acquireFrom(this.venvs, (pools) => pools.acquire(venv, binding)));
+    const pool = isInPlace === true ? this.inPlace : this.#findPool(binding.language);
+    const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
+    this.#owners.set(worker, pool);
     try {
       checkPythonVersion(worker.runtime.python, python);
       return worker;
@@ -98,15 +100,6 @@ export class WorkerPools {
       worker.kill();
       throw error;
     }
-  }
-
-  async #acquireFrom<Owner extends Pick<WorkerPool, 'release'>>(
-    owner: Owner,
-    take: (owner: Owner) => Promise<PooledWorker>,
-  ): Promise<PooledWorker> {
-    const worker = await take(owner);
-    this.#owners.set(worker, owner);
-    return worker;
   }
 
   release(worker: PooledWorker): void {
@@ -120,7 +113,7 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError, for the same reasons as {@link acquire}.
    */
   async inspect(code: ScriptText, folder?: string, venv?: string, python?: string): Promise<Inspection> {
-    if (venv !== undefined) return this.venvs.inspect(venv, code, folder, python);
+    if (venv !== undefined) return this.#venvs.inspect(venv, code, folder, python);
     return this.#findPool(code.language).inspect(code, folder, python);
   }
 
