@@ -69,33 +69,22 @@ describe('three nodes with gossip', () => {
     const { submission, expected } = work(80, 0);
     const job = await running.node(2).submit({ ...submission, ...gate.createJob() });
     await until('parts of the job run', async () => (await running.node(2).liveParts(job.id)).length > 0);
-    const [fresh, old] = [
-      (await das(['cluster', 'rotate-keys', 'gossip', 'generate'])).stdout.trim(),
-      await getPrimaryFingerprint(2),
-    ];
-    const early = await das(['cluster', 'rotate-keys', 'gossip', 'use', fresh]);
-    expect([early.code, early.stderr]).toEqual([1, expect.stringContaining('not known to be installed on node-1')]);
-    for (const [action, key] of [
-      ['install', fresh],
-      ['use', fresh],
-      ['remove', old],
-    ] as const)
-      expect((await das(['cluster', 'rotate-keys', 'gossip', action, key], 3)).code).toBe(0);
+    const old = await getPrimaryFingerprint(2);
+    expect((await das(['cluster', 'rotate-keys', 'gossip'], 3)).code).toBe(0);
     expect((await running.node(2).view(job.id)).state).toBe('running');
     gate.open();
     const view = await running.node(1).call(api.listGossipKeys, {});
     expect(view.nodes.map(({ node, keys }) => [node, keys.length, keys[0]?.fingerprint === old])).toEqual(
       names.map((name) => [name, 1, false]),
     );
-    const primary = await das(['cluster', 'rotate-keys', 'gossip', 'remove', fresh]);
-    expect([primary.code, primary.stderr]).toEqual([1, expect.stringContaining('encrypts on node-1, node-2, node-3')]);
-    const ring = JSON.parse(await readFile(join(running.home, 'gossip', 'node-3.keyring'), 'utf8')) as unknown;
-    expect(ring).toEqual({ edition: 3, keys: [fresh] });
+    const text = await readFile(join(running.home, 'gossip', 'node-3.keyring'), 'utf8');
+    const ring = JSON.parse(text) as { keys: string[] };
+    expect(ring).toEqual({ edition: 3, keys: [expect.stringMatching(/^\S{44}$/)] });
     expect((await running.waitForEnd(job.id, 2)).state).toBe('succeeded');
     expect(await running.node(2).results(job.id)).toBe(expected);
     expect(await countDeaths()).toBe(before);
     const logs = await Promise.all(names.map((name) => readFile(join(running.home, 'log', `${name}.log`), 'utf8')));
-    expect(logs.join('')).not.toContain(fresh);
+    expect(logs.join('')).not.toContain(ring.keys[0]);
   });
 
   it('declare no node dead while NATS is unavailable', async () => {

@@ -72,63 +72,30 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
 
   it('prints the fingerprints of the keys', async () => {
     reply = keys;
-    const { code, out } = await das(['cluster', 'rotate-keys', 'gossip', 'list']);
+    const { code, out } = await das(['cluster', 'rotate-keys', 'gossip', '--list']);
     expect([code, out]).toEqual([0, expect.stringMatching(/node-1 +done +1a2b3c4d \* \(AES-256\)/)]);
     expect(requests).toEqual(['GET /v1/gossip/keys']);
   });
 
-  it.each(['install', 'use', 'remove'])(
-    'requests %s with a key from the command line or standard input',
-    async (action) => {
-      reply = keys;
-      expect((await das(['cluster', 'rotate-keys', 'gossip', action, 'KEY'])).code).toBe(0);
-      expect((await das(['cluster', 'rotate-keys', 'gossip', action, '-'], 'KEY\n')).code).toBe(0);
-      const sent = `POST /v1/gossip/keys {"action":"${action}","key":"KEY"}`;
-      expect(requests).toEqual([sent, sent]);
-    },
-  );
-
-  it('confirms changed keys of foreign members with --foreign-changed', async () => {
+  it('replaces the key with a random one, or with one from the command line or standard input', async () => {
     reply = keys;
-    for (const action of ['use', 'remove'])
-      expect((await das(['cluster', 'rotate-keys', 'gossip', action, 'KEY', '--foreign-changed'])).code).toBe(0);
-    expect(requests).toEqual(
-      ['use', 'remove'].map((action) => `POST /v1/gossip/keys {"action":"${action}","key":"KEY","foreign":"changed"}`),
-    );
-    expect((await das(['cluster', 'rotate-keys', 'gossip', 'install', 'KEY', '--foreign-changed'])).code).toBe(2);
-  });
-
-  it('warns of a key in the arguments, but not of a fingerprint', async () => {
-    reply = keys;
-    const key = Buffer.alloc(16).toString('base64');
-    expect((await das(['cluster', 'rotate-keys', 'gossip', 'use', key])).err).toContain(
-      '`echo KEY | das cluster rotate-keys gossip use -`',
-    );
-    expect((await das(['cluster', 'rotate-keys', 'gossip', 'use', '5093437e'])).err).toBe('');
+    const rotate = (words: string[], input?: string) => das(['cluster', 'rotate-keys', 'gossip', ...words], input);
+    expect([await rotate([]), await rotate(['-'], 'KEY\n')]).toMatchObject(Array(2).fill({ code: 0, err: '' }));
+    expect((await rotate(['KEY'])).err).toContain('`echo KEY | das cluster rotate-keys gossip -`');
+    expect(requests).toEqual(['{}', '{"key":"KEY"}', '{"key":"KEY"}'].map((body) => `POST /v1/gossip/keys ${body}`));
   });
 
   it('exits with 1 and names the node that failed', async () => {
     const silent = { node: parseNodeId('node-2'), outcome: 'unreachable' as const, reason: 'no answer', keys: [] };
     reply = { complete: false, nodes: [...keys.nodes, silent] };
-    const { code, out, err } = await das(['cluster', 'rotate-keys', 'gossip', 'install', 'KEY']);
+    const { code, out, err } = await das(['cluster', 'rotate-keys', 'gossip']);
     expect([code, err]).toEqual([1, 'failed on some nodes: node-2 (unreachable)\n']);
     expect(out).toMatch(/node-2 +unreachable +no answer/);
   });
 
-  it('generates a different key each time, without a request', async () => {
-    const [one, other] = [
-      (await das(['cluster', 'rotate-keys', 'gossip', 'generate'])).out,
-      (await das(['cluster', 'rotate-keys', 'gossip', 'generate'])).out,
-    ];
-    expect(Buffer.from(one, 'base64')).toHaveLength(32);
-    expect(one).not.toBe(other);
-    expect(requests).toEqual([]);
-  });
-
   it.each([
-    [['cluster', 'rotate-keys', 'gossip', 'install'], ''],
-    [['cluster', 'rotate-keys', 'gossip', 'install', '-'], '\n'],
-    [['cluster', 'rotate-keys', 'gossip', 'frobnicate'], ''],
+    [['cluster', 'rotate-keys', 'gossip', '-'], '\n'],
+    [['cluster', 'rotate-keys', 'gossip', 'KEY', '--list'], ''],
   ])('rejects %j with exit code 2', async (args, input) => {
     expect((await das(args, input)).code).toBe(2);
     expect(requests).toEqual([]);

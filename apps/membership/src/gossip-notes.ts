@@ -29,7 +29,7 @@ const formats: Partial<Record<NoteCode, readonly [Level, (detail: string) => str
   'wire.decrypt': [
     'warn',
     (detail) =>
-      `received gossip encrypted with a key that this node does not have (${detail}); compare the keys with das cluster rotate-keys gossip list`,
+      `received gossip encrypted with a key that this node does not have (${detail}); compare the keys with das cluster rotate-keys gossip --list`,
   ],
   'wire.plaintext': ['warn', (detail) => `rejected unencrypted gossip (${detail})`],
   'wire.label': ['warn', (detail) => `rejected gossip of another cluster: its label is different (${detail})`],

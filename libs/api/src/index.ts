@@ -6,7 +6,6 @@ export { createUploadIdleFault, onIdleBody } from './body/idle-body.js';
 export { readMultipart } from './body/multipart.js';
 export { readUpload } from './body/upload-body.js';
 export { Cluster } from './cluster/cluster.js';
-export { checkKeyChange } from './cluster/gossip-key-rules.js';
 export { type NodeRows, readNodeRows } from './cluster/node-rows.js';
 export { Nodes } from './cluster/nodes.js';
 export { RestAddress } from './cluster/rest-address.js';

@@ -213,7 +213,7 @@ const keyText = z
   .string()
   .min(8)
   .max(64)
-  .describe('key of 16, 24 or 32 bytes as base64; for use and remove, also its fingerprint');
+  .describe('key of 16, 24 or 32 bytes as base64; between nodes, also its fingerprint');
 
 const keySchema = z.object({
   fingerprint: z.string().max(16).describe('identifies a key without revealing it: 8 digits of its SHA-256'),
@@ -246,18 +246,8 @@ export const membersViewSchema = z.object({
 export type MembersView = z.infer<typeof membersViewSchema>;
 
 export const keyChangeSchema = z
-  .strictObject({
-    action: keyActionSchema.exclude(['list']),
-    key: keyText,
-    foreign: z
-      .literal('changed')
-      .optional()
-      .describe('the keys of foreign members were already changed with other tools, so do not wait for them'),
-  })
-  .meta({
-    description: 'step of a key rotation, for all present members',
-    example: { action: 'install', key: '<base64>' },
-  });
+  .strictObject({ key: keyText.optional() })
+  .meta({ description: 'the new key of all members; without it, the cluster draws one', example: { key: '<base64>' } });
 export type KeyChange = z.infer<typeof keyChangeSchema>;
 
 export const keysViewSchema = z.object({

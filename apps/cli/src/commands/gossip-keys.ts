@@ -1,5 +1,4 @@
 import { type KeysView, api } from '@das/contracts';
-import { createRandomKey } from '@das/platform/basics';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
@@ -7,46 +6,24 @@ import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { warnOfSecretArgument } from '../output/secret-words.js';
 
-/** Length of a new key in bytes. `das up` creates keys of the same length. */
-const keyBytes = 32;
-/** Length of the shortest key, 16 bytes as base64. A fingerprint is shorter. */
-const keyCharsMin = 24;
 /** Maximum number of characters to read from standard input. Every valid key is shorter. */
 const keyCharsMax = 1_000;
 
 /**
- * The cluster cannot change the gossip keys of foreign members, because they are not DAS nodes. With `--foreign-changed`, the user confirms
- * that these keys were already changed.
+ * `das cluster rotate-keys gossip [KEY]`: replaces the gossip key of every node, or lists the keys. Exits with 1 if a node has not taken
+ * part.
  */
-export interface KeyOptions extends GlobalOptions {
-  readonly foreignChanged?: boolean;
+export async function rotateGossipKey(
+  context: Context<GlobalOptions & { readonly list?: boolean }>,
+  given?: string,
+): Promise<void> {
+  const isListing = context.options.list === true;
+  if (isListing && given) throw new UsageError('--list takes no key', { field: 'KEY' });
+  if (given && given !== '-') warnOfSecretArgument(context.io, 'key', 'das cluster rotate-keys gossip -');
+  const key = given === '-' ? await readKey(context) : given || undefined;
+  const client = await context.createClient();
+  await printKeys(context, await (isListing ? client.call(api.listGossipKeys, {}) : client.call(api.changeGossipKeys, { key })));
 }
-
-/** `das cluster rotate-keys gossip list`: prints the keys of each node. */
-export async function listKeys(context: Context): Promise<void> {
-  await printKeys(context, await (await context.createClient()).call(api.listGossipKeys, {}));
-}
-
-/** `das cluster rotate-keys gossip generate`: prints a new key. Does not change the keys of the cluster. */
-export async function generateKey(context: Context): Promise<void> {
-  const key = Buffer.from(createRandomKey(keyBytes)).toString('base64');
-  await context.print({ key }, key);
-}
-
-/**
- * `das cluster rotate-keys gossip install|use|remove KEY`: performs one step of a key rotation on every member. If the step fails on a node, prints the
- * name of the node and exits with code 1.
- */
-export const changeKeys =
-  (action: 'install' | 'use' | 'remove') =>
-  async (context: Context<KeyOptions>, given: string): Promise<void> => {
-    const key = given === '-' ? await readKey(context) : given;
-    if (given.length >= keyCharsMin)
-      warnOfSecretArgument(context.io, 'key', `das cluster rotate-keys gossip ${action} -`);
-    const foreign = context.options.foreignChanged === true ? 'changed' : undefined;
-    // The request can be repeated, because each step of a key rotation is idempotent.
-    await printKeys(context, await (await context.createClient()).call(api.changeGossipKeys, { action, key, foreign }));
-  };
 
 /** Reads the key from standard input, so that it does not appear in process lists. */
 async function readKey({ io }: Context): Promise<string> {

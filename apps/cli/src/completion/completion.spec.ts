@@ -62,7 +62,7 @@ describe.each(['bash', 'zsh', 'fish'] as const)('the completion in %s', (shell) 
     ['das servi', 'das service'],
     ['das --home data service un', 'das --home data service uninstall'],
     ['das job pau', 'das job pause'],
-    ['das cluster rotate-keys gossip inst', 'das cluster rotate-keys gossip install'],
+    ['das cluster rotate-keys gos', 'das cluster rotate-keys gossip'],
     ['das cluster backup dan', 'das cluster backup dance.py'],
     ['das join --det', 'das join --detach'],
     ['das up --superv', 'das up --superv'],

@@ -1,4 +1,3 @@
-import { checkKeyChange } from '@das/api';
 import { type KeysView, type Member, gossipKeys, listMembers, membershipStats } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus, connectNats } from '@das/messaging';
@@ -11,8 +10,6 @@ const newKey = (fingerprint: string, primary: boolean) => ({ fingerprint, primar
 
 /** A fake membership service of one node. */
 class FakeMembership {
-  fingerprint = '';
-  installed = true;
   readonly asked: string[] = [];
   constructor(readonly bus: TypedServiceBus) {}
   async start(): Promise<void> {
@@ -20,7 +17,7 @@ class FakeMembership {
       this.asked.push(`${action} ${given ?? ''}`.trim());
       return {
         outcome: 'done' as const,
-        keys: [newKey('00000000', true), ...(this.installed ? [newKey('1a2b3c4d', false)] : [])],
+        keys: [newKey('00000000', true), newKey('1a2b3c4d', false)],
       };
     });
   }
@@ -47,7 +44,7 @@ describe('members and gossip keys by REST', () => {
   });
   afterAll(() => Promise.all(nodes.map(({ bus }) => bus.close())));
   beforeEach(() => {
-    for (const node of nodes) Object.assign(node, { installed: true, asked: [] });
+    for (const node of nodes) node.asked.length = 0;
   });
 
   const get = (path: string) => api.rest.get(path);
@@ -79,35 +76,26 @@ describe('members and gossip keys by REST', () => {
   it('queries every available member, and returns each member with its outcome', async () => {
     const listed = (await get('/v1/gossip/keys')).body as KeysView;
     expect([listed.complete, outcomes(listed)]).toEqual([true, ['node-1 done', 'node-2 done']]);
-    const { status, body } = await post({ action: 'install', key });
+  });
+
+  it('installs a new key everywhere before any member uses it, and then removes the old ones', async () => {
+    const { status, body } = await post({ key });
     expect([status, body.complete]).toEqual([200, true]);
-    for (const node of nodes) expect(node.asked).toEqual(['list', `install ${key}`]);
+    const steps = [`install ${key}`, expect.stringMatching(/^use \w{8}$/), 'remove 00000000', 'remove 1a2b3c4d'];
+    for (const node of nodes) expect(node.asked).toEqual(steps);
   });
 
-  it('selects a key only if every available member has it', async () => {
-    expect((await post({ action: 'use', key: '1a2b3c4d' })).body.complete).toBe(true);
-    nodes[1]!.installed = false;
-    nodes[1]!.asked.length = 0;
-    const { status, body } = await post({ action: 'use', key: '1a2b3c4d' });
-    expect([status, body.code]).toEqual([409, 'GOSSIP_KEY_NOT_INSTALLED']);
-    expect(body.detail).toContain('node-2');
-    expect(body.detail).not.toContain('node-1');
-    expect(nodes[1]!.asked).toEqual(['list']);
-  });
-
-  it('does not remove a key that a member encrypts with', async () => {
-    const { status, body } = await post({ action: 'remove', key: '00000000' });
-    expect([status, body.code]).toEqual([409, 'GOSSIP_KEY_IN_USE']);
-    expect((await post({ action: 'remove', key: '1a2b3c4d' })).status).toBe(200);
+  it('draws another key each time', async () => {
+    for (const _ of [1, 2]) await post({});
+    const drawn = nodes[0]!.asked.filter((step) => /^install \S{44}$/.test(step));
+    expect(new Set(drawn).size).toBe(2);
   });
 
   it.each([
-    [{ action: 'install', key: 'c2hvcnQ=' }, 'key', 'base64 of 16, 24 or 32 bytes'],
-    [{ action: 'install', key: '1a2b3c4d' }, 'key', 'base64 of 16, 24 or 32 bytes'],
-    [{ action: 'list', key }, 'action', 'one of'],
-    [{ action: 'use' }, 'key', 'string'],
-    [{ action: 'use', key, more: 1 }, 'more', 'schema'],
-    [{ action: 'use', key, foreign: 'maybe' }, 'foreign', 'changed'],
+    [{ key: 'c2hvcnQ=' }, 'key', 'base64 of 16, 24 or 32 bytes'],
+    [{ key: '1a2b3c4d' }, 'key', 'base64 of 16, 24 or 32 bytes'],
+    [{ key: 1 }, 'key', 'string'],
+    [{ key, more: 1 }, 'more', 'schema'],
   ])('rejects %j, and names the invalid field', async (body, field, expected) => {
     const answer = await post(body);
     expect(answer.status).toBe(400);
@@ -120,15 +108,15 @@ describe('members and gossip keys by REST', () => {
   });
 
   it('shows an example if a change is malformed, over REST and NATS', async () => {
-    const hint = 'send a value like {"action":"install","key":"<base64>"}';
-    expect((await post({ action: 'use' })).body).toMatchObject({ hint });
-    expect(await api.ask('das.v1.gossip-keys.change.me', { action: 'use' })).toMatchObject({ hint });
+    const hint = 'send a value like {"key":"<base64>"}';
+    expect((await post({ key: 1 })).body).toMatchObject({ hint });
+    expect(await api.ask('das.v1.gossip-keys.change.me', { key: 1 })).toMatchObject({ hint });
   });
 
   it('rejects invalid JSON, and a body that is too large', async () => {
     const send = (text: string) => api.rest.post('/v1/gossip/keys').type('application/json').send(text);
     expect((await send('{')).body).toMatchObject({ status: 400, code: 'REQUEST_INVALID' });
-    expect((await send(JSON.stringify({ action: 'x'.repeat(2_000) }))).body).toMatchObject({ status: 413 });
+    expect((await send(JSON.stringify({ key: 'x'.repeat(2_000) }))).body).toMatchObject({ status: 413 });
   });
 
   it('names members that do not reply, and foreign members', async () => {
@@ -146,22 +134,10 @@ describe('members and gossip keys by REST', () => {
       const view = (await ask('/v1/gossip/keys')).body as KeysView;
       expect(view.complete).toBe(false);
       expect(outcomes(view)).toEqual(['agent foreign', 'node-1 done', 'node-2 done', 'node-3 unreachable']);
-      const refused = (await ask('/v1/gossip/keys', { action: 'use', key: '1a2b3c4d' })).body as { detail: string };
-      expect(refused.detail).toContain('agent (foreign), node-3 (no reply)');
-      const remove = { action: 'remove', key: '1a2b3c4d' };
-      const unknown = (await ask('/v1/gossip/keys', remove)).body as { code: string; detail: string };
-      expect([unknown.code, unknown.detail]).toEqual([
-        'GOSSIP_KEY_IN_USE',
-        'key 1a2b3c4d may still encrypt on agent (foreign), node-3 (no reply)',
-      ]);
       present = [...body.members, foreign];
-      const beside = (await ask('/v1/gossip/keys', { action: 'use', key: '1a2b3c4d' })).body as { hint: string };
-      expect(beside.hint).toContain('--foreign-changed ("foreign":"changed")');
-      for (const action of ['use', 'remove']) {
-        const vouched = (await ask('/v1/gossip/keys', { action, key: '1a2b3c4d', foreign: 'changed' }))
-          .body as KeysView;
-        expect([vouched.complete, outcomes(vouched)]).toEqual([true, ['agent foreign', 'node-1 done', 'node-2 done']]);
-      }
+      expect((await ask('/v1/gossip/keys', {})).body).toMatchObject({ detail: expect.stringContaining('members agent') });
+      const given = (await ask('/v1/gossip/keys', { key })).body as KeysView;
+      expect(outcomes(given)).toEqual(['agent foreign', 'node-1 done', 'node-2 done']);
       expect(
         ((await ask('/v1/nodes')).body as { nodes: { name: string }[] }).nodes.map(({ name }) => name),
       ).not.toContain('agent');
@@ -170,10 +146,4 @@ describe('members and gossip keys by REST', () => {
       await other.close();
     }
   });
-});
-
-it('allows the removal of a key that no member has', () => {
-  const node = { node: parseNodeId('a'), outcome: 'done' as const, keys: [newKey('00000000', true)] };
-  expect(() => checkKeyChange({ action: 'remove' }, 'ffffffff', [node])).not.toThrow();
-  expect(() => checkKeyChange({ action: 'use' }, 'ffffffff', [node])).toThrow('ffffffff');
 });

@@ -158,7 +158,7 @@ export class Discovery {
       const differs = await this.#adoption.hasDifferentKeys(found);
       if (this.#stopped) return false;
       const remedy =
-        'run das cluster rotate-keys gossip install and das cluster rotate-keys gossip use on one node, with the primary key of the other';
+        'run das cluster rotate-keys gossip - on one node, with the primary key of the other';
       if (differs)
         notes.note(
           'keysDiffer',

@@ -103,7 +103,7 @@ export class KeyAdoption {
       case 'adopted':
         return notes.note('keysAdopted', `adopted the newer gossip keys of ${node} (edition ${edition})`);
       case 'named': {
-        const remedy = `copy the keys into ${keys.namedFile ?? 'it'} and restart, or run das cluster rotate-keys gossip install and das cluster rotate-keys gossip use`;
+        const remedy = `copy the keys into ${keys.namedFile ?? 'it'} and restart, or run das cluster rotate-keys gossip - with the primary key of the cluster`;
         return notes.note('keysStale', `${newer}, but the keyring file of this node is maintained by hand: ${remedy}`);
       }
       case 'failed':

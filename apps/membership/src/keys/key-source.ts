@@ -88,7 +88,7 @@ async function deriveFromToken(common: CommonSettings): Promise<KeyRing | undefi
 
 const createKeyringMissingError = (path: string): StartError =>
   new StartError(`the keyring file ${path} does not exist`, {
-    hint: 'create a key with das cluster rotate-keys gossip generate and store it as {"edition": 1, "keys": [KEY]} with mode 600, or unset DAS_GOSSIP_KEYRING_FILE to create a keyring automatically',
+    hint: 'create a key with `openssl rand -base64 32` and store it as {"edition": 1, "keys": [KEY]} with mode 600, or unset DAS_GOSSIP_KEYRING_FILE to create a keyring automatically',
   });
 
 const createUnencryptedError = (bind: string): StartError =>

@@ -1,5 +1,5 @@
 import { archiveHeadBytes, findArchiveKind } from '@das/bundles';
-import { limits } from '@das/contracts';
+import { Fault, limits } from '@das/contracts';
 import { createBodyTooLargeFault } from './body.js';
 import { apiLimits } from '../shared/config.js';
 

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, gossipKeys } from '@das/contracts';
+import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, formatList, gossipKeys } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { BUS, LOGGER, type Logger } from '@das/platform';
+import { BUS, LOGGER, type Logger, createRandomKey } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { Cluster } from './cluster.js';
-import { checkKeyChange } from './gossip-key-rules.js';
 
 type NodeKeys = KeysView['nodes'][number];
 
@@ -14,7 +13,7 @@ const askMs = 3_000;
 /** Maximum number of nodes that are asked at the same time. */
 const askedMax = 64;
 const keySizes: ReadonlySet<number> = new Set([16, 24, 32]);
-const fingerprintPattern = /^[0-9a-f]{8}$/;
+const newKeyBytes = 32;
 
 /**
  * Changes the gossip encryption keys of the whole cluster. A key rotation has three steps: install the new key, use it, and remove the old
@@ -39,50 +38,49 @@ export class GossipKeyRotation {
   }
 
   /**
-   * Performs one step of a key rotation on all available members. Several requests to this node are performed one after another.
-   * @throws Fault REQUEST_INVALID; GOSSIP_KEY_NOT_INSTALLED or GOSSIP_KEY_IN_USE, before anything has changed.
+   * Replaces the key of all members. Without `key`, it draws one. A member that misses this adopts the key when it returns.
+   * @throws Fault REQUEST_INVALID, before anything has changed.
    */
-  change(change: KeyChange): Promise<KeysView> {
-    const done = this.#turn.then(() => this.perform(change));
-    this.#turn = done.catch(() => undefined);
-    return done;
+  async change({ key }: KeyChange): Promise<KeysView> {
+    const members = key === undefined ? await this.listPresent() : [];
+    const foreign = members.flatMap(({ node, version }) => (version === undefined ? node : []));
+    if (foreign.length > 0)
+      throw new Fault('REQUEST_INVALID', `a random key would exclude the foreign members ${formatList(foreign)}`, {
+        field: 'key',
+        hint: 'install a new key on them with their own tools, and pass that key',
+      });
+    return toKeysView(await this.rotate(key ?? Buffer.from(createRandomKey(newKeyBytes)).toString('base64')));
   }
 
-  /**
-   * Makes `key` the only key of all available members except `removed`. A member that misses this adopts the key when it returns.
-   * Returns a warning for each member that keeps an old key.
-   */
-  replace(key: string, removed: string): Promise<string[]> {
+  /** Like {@link change}, for all members except `removed`. Returns a warning for each member that keeps an old key. */
+  async replace(key: string, removed: string): Promise<string[]> {
+    const fingerprint = toFingerprint(key);
+    return (await this.rotate(key, removed))
+      .filter(({ keys }) => keys.length !== 1 || keys[0]?.fingerprint !== fingerprint)
+      .map(({ node, reason }) => `${node} keeps an old gossip key (${reason ?? 'refused'}); see das cluster rotate-keys gossip --list`);
+  }
+
+  /** Several requests to this node take turns. */
+  private rotate(key: string, except?: string): Promise<NodeKeys[]> {
+    const fingerprint = toFingerprint(key);
     const done = this.#turn.then(async () => {
-      const fingerprint = toFingerprint('install', key);
-      await this.ask('install', key, removed);
-      let nodes = await this.ask('use', fingerprint, removed);
+      await this.ask('install', key, except);
+      let nodes = await this.ask('use', fingerprint, except);
       const known = new Set(nodes.flatMap(({ keys }) => keys.map((one) => one.fingerprint)));
-      for (const old of known) if (old !== fingerprint) nodes = await this.ask('remove', old, removed);
-      return nodes
-        .filter(({ keys }) => keys.length !== 1 || keys[0]?.fingerprint !== fingerprint)
-        .map(
-          ({ node, reason }) =>
-            `${node} keeps an old gossip key (${reason ?? 'refused'}); see das cluster rotate-keys gossip list`,
-        );
+      for (const old of known) if (old !== fingerprint) nodes = await this.ask('remove', old, except);
+      this.log.info({ fingerprint }, `gossip key ${fingerprint} replaces the keys of ${nodes.length} members`);
+      return nodes;
     });
     this.#turn = done.catch(() => undefined);
     return done;
   }
 
-  private async perform(change: KeyChange): Promise<KeysView> {
-    const { action, key, foreign } = change;
-    const fingerprint = toFingerprint(action, key);
-    if (action !== 'install') checkKeyChange(change, fingerprint, await this.ask('list', undefined));
-    const nodes = await this.ask(action, key);
-    this.log.info({ action, fingerprint }, `gossip key ${fingerprint}: ${action} requested on ${nodes.length} nodes`);
-    return toKeysView(nodes, foreign === 'changed');
+  private async listPresent(): Promise<Member[]> {
+    return (await this.cluster.readMembers()).filter(({ state }) => state === 'alive' || state === 'suspect');
   }
 
   private async ask(action: KeyAction, key: string | undefined, except?: string): Promise<NodeKeys[]> {
-    const present = (await this.cluster.readMembers()).filter(
-      ({ node, state }) => node !== except && (state === 'alive' || state === 'suspect'),
-    );
+    const present = (await this.listPresent()).filter(({ node }) => node !== except);
     const answers: NodeKeys[] = [];
     for (let at = 0; at < present.length; at += askedMax)
       answers.push(
@@ -109,10 +107,8 @@ export class GossipKeyRotation {
   }
 }
 
-const toKeysView = (nodes: NodeKeys[], foreignChanged = false): KeysView => ({
-  complete: nodes.every(
-    ({ outcome }) => outcome === 'done' || outcome === 'unchanged' || (outcome === 'foreign' && foreignChanged),
-  ),
+const toKeysView = (nodes: NodeKeys[]): KeysView => ({
+  complete: nodes.every(({ outcome }) => outcome === 'done' || outcome === 'unchanged'),
   nodes,
 });
 
@@ -120,14 +116,13 @@ const toKeysView = (nodes: NodeKeys[], foreignChanged = false): KeysView => ({
  * Returns the fingerprint of a key.
  * @throws Fault REQUEST_INVALID. Its message never contains the key.
  */
-function toFingerprint(action: KeyAction, key: string): string {
-  if (action !== 'install' && fingerprintPattern.test(key)) return key;
+function toFingerprint(key: string): string {
   const bytes = Buffer.from(key, 'base64');
   if (keySizes.has(bytes.length) && bytes.toString('base64') === key)
     return createHash('sha256').update(bytes).digest('hex').slice(0, 8);
   throw new Fault('REQUEST_INVALID', 'key: not a valid gossip key', {
     field: 'key',
-    expected: `base64 of 16, 24 or 32 bytes${action === 'install' ? '' : ', or the fingerprint of an installed key'}`,
-    hint: 'run das cluster rotate-keys gossip generate to create a key',
+    expected: 'base64 of 16, 24 or 32 bytes',
+    hint: 'omit the key to get a random one',
   });
 }

@@ -109,7 +109,7 @@ export const listGossipKeys = defineApiOperation('gossip-keys.list', {
 
 export const changeGossipKeys = defineApiOperation('gossip-keys.change', {
   summary:
-    'Perform one step of a key rotation on all available members: install, use or remove. If a node failed, `complete` ' +
+    'Replace the gossip key of all available members, without downtime. If a node failed, `complete` ' +
     'is false and the reply names the node.',
   http: 'POST /v1/gossip/keys',
   scope: 'admin',

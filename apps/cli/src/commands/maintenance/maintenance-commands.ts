@@ -64,31 +64,12 @@ function addKeyCommands(rotate: Command, bound: Bind): void {
     )
     .option(...yesOption)
     .action(bound(async () => (await import('./rotate.js')).rotateSecrets));
-  const keys = rotate
-    .command('gossip')
+  rotate
+    .command('gossip [key]')
+    .summary('replace the encryption key of gossip, without downtime')
     .description(
-      'change the encryption keys of gossip without downtime: generate, install and use a new key, then remove the old one. The key - means standard input',
-    );
-  keys
-    .command('list')
-    .description('list the keys of each node')
-    .action(bound(async () => (await import('../gossip-keys.js')).listKeys));
-  keys
-    .command('generate')
-    .description('print a new key, without installing it')
-    .action(bound(async () => (await import('../gossip-keys.js')).generateKey));
-  const steps = {
-    install: 'install a key on every node, so that it can decrypt messages',
-    use: 'encrypt with an installed key on every node; <key> may be its fingerprint',
-    remove: 'remove a key that is no longer used for encryption from every node; <key> may be its fingerprint',
-  } as const;
-  for (const [action, description] of Object.entries(steps) as [keyof typeof steps, string][]) {
-    const step = keys.command(`${action} <key>`).description(description);
-    if (action !== 'install')
-      step.option(
-        '--foreign-changed',
-        'confirm that you have already changed the keys of foreign members, which are not DAS nodes',
-      );
-    step.action(bound(async () => (await import('../gossip-keys.js')).changeKeys(action)));
-  }
+      'Replace the encryption key of gossip on all nodes, without downtime. The new key is random unless you give one: 16, 24 or 32 bytes as base64, or - for standard input. A node that is down gets it when it returns.',
+    )
+    .option('--list', 'only list the keys of each node')
+    .action(bound(async () => (await import('../gossip-keys.js')).rotateGossipKey));
 }
