@@ -274,7 +274,7 @@ export const folders = {
     processes: [],
     relay: ['core'],
     replication: ['core', 'home', 'nats', 'postgres', 'processes'],
-    servers: ['home', 'nats', 'postgres', 'relay'],
+    servers: ['core', 'home', 'joined', 'nats', 'postgres', 'relay', 'replication'],
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

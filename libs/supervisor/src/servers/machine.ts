@@ -1,0 +1,55 @@
+import type { CredentialError, Env } from '@das/platform/basics';
+import type { ClusterOptions } from '../cluster-options.js';
+import type { Component } from '../core/lifecycle.js';
+import type { AddressFollower } from '../follow-address.js';
+import type { HomeRecord } from '../home/home-record.js';
+import type { JoinedNode } from '../joined/joined-node.js';
+import type { WatchOptions, WatchedServer } from '../server-watch.js';
+import type { OwnBroker } from './own-broker.js';
+
+/** All that the components of a machine share. The token and the record are known when the first server starts. */
+export interface MachineContext {
+  readonly options: ClusterOptions;
+  readonly home: string;
+  readonly watch: WatchOptions;
+  readonly address: AddressFollower;
+  readonly getToken: () => string;
+  readonly getRecord: () => HomeRecord;
+  /** Reports that the start waits for other machines. */
+  readonly onWaiting: () => void;
+}
+
+/** The way of the nodes to the message bus. */
+export interface Broker extends Component {
+  readonly url: string;
+  /** Further servers that the broker has announced. */
+  readonly fallbackUrl?: string | undefined;
+  /** Undefined unless this machine runs the broker. */
+  readonly own?: OwnBroker | undefined;
+  /** Receives the servers that a node has learned from the broker. */
+  recordServers?(addresses: unknown): void;
+}
+
+/** The way of the nodes to the database. */
+export interface Database {
+  /** Undefined if the nodes use the results-stores of other machines. */
+  readonly url: string | undefined;
+  /** Resolves when the database runs. The nodes load their code until then. */
+  readonly running?: Promise<void> | undefined;
+  readonly servers?: Partial<Record<'postgres' | 'etcd' | 'patroni', WatchedServer | undefined>> | undefined;
+}
+
+/** The difference between a private cluster, a joined node and a server machine: the things that must run before their nodes. */
+export interface Machine {
+  /** In the order of their start. */
+  readonly components: readonly Component[];
+  readonly broker: Broker;
+  readonly database: Database;
+  /** Further variables of a node that starts now. */
+  readonly nodeEnv?: Env | undefined;
+  /** The machine keeps running while its nodes cannot start. */
+  readonly waitsForNodes?: boolean;
+  /** Resolves if the cluster has replaced this machine. */
+  readonly refusal?: Promise<CredentialError> | undefined;
+  readonly joined?: JoinedNode;
+}
