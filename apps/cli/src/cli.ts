@@ -2,8 +2,9 @@ import { softwareVersion } from '@das/contracts';
 import { CommanderError } from 'commander';
 import { changeNames } from './core/changes.js';
 import type { FieldFlag } from './core/cli-errors.js';
-import { formatError, toExitCode, exitCodes } from './errors.js';
+import { toExitCode, exitCodes } from './errors.js';
 import { buildProgram } from './program.js';
+import { chooseForm } from './output/form.js';
 import type { ProcessIo } from './process-io.js';
 import { formatOverview, getPath } from './tree/command-tree.js';
 
@@ -26,8 +27,8 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-    const isJson = own.find((word) => word === '--json' || word === '--') === '--json';
-    for (const line of formatError(thrown, isJson, ownFields)) io.err(line);
+    const json = own.find((word) => word === '--json' || word === '--') === '--json';
+    for (const line of chooseForm({ json }).formatError(thrown, ownFields)) io.err(line);
     return toExitCode(thrown);
   }
 }

@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
 import { refreshLogin } from './client/refresh-login.js';
+import { type Form, chooseForm } from './output/form.js';
 import type { ProcessIo } from './process-io.js';
 
 /** The environment, options and helpers of a command. */
@@ -12,27 +13,32 @@ export interface Context<Options extends GlobalOptions = GlobalOptions> {
   readonly io: ProcessIo;
   readonly options: Options;
   readonly clock: Clock;
+  readonly form: Form;
   /** Returns a client of the cluster that the options and the environment specify. @throws UsageError. */
   createClient(): Promise<ClusterClient>;
   /** Prints a note on standard error. A note is not an error. */
   readonly note: (message: string) => void;
+  /** Prints a fact on standard error, see {@link Form.format}. */
+  readonly report: (value: unknown, ...lines: string[]) => void;
   /** With `--json`, prints `value` as JSON. Otherwise prints `text`. */
   print(value: unknown, text: string): Promise<void>;
 }
 
 export function createContext<Options extends GlobalOptions>(io: ProcessIo, options: Options): Context<Options> {
   const clock = new SystemClock();
-  const isJson = options.json === true;
-  const note = (message: string): void =>
-    io.err(isJson ? JSON.stringify({ event: 'note', message }) : `note: ${message}`);
+  const form = chooseForm(options);
+  const report: Context['report'] = (value, ...lines) => form.format(value, ...lines).forEach((line) => io.err(line));
+  const note = (message: string): void => report({ event: 'note', message }, `note: ${message}`);
   return {
     io,
     options,
     clock,
     createClient: async () =>
       new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, note),
+    form,
+    report,
     note,
-    print: (value, text) => io.out(`${isJson ? JSON.stringify(value) : text}\n`),
+    print: (value, text) => io.out(`${form.format(value, text).join('\n')}\n`),
   };
 }
 

@@ -90,14 +90,18 @@ export function toExitCode(thrown: unknown): number {
 }
 
 /** Returns the lines for standard error: `error: …`, then details and a hint. The lines never contain a stack trace. */
-export function formatError(thrown: unknown, json: boolean, own?: readonly FieldFlag[]): string[] {
-  if (thrown instanceof ExitError || thrown instanceof OutputClosedError) return [];
-  if (json) return [JSON.stringify({ error: toErrorText(thrown) })];
+export function formatErrorAsText(thrown: unknown, own?: readonly FieldFlag[]): string[] {
+  if (isSilent(thrown)) return [];
   const { detail, field, expected, hint, line, text } = toCliError(toErrorText(thrown), own);
   const help = { field, expected, line, text, hint };
   const lines = Object.entries(help).filter(([, value]) => value !== undefined);
   return [`error: ${detail}`, ...lines.map(([name, value]) => `  ${name}: ${String(value)}`)];
 }
+
+export const formatErrorAsJson = (thrown: unknown): string[] =>
+  isSilent(thrown) ? [] : [JSON.stringify({ error: toErrorText(thrown) })];
+
+const isSilent = (thrown: unknown): boolean => thrown instanceof ExitError || thrown instanceof OutputClosedError;
 
 /** Collects the message and the details of an error. */
 function toErrorText(thrown: unknown): ErrorText {

@@ -10,7 +10,7 @@ import { type Context, withOneClient } from '../context.js';
 import { execFields, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
-import { ExitError, formatError, exitCodes } from '../errors.js';
+import { ExitError, exitCodes } from '../errors.js';
 import { sendLargeFiles } from '../input/code.js';
 import { createNestedOrigin } from '../input/origin.js';
 import type { Program } from '../input/program.js';
@@ -58,7 +58,7 @@ export async function exec(base: Context<ExecOptions>, _: string, words: readonl
     if (code !== 0) throw new ExitError(code);
   } catch (thrown) {
     if (thrown instanceof ExitError || thrown instanceof OutputClosedError) throw thrown;
-    for (const line of formatError(thrown, context.options.json === true, ownFields)) context.io.err(line);
+    for (const line of context.form.formatError(thrown, ownFields)) context.io.err(line);
     throw new ExitError(exitCodes.notRun);
   }
 }
@@ -145,7 +145,7 @@ async function execOnNode(
   } catch (thrown) {
     if (thrown instanceof ExitError) return thrown.exitCode;
     if (thrown instanceof OutputClosedError) throw thrown;
-    for (const line of formatError(thrown, context.options.json === true)) io.err(line);
+    for (const line of context.form.formatError(thrown)) io.err(line);
     return exitCodes.notRun;
   } finally {
     await lines.end();

@@ -11,7 +11,7 @@ import { formatFailures } from '../output/failures.js';
 export async function printFailures(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: given });
-  if (context.options.json !== true)
+  if (!context.form.isJson)
     return context.print(undefined, formatFailures(job, await client.call(api.listFailures, { job: job.id })));
   await client.learn();
   const copy = async (): Promise<void> => {

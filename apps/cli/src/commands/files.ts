@@ -16,7 +16,7 @@ interface FilesOptions extends GlobalOptions {
 
 /** `das files ID`: lists the files that the script of a job wrote, or downloads them. */
 export async function fetchFiles(context: Context<FilesOptions>, id: string): Promise<void> {
-  const { options, io } = context;
+  const { options, io, form } = context;
   await checkOutputFolder(options, io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
@@ -24,11 +24,10 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
     context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
   if (options.outputDir !== undefined) return saveFiles(context, job, options.outputDir);
   const found: OutputFile[] = [];
-  for await (const file of listFiles(client, job.id)) {
-    if (options.json === true) await io.out(`${JSON.stringify(file)}\n`);
+  for await (const file of listFiles(client, job.id))
+    if (form.isJson) await context.print(file, '');
     else found.push(file);
-  }
-  if (options.json === true) return;
+  if (form.isJson) return;
   if (getMode(job) === 'inPlace')
     return context.note(`job ${job.id} ran in place, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
@@ -78,8 +77,8 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
       throw new OutputError(thrown.message, { hint: `the cluster keeps the files; use \`${next}\`` });
     })
     .finally(removeListener);
-  if (context.options.json === true) err(JSON.stringify({ event: 'files', folder, ...saved }));
-  else err(`${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`);
+  const text = `${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`;
+  context.report({ event: 'files', folder, ...saved }, text);
   if (refused === 0) return;
   err(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
   err(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);

@@ -56,7 +56,7 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
   ]);
   const added = [...(owner === undefined ? [] : ['OWNER']), ...(isAnyWaiting ? ['WAITING'] : [])];
   await context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
-  if (owner === undefined && state === undefined && list.next === undefined && context.options.json !== true)
+  if (owner === undefined && state === undefined && list.next === undefined && !context.form.isJson)
     await noteOtherJobs(context, client, list.jobs);
 }
 
@@ -85,7 +85,7 @@ export async function printJob(
   const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readFolderReads(found, context.io)) };
   const isCommand = (view.command ?? view.outputFormat) !== undefined;
   const submission =
-    isCommand && context.options.json !== true ? await client.call(api.getSubmission, { job: view.id }) : undefined;
+    isCommand && !context.form.isJson ? await client.call(api.getSubmission, { job: view.id }) : undefined;
   const list = view.running && (await client.call(api.listRunning, { job: view.id }));
   if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view, submission));
   const text = `${formatJob({ ...view, running: [] }, submission)}\n\n${formatRunningItems(view.id, list)}`;
@@ -168,8 +168,8 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, io.write);
   const text = readWithFailover(client, api.getLogs, { job: view.id, follow: options.follow });
-  if (options.json === true) {
-    for await (const line of splitLines(text)) await io.out(`${JSON.stringify(parseLogLine(line))}\n`);
+  if (context.form.isJson) {
+    for await (const line of splitLines(text)) await context.print(parseLogLine(line), line);
     return;
   }
   let isEmpty = true;
@@ -190,8 +190,7 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
   const unread = new AbortController();
   let written = Promise.resolve();
   const printEvent = (event: JobEvent): void => {
-    const line = options.json === true ? JSON.stringify(event) : formatEvent(event);
-    written = written.then(() => io.out(`${line}\n`));
+    written = written.then(() => context.print(event, formatEvent(event)));
     written.catch((thrown: unknown) => unread.abort(thrown));
   };
   const read = options.follow === true || isJobEnded(view.state) ? followJob : readPastEvents;

@@ -81,8 +81,7 @@ async function printCommand(context: Context<ResultsOptions>, client: ClusterCli
   if (output !== undefined) await copyResults({ ...context, options: { ...options, ...pending } }, client, job, output);
   if (pending.output !== undefined) context.note(`the result is in ${pending.output}`);
   if (job.state === 'succeeded') return deliverFiles(context, job, options.outputDir ?? pending.outputDir);
-  const lines = [...formatOutcome(job), ...formatNextSteps(job, options.outputDir)];
-  for (const line of options.json === true ? [JSON.stringify(job)] : lines) io.err(line);
+  context.report(job, ...formatOutcome(job), ...formatNextSteps(job, options.outputDir));
   throw new ExitError(exitCodes.failed);
 }
 
@@ -95,8 +94,8 @@ async function downloadAfterEnd(
   const { io, options } = context;
   const job = await waitForEnd(context, client, given);
   if (job.state !== 'succeeded') await printExisting(context, client, job);
-  if (job.state !== 'succeeded' && options.json !== true) {
-    for (const line of [...formatOutcome(job), ...formatNextSteps(job, options.outputDir)]) io.err(line);
+  if (job.state !== 'succeeded' && !context.form.isJson) {
+    context.report(job, ...formatOutcome(job), ...formatNextSteps(job, options.outputDir));
     throw new ExitError(exitCodes.failed);
   }
   const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;
@@ -275,10 +274,9 @@ export async function printFollowed(
   };
 }
 
-function printOutcome({ io, options }: Context, job: JobView): void {
-  if (options.json === true) return io.err(JSON.stringify(job));
-  if (isJobEnded(job.state) && job.state !== 'succeeded') for (const line of formatOutcome(job)) io.err(line);
-  else io.err(`error: job ${job.id} restarted because split() returned different items; request its results again`);
+function printOutcome({ report }: Context, job: JobView): void {
+  const restart = `error: job ${job.id} restarted because split() returned different items; request its results again`;
+  report(job, ...(isJobEnded(job.state) && job.state !== 'succeeded' ? formatOutcome(job) : [restart]));
 }
 
 /**

@@ -3,7 +3,7 @@ import type { Hosts, JobView } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
-import { formatCount, formatShellWords } from '../core/format.js';
+import { formatShellWords } from '../core/format.js';
 import type { HabitOptions } from '../core/habits/habit.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, exitCodes } from '../errors.js';
@@ -12,8 +12,8 @@ import type { VariableOptions } from '../input/variables.js';
 import type { JobMode, ModeOptions } from '../modes/mode.js';
 import { CommandResults, type PrintContext, printsBytes } from '../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../output/items/output-failure.js';
-import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
-import { Opening } from '../output/opening.js';
+import { formatMixedResults, formatNextSteps } from '../output/job.js';
+import { JobAnnouncer } from '../output/opening.js';
 import { deliverFiles, saveFiles } from './files.js';
 import type { HostOptions } from './hosts/host-options.js';
 import { openJobHosts } from './hosts/open-hosts.js';
@@ -45,68 +45,106 @@ interface RunParts {
   readonly hostNames?: readonly string[];
 }
 
+type RunContext = Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & RunParts;
+type Submit = (client: ClusterClient, interrupt: RunInterrupt, ofHosts: { hosts?: Hosts }) => Promise<JobView>;
+
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
-export async function runJob(
-  given: Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & RunParts,
-  submit: (client: ClusterClient, interrupt: RunInterrupt, ofHosts: { hosts?: Hosts }) => Promise<JobView>,
-): Promise<void> {
+export async function runJob(given: RunContext, submit: Submit): Promise<void> {
   const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
-  const { io, options } = context;
   const client = await context.createClient();
-  const hosts = await openJobHosts(context, client, { names: given.hostNames });
-  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
-  let job: JobView | undefined;
-  let opening: Opening | undefined;
-  const removeListener = io.onInterrupt((received) => {
-    // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
-    if (received === 'SIGHUP' && job?.open === undefined && context.habits?.writesFiles !== true)
-      interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
-    else interrupt.press();
-  });
-  // Progress and results are read side by side. If one reader fails, the other one must not keep this process running.
-  const stop = new AbortController();
-  const signal = AbortSignal.any([interrupt.signal, stop.signal]);
+  const run = new JobRun(context, client, await openJobHosts(context, client, { names: given.hostNames }));
   try {
+    const job = await run.submit(submit);
+    if (context.options.detach === true && (await run.mayDetach())) await context.print(job, job.id);
+    else await run.follow(job);
+  } catch (thrown) {
+    throw run.interrupt.explain(thrown);
+  } finally {
+    await run.close();
+  }
+}
+
+/** The steps of {@link runJob}, and all that must be closed after any of them. */
+class JobRun {
+  readonly interrupt: RunInterrupt;
+  /** The newest state of the job. Undefined until the cluster has accepted it. */
+  #job: JobView | undefined;
+  #announcer: JobAnnouncer | undefined;
+  /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
+  readonly #stop = new AbortController();
+  readonly #removeListener: () => void;
+
+  constructor(
+    private readonly context: RunContext,
+    private readonly client: ClusterClient,
+    private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
+  ) {
+    this.interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.io.err });
+    this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
+  }
+
+  async submit(submit: Submit): Promise<JobView> {
+    const { context, client, hosts, interrupt } = this;
     const chosen = hosts && (await interrupt.waitFor(hosts.toOption()));
-    job = await withWaitNotes({ client }, submit(client, interrupt, chosen ? { hosts: chosen } : {}));
+    const job = (this.#job = await withWaitNotes({ client }, submit(client, interrupt, chosen ? { hosts: chosen } : {})));
     interrupt.onAccepted(job.id);
-    for (const note of listNotes(job, options)) context.note(note);
-    if (options.detach === true) await hosts?.waitForLogins(interrupt.pressed);
-    if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
+    for (const note of listNotes(job, context.options)) context.note(note);
+    return job;
+  }
+
+  /** Waits for the logins, whose prompts need this terminal. Returns false if the person has cancelled the job. */
+  async mayDetach(): Promise<boolean> {
+    await this.hosts?.waitForLogins(this.interrupt.pressed);
+    return !this.interrupt.cancelled;
+  }
+
+  /** Prints the progress, the results and the outcome. @throws ExitError unless the job succeeds. */
+  async follow(job: JobView): Promise<void> {
+    const { context, client, hosts, interrupt } = this;
     // The cluster has not seen what the person gave, if this process has cut it into items.
     const input = context.getUpload?.()?.isCut === true ? undefined : job.input;
-    opening = announce(context, { ...job, input });
-    const resume = formatResumeCommand(job.id, options);
+    const announcer = (this.#announcer = new JobAnnouncer(context, { ...job, input }));
+    const withHint = <T>(work: Promise<T>) => withJobHint(job.id, work, formatResumeCommand(job.id, context.options));
+    const signal = AbortSignal.any([interrupt.signal, this.#stop.signal]);
     const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;
     const printing = startPrinting(context, client, job, signal, results);
-    const watching = watchJob(context, client, job, { signal, opening, results, interrupted: interrupt.pressed });
-    const ended = await withJobHint(
-      job.id,
-      interrupt.waitFor(Promise.race([watching, printing.then(() => watching)])),
-      resume,
-    );
-    // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
-    removeListener();
-    job = ended;
-    await hosts?.finishPrompts(interrupt.pressed);
-    await context.mode.recordEnd(ended, context.clock.now());
-    const rest = await withJobHint(job.id, printing, resume);
+    const watch = { signal, opening: announcer.opening, results, interrupted: interrupt.pressed };
+    const watching = watchJob(context, client, job, watch);
+    const ended = await withHint(interrupt.waitFor(Promise.race([watching, printing.then(() => watching)])));
+    await this.#recordEnd(ended);
+    const rest = await withHint(printing);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     await hosts?.noteIdleHosts(client, ended);
-    printOutcome(context, ended, opening, input);
-    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled, results), resume);
+    announcer.printOutcome(ended);
+    await withHint(finish(context, client, ended, interrupt.cancelled, results));
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
-    if (job.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
-  } catch (thrown) {
-    throw interrupt.explain(thrown);
-  } finally {
-    removeListener();
-    interrupt.close();
-    opening?.close();
-    stop.abort();
-    await hosts?.close();
-    if (job !== undefined) await context.mode.leave(job);
+    if (ended.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+  }
+
+  async close(): Promise<void> {
+    this.#removeListener();
+    this.interrupt.close();
+    this.#announcer?.opening.close();
+    this.#stop.abort();
+    await this.hosts?.close();
+    if (this.#job !== undefined) await this.context.mode.leave(this.#job);
+  }
+
+  async #recordEnd(ended: JobView): Promise<void> {
+    // Nothing is left to cancel. Ctrl-C now only stops the output of the result.
+    this.#removeListener();
+    this.#job = ended;
+    await this.hosts?.finishPrompts(this.interrupt.pressed);
+    await this.context.mode.recordEnd(ended, this.context.clock.now());
+  }
+
+  #handleSignal(received: NodeJS.Signals | undefined): void {
+    const [job, { habits, options }] = [this.#job, this.context];
+    // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
+    if (received === 'SIGHUP' && job?.open === undefined && habits?.writesFiles !== true)
+      this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
+    else this.interrupt.press();
   }
 }
 
@@ -126,25 +164,6 @@ async function startPrinting(
     return piping ?? (context.options.follow === true ? printFollowed(context, client, job, signal) : undefined);
   const writers = [results.writeFiles(signal), piping ?? results.follow(signal)];
   return (await Promise.all(writers.map((writing) => cancelAtOutputFailure(client, job, writing)))).find(Boolean);
-}
-
-/** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
-function announce({ io, options, clock }: Context<RunOptions>, job: JobView): Opening {
-  const opening = new Opening(clock);
-  opening.add('job', () => {
-    if (options.json !== true) io.err(`job ${job.id}`);
-    if (job.input !== undefined) io.err(formatInput(job, options.json === true));
-  });
-  if (options.json === true || job.open !== undefined) opening.show();
-  return opening;
-}
-
-/** After a short job, the only line also says how the input was read. */
-function printOutcome({ io, options }: Context<RunOptions>, job: JobView, opening: Opening, input?: string): void {
-  if (options.json === true) return io.err(JSON.stringify(job));
-  if (job.state !== 'succeeded') opening.show('job');
-  const remark = opening.isShown || input === undefined ? '' : `: ${input}`;
-  for (const [at, line] of formatOutcome(job).entries()) io.err(at === 0 ? line + remark : line);
 }
 
 /** Returns what the user must know about a job that was just accepted. */
@@ -167,20 +186,18 @@ async function finish(
   interrupted: boolean,
   results: CommandResults | undefined,
 ): Promise<void> {
-  const { io, options } = context;
+  const { options } = context;
   // A cancelled job continues with `das retry`, so its beginning must not replace a complete file.
   if (results?.isStreamed === false && (job.state !== 'cancelled' || (options.output ?? '-') === '-'))
     await copyResults(context, client, job, options.output);
   if (job.state === 'succeeded') {
-    if (job.items.failed > 0 && options.json !== true)
-      context.note(`to see which items failed and why, run: das failures ${job.id}`);
+    if (job.items.failed > 0) context.report(undefined, `note: to see which items failed and why, run: das failures ${job.id}`);
     await deliverFiles(context, job, options.outputDir);
     if (results !== undefined || (options.follow === true && (options.output ?? '-') === '-')) return;
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
-  if (options.json !== true && job.state === 'failed')
-    for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
+  if (job.state === 'failed') context.report(undefined, ...formatNextSteps(job, options.outputDir));
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
@@ -201,9 +218,3 @@ async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Pro
     context.note('that command prints the whole output again, so redirect it in the same way');
   if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
 }
-
-/** Returns the line with the number of items and a description of the input. It is printed before the progress of the job. */
-const formatInput = ({ items, input = '' }: JobView, isJson: boolean): string =>
-  isJson
-    ? JSON.stringify({ event: 'input', items: items.total, input })
-    : `${formatCount(items.total, 'item')}: ${input}`;

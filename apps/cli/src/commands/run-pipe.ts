@@ -146,12 +146,8 @@ class Pipe {
   }
 
   #report({ item, error }: Pick<Outcome, 'item' | 'error'>): void {
-    const { io, options } = this.context;
-    io.err(
-      options.json === true
-        ? JSON.stringify({ event: 'failure', item, error })
-        : `${nameItem(item)} failed: ${error?.message}\n  item: ${this.#window.getItem(item).slice(0, shownCharsMax)}`,
-    );
+    const shown = this.#window.getItem(item).slice(0, shownCharsMax);
+    this.context.report({ event: 'failure', item, error }, `${nameItem(item)} failed: ${error?.message}\n  item: ${shown}`);
   }
 }
 

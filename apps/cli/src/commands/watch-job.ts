@@ -41,12 +41,12 @@ async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<v
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
-  { io, options, clock }: Context<WatchOptions>,
+  { io, options, clock, form }: Context<WatchOptions>,
   client: ClusterClient,
   job: JobView,
   { signal, opening, results, ...wait }: Watch,
 ): Promise<JobView> {
-  const json = options.json === true;
+  const json = form.isJson;
   const hasBar = io.terminal || options.bar === true;
   const showBar = hasBar ? (text: string | undefined) => io.showStatus?.(text, options.bar) : undefined;
   const view = createProgressView({ showBar, json, writeErr: io.err, clock });

@@ -1,4 +1,8 @@
+import type { JobView } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
+import type { Context } from '../context.js';
+import { formatCount } from '../core/format.js';
+import { formatOutcome } from './job.js';
 
 /** A job that succeeds within this time needs neither an announcement nor progress (ms). */
 const shortJobMs = 2_000;
@@ -33,5 +37,33 @@ export class Opening {
   /** Stops the timer. */
   close(): void {
     this.#cancel();
+  }
+}
+
+/** Prints the first lines and the last line of `das run`. */
+export class JobAnnouncer {
+  readonly opening: Opening;
+
+  /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
+  constructor(
+    private readonly context: Pick<Context, 'clock' | 'form' | 'report'>,
+    private readonly accepted: JobView,
+  ) {
+    const { id, input, items, open } = accepted;
+    this.opening = new Opening(context.clock);
+    this.opening.add('job', () => {
+      context.report(undefined, `job ${id}`);
+      if (input !== undefined)
+        context.report({ event: 'input', items: items.total, input }, `${formatCount(items.total, 'item')}: ${input}`);
+    });
+    if (context.form.isJson || open !== undefined) this.opening.show();
+  }
+
+  /** After a short job, the only line also says how the input was read. */
+  printOutcome(job: JobView): void {
+    const { input } = this.accepted;
+    if (job.state !== 'succeeded') this.opening.show('job');
+    const remark = this.opening.isShown || input === undefined ? '' : `: ${input}`;
+    this.context.report(job, ...formatOutcome(job).map((line, at) => (at === 0 ? line + remark : line)));
   }
 }

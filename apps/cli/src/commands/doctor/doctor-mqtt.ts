@@ -1,7 +1,7 @@
 import { readHomeRecord } from '@das/supervisor';
 import { resolveOwnHome, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { formatError } from '../../errors.js';
+import { formatErrorAsText } from '../../errors.js';
 import { readCredential } from '../join/enrol.js';
 import type { Finding } from './finding.js';
 
@@ -26,7 +26,7 @@ export async function checkMqtt({ io, options, clock }: Context, url: string): P
     return {
       level: 'fault',
       what: 'mqtt',
-      says: formatError(thrown, false)
+      says: formatErrorAsText(thrown)
         .map((line) => line.trim())
         .join('; ')
         .replace(/^error: /, ''),

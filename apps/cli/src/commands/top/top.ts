@@ -12,7 +12,7 @@ export async function showTop(context: Context): Promise<void> {
   const first = (await watchCluster(await context.createClient(), ended.signal).next()).value;
   ended.abort();
   if (first === undefined) return;
-  if (screen === undefined || context.options.json === true) await context.print(first, formatTop(first));
+  if (screen === undefined || context.form.isJson) await context.print(first, formatTop(first));
   else await showUntilQuit(context, screen, first);
 }
 

@@ -7,7 +7,7 @@ import { CredentialError, formatProcessTitle } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
+import { ExitError, formatErrorAsText, toExitCode, exitCodes } from '../../errors.js';
 import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
@@ -115,7 +115,7 @@ export async function runSupervised<Options extends StartOptions, T>(
   try {
     return await work({ ...context, io: { ...context.io, err } });
   } catch (thrown) {
-    for (const line of formatError(thrown, false)) err(line);
+    for (const line of formatErrorAsText(thrown)) err(line);
     throw new ExitError(thrown instanceof CredentialError ? exitCodes.refused : toExitCode(thrown));
   }
 }

@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { Action, Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import { formatError } from '../../errors.js';
 import { Changes } from '../../input/changes.js';
 import { findCodeFiles } from '../../input/code.js';
 import { readRunLine } from '../../input/command/run-line.js';
@@ -31,9 +30,9 @@ async function watch(context: Context<RunOptions>, typed: readonly string[]): Pr
     waitForChange: (signal) => changes.waitForChange(signal),
     reportError: (thrown) => {
       if (thrown instanceof OutputClosedError) throw thrown;
-      for (const line of formatError(thrown, options.json === true)) io.err(line);
+      for (const line of context.form.formatError(thrown)) io.err(line);
     },
-    say: (line) => io.err(options.json === true ? JSON.stringify({ event: 'watch', message: line }) : line),
+    say: (message) => context.report({ event: 'watch', message }, message),
   });
   const removeListener = io.onInterrupt(() => loop.press());
   try {
