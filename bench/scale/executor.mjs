@@ -158,7 +158,7 @@ export class SimulatedExecutor {
   }
 
   #return({ key, assignment }) {
-    this.#reporter.tell(key, assignment, { ...core.emptyReport, outcome: 'abandoned', reason: 'a request failed' });
+    this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason: 'a request failed' });
     this.#handle({ kind: 'returned', key });
   }
 

@@ -167,43 +167,55 @@ export const inspectScript = defineNodeOperation(
   { to: 'worker' },
 );
 
+const ofAttempt = { attempt: attemptRefSchema, kind: partKindSchema, node: nodeIdSchema };
+const quietExit = z
+  .object({ item: count('number of the item'), exitCode: exitCodeSchema })
+  .optional()
+  .describe('the first failed item, if it is a command that has written nothing to standard error');
+
+const committedAttemptSchema = z.object({
+  ...ofAttempt,
+  outcome: z.enum(['committed', 'alreadyCommitted']),
+  items: count('items done'),
+  busyMs: z.number().min(0),
+  children: z.array(openPartSchema),
+  failed: z.array(failureSchema),
+  fatal: failureSchema.optional(),
+  sealed: z.object({ items: z.int() }).optional(),
+  ended: z.boolean().optional().describe('the job succeeded with this commit'),
+  isOnCopy: z.boolean().optional().describe('the attempt ran on a copy'),
+  onCopy: copyProgressSchema.optional(),
+  quietExit,
+});
+/** The store has a commit of the attempt. */
+export type CommittedAttempt = z.infer<typeof committedAttemptSchema>;
+
+/** The store has refused the output of the attempt. */
+const refusedAttemptSchema = z.object({
+  ...ofAttempt,
+  outcome: z.enum(['staleAttempt', 'jobEnded']),
+  busyMs: z.number().min(0).optional(),
+});
+
+const abandonedAttemptSchema = z.object({
+  ...ofAttempt,
+  outcome: z.literal('abandoned'),
+  reason: z.string().max(1000).optional(),
+  isTakenBack: z.boolean().optional().describe('the node has agreed to a take-back, and no item runs'),
+  unstarted: z
+    .boolean()
+    .optional()
+    .describe('the attempt has not started and never will, so a command that runs once can run elsewhere'),
+  incompatible: failureSchema.optional().describe('why this node cannot run any part of the job, and what to change on the node'),
+  quietExit,
+});
+/** The node has ended the attempt without a commit. */
+export type AbandonedAttempt = z.infer<typeof abandonedAttemptSchema>;
+
 /** Notifies the leader that an attempt was committed, rejected or abandoned, so its slot is free. */
 export const attemptFinished = defineAnnouncement(
   'attempts.finished',
-  z.object({
-    attempt: attemptRefSchema,
-    kind: partKindSchema,
-    node: nodeIdSchema,
-    outcome: z.enum(['committed', 'alreadyCommitted', 'staleAttempt', 'jobEnded', 'abandoned']),
-    items: count('items done'),
-    busyMs: z.number().min(0),
-    children: z.array(openPartSchema),
-    failed: z.array(failureSchema),
-    fatal: failureSchema.optional(),
-    sealed: z.object({ items: z.int() }).optional(),
-    ended: z.boolean().optional().describe('the job succeeded with this commit'),
-    isOnCopy: z.boolean().optional().describe('for a commit: the attempt ran on a copy'),
-    onCopy: copyProgressSchema.optional(),
-    isTakenBack: z
-      .boolean()
-      .optional()
-      .describe('for `abandoned`: the node has agreed to a take-back, and no item runs'),
-    quietExit: z
-      .object({ item: count('number of the item'), exitCode: exitCodeSchema })
-      .optional()
-      .describe('the first failed item, if it is a command that has written nothing to standard error'),
-    /** The reason why the node ended the attempt without a commit. Set only if the outcome is `abandoned`. */
-    reason: z.string().max(1000).optional(),
-    unstarted: z
-      .boolean()
-      .optional()
-      .describe(
-        'for `abandoned`: the attempt has not started and never will, so a command that runs once can run elsewhere',
-      ),
-    incompatible: failureSchema
-      .optional()
-      .describe('for `abandoned`: why this node cannot run any part of the job, and what to change on the node'),
-  }),
+  z.discriminatedUnion('outcome', [committedAttemptSchema, refusedAttemptSchema, abandonedAttemptSchema]),
   aboutSender,
 );
 export type AttemptFinished = z.infer<typeof attemptFinished.body>;

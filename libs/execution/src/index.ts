@@ -17,7 +17,6 @@ export {
   type Commit,
   type CommitResult,
   createFatalCommit,
-  emptyReport,
   findQuietCode,
   toAttemptReport,
 } from './core/commit.js';

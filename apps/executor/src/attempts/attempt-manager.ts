@@ -24,7 +24,6 @@ import {
   countInState,
   createExecutor,
   step,
-  emptyReport,
   toAttemptReport,
   AttemptReporter,
   mustRefuseByReport,
@@ -193,7 +192,7 @@ export class ExecutorShell {
     this.outbox.drop(key);
     const prevented = run?.preventStart();
     await run?.stop();
-    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...prevented });
+    this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...prevented });
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {
@@ -238,13 +237,13 @@ export class ExecutorShell {
     // The worker is killed at once, so an error concerns only the cleanup.
     await stopping.catch(this.#logStopError);
     const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
-    this.#end(key, assignment, 'returned', { ...emptyReport, ...report });
+    this.#end(key, assignment, 'returned', report);
   }
 
   /** Reports to the leader that this node will not start an attempt. */
   #refuse(key: AttemptKey, assignment: Assignment, run: AttemptRun | undefined): void {
     const reason = this.#state.draining ? 'the node stops' : 'the node was drained';
-    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...run?.preventStart() });
+    this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...run?.preventStart() });
   }
 
   readonly #createRun = (assignment: Assignment, spec: JobSpec): AttemptRun =>
@@ -311,7 +310,7 @@ export class ExecutorShell {
     // Whoever removes a run also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
     if (this.#runs.get(key) !== run) return void run.stop();
     if (error instanceof RefusedError) {
-      return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
+      return this.#end(key, assignment, 'returned', { outcome: error.outcome });
     }
     const { job, part, attempt } = assignment;
     // Every job with a workspace begins in this way on a node that can copy.
@@ -322,7 +321,6 @@ export class ExecutorShell {
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,
     );
     this.#end(key, assignment, 'returned', {
-      ...emptyReport,
       outcome: isJobEndedFault(error) ? 'jobEnded' : 'abandoned',
       reason: getErrorMessage(error),
       ...toIncompatibility(error),

@@ -16,7 +16,6 @@ import {
   findSpoolTrouble,
   countSpooledBytes,
   countSpooledFiles,
-  emptyReport,
   toAttemptKey,
   toAttemptReport,
 } from '@das/execution';
@@ -238,12 +237,12 @@ export class Outbox {
 
   #onRejected(key: AttemptKey, assignment: Assignment, error: unknown): void {
     if (error instanceof RefusedError)
-      return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
-    if (isJobEndedFault(error)) return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'jobEnded' });
+      return this.#end(key, assignment, 'returned', { outcome: error.outcome });
+    if (isJobEndedFault(error)) return this.#end(key, assignment, 'returned', { outcome: 'jobEnded' });
     const reason = getErrorMessage(error);
     const { job, part, attempt } = assignment;
     this.context.log.warn({ job, part, attempt, err: error }, `the attempt was returned to the leader: ${reason}`);
-    this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'abandoned', reason });
+    this.#end(key, assignment, 'returned', { outcome: 'abandoned', reason });
   }
 
   /**

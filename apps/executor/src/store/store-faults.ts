@@ -1,4 +1,4 @@
-import { type AttemptFinished, type ErrorCode, type Failure, Fault, describePart, limits } from '@das/contracts';
+import { type AbandonedAttempt, type ErrorCode, type Failure, Fault, describePart, limits } from '@das/contracts';
 import { NodeIncompatibleError } from '@das/workers';
 
 /**
@@ -25,7 +25,7 @@ export const isJobEndedFault = (error: unknown): boolean => error instanceof Fau
  * Returns the reason why this node cannot run the job, as a property for the report to the leader. Returns an empty object for any error
  * that is not a NodeIncompatibleError.
  */
-export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incompatible' | 'quietExit'> {
+export function toIncompatibility(error: unknown): Pick<AbandonedAttempt, 'incompatible' | 'quietExit'> {
   if (!(error instanceof NodeIncompatibleError)) return {};
   const { failure: code, hint, failed } = error;
   const message = (failed ?? error).message.slice(0, limits.messageChars);

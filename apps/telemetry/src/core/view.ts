@@ -66,13 +66,15 @@ export class TelemetryView {
     this.#leaderAt = undefined;
   }
 
-  recordFinished({ node, outcome, kind, items, busyMs }: AttemptFinished, now: number): void {
+  recordFinished(finished: AttemptFinished, now: number): void {
+    const { node, outcome, kind } = finished;
+    const busyMs = finished.outcome === 'abandoned' ? 0 : (finished.busyMs ?? 0);
     this.#finished.add(node, false, now);
     this.#attempts.add(node, outcome === 'abandoned', now);
     if (node !== this.self) return;
     this.#counters.add(metrics.finished, { node, outcome, kind }, 1);
     this.#counters.add(metrics.busy, { node, kind }, busyMs / 1_000);
-    if (outcome === 'committed') this.#counters.add(metrics.items, { node, kind }, items);
+    if (finished.outcome === 'committed') this.#counters.add(metrics.items, { node, kind }, finished.items);
   }
 
   recordJobEnd(state: string, now: number): void {

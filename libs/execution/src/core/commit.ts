@@ -30,16 +30,17 @@ export const findQuietCode = (failure: ItemFailure | undefined): number | undefi
   failure?.output?.stderr === '' ? failure.output.exitCode || undefined : undefined;
 
 /** The result of an attempt, as the leader receives it. */
-export type AttemptReport = Omit<AttemptFinished, 'attempt' | 'kind' | 'node'>;
-
-/** The report of an attempt without a commit. */
-export const emptyReport = { items: 0, busyMs: 0, children: [], failed: [] };
+export type AttemptReport<Finished = AttemptFinished> = Finished extends unknown
+  ? Omit<Finished, 'attempt' | 'kind' | 'node'>
+  : never;
 
 export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport {
   const { fatal, sealed, busyMs, timing, failures } = commit.request;
+  const outcome = reply.isSame === true ? 'committed' : reply.outcome;
+  if (outcome === 'staleAttempt' || outcome === 'jobEnded') return { outcome, busyMs };
   const exitCode = findQuietCode(failures[0]);
   return {
-    outcome: reply.isSame === true ? 'committed' : reply.outcome,
+    outcome,
     items: commit.items,
     busyMs,
     children: reply.children,

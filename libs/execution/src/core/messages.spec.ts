@@ -1,7 +1,7 @@
 import type { Assignment, AttemptFinished, CommitReply, CommitRequest, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { AttemptReporter } from './attempt-reporter.js';
-import { emptyReport, toAttemptReport } from './commit.js';
+import { toAttemptReport } from './commit.js';
 import { mustRefuseByReport, toNodeAttempt } from './messages.js';
 
 const assignment = { job: 'job-1', generation: 1, attempt: 1 } as Assignment;
@@ -21,7 +21,7 @@ describe('the messages of an executor', () => {
   it('repeat the report of a known attempt, and limit its reason', () => {
     const published: AttemptFinished[] = [];
     const reporter = new AttemptReporter(parseNodeId('a'), (finished) => void published.push(finished));
-    reporter.tell('known', assignment, { ...emptyReport, outcome: 'abandoned', reason: 'x'.repeat(300) });
+    reporter.tell('known', assignment, { outcome: 'abandoned', reason: 'x'.repeat(300) });
     reporter.repeat('known');
     reporter.repeat('unknown');
     expect(published.map(({ reason }) => reason?.length)).toEqual([200, 200]);

@@ -132,7 +132,7 @@ export class Scenario {
       failed: [],
       ...overrides,
     };
-    return this.do({ kind: 'attemptFinished', finished });
+    return this.do({ kind: 'attemptFinished', finished: finished as AttemptFinished });
   }
   wait(ms: number): this {
     this.now += ms;

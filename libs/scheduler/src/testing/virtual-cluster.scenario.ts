@@ -156,7 +156,7 @@ export class VirtualCluster {
   ): void {
     const empty = { kind, outcome: 'committed' as const, items: 0, busyMs: 0, children: [], failed: [] };
     const finished = { attempt: { job, generation, part, attempt }, node: name, ...empty, ...more };
-    this.handle({ kind: 'attemptFinished', finished });
+    this.handle({ kind: 'attemptFinished', finished: finished as AttemptFinished });
   }
 
   #sendHeartbeat({ name, slots, lister, running, isAlive }: VirtualNode): void {

@@ -21,7 +21,6 @@ import {
   toAttemptKey,
   createExecutor,
   AttemptReporter,
-  emptyReport,
   heartbeatMs,
   mustRefuseByReport,
   termReadMs,
@@ -39,7 +38,7 @@ import { SplitWork } from './attempts/split-work.js';
 import { StepWork } from './attempts/step-work.js';
 import { nodeCapacity } from '../workload.js';
 
-const drainReport: AttemptReport = { ...emptyReport, outcome: 'abandoned', reason: 'the node stops' };
+const drainReport = { outcome: 'abandoned', reason: 'the node stops' } as const;
 
 function chooseWork(run: AttemptRun) {
   const { kind } = run.assignment;
@@ -194,7 +193,7 @@ export class Executor {
   #report(key: AttemptKey, assignment: Attempt['assignment'], report: AttemptReport): void {
     const { name } = this.process;
     const isAbandoned = report.outcome === 'abandoned';
-    const hasReason = (report.reason ?? drainReport.reason) !== drainReport.reason;
+    const hasReason = isAbandoned && (report.reason ?? drainReport.reason) !== drainReport.reason;
     if (isAbandoned && !hasReason && !this.state.draining && !this.#finishing.has(key))
       this.cluster.fail(`${name} returned ${key} without a reason`);
     const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.claim(name, key);

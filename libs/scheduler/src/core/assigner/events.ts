@@ -1,5 +1,8 @@
 import {
+  type AbandonedAttempt,
   type AttemptFinished,
+  type AttemptRef,
+  type CommittedAttempt,
   type Failure,
   type JobRecord,
   type NewPart,
@@ -195,10 +198,10 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   const owner = live?.node;
   if (owner !== undefined && owner !== finished.node) return;
   outdateReads(state, job, finished.attempt.part);
-  if (finished.outcome === 'abandoned' || finished.outcome === 'staleAttempt')
-    return onAttemptAborted(state, job, finished, now);
+  if (finished.outcome === 'abandoned') return onAttemptAbandoned(state, job, finished, now);
+  if (finished.outcome === 'staleAttempt') return onAttemptStale(state, job, finished.attempt, now);
   // A node can claim any attempt. If the leader does not know its owner, only the store can tell whether an open part or the job has ended.
-  if (finished.outcome === 'jobEnded' || (owner === undefined && finished.ended === true))
+  if (!isCommitted(finished) || (owner === undefined && finished.ended === true))
     return startReload(state, finished.attempt.job, 'unprovenReport');
   if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
   recordRun(state, job, finished, now);
@@ -218,24 +221,27 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   updateCounts(job, finished, !isCold && (live?.copy !== 'trial' || (pace ?? 1) >= typicalPaceMin));
 }
 
+const isCommitted = (finished: AttemptFinished): finished is CommittedAttempt =>
+  finished.outcome === 'committed' || finished.outcome === 'alreadyCommitted';
+
 /** A part on trial with a lower pace does not change the time per item, because it mostly measures its link. */
 const typicalPaceMin = 0.8;
 
-/**
- * Handles an attempt that ended without a commit. Either the node returned the attempt, or the store reported that the attempt had already
- * ended.
- */
-function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: AttemptFinished, now: number): void {
-  const part = job.parts.get(finished.attempt.part);
-  const live = part?.live.get(finished.attempt.attempt);
+/** The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store. */
+function onAttemptStale(state: AssignerState, job: TrackedJob, attempt: AttemptRef, now: number): void {
+  const part = job.parts.get(attempt.part);
+  const live = part?.live.get(attempt.attempt);
   if (part === undefined || live === undefined) return;
-  const { outcome, incompatible, reason = 'returned by its node', unstarted } = finished;
-  if (outcome === 'staleAttempt') {
-    // The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store.
-    if (part.kind === 'map')
-      endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
-    startRepair(state, job, part.part, 'staleAttempt');
-  } else if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  if (part.kind === 'map')
+    endAttempt(state, live, 'it did not succeed, and another attempt was running', now, { cause: 'refused' });
+  startRepair(state, job, part.part, 'staleAttempt');
+}
+
+function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: AbandonedAttempt, now: number): void {
+  const live = job.parts.get(finished.attempt.part)?.live.get(finished.attempt.attempt);
+  if (live === undefined) return;
+  const { incompatible, reason = 'returned by its node', unstarted } = finished;
+  if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   else if (finished.isTakenBack === true && live.copy === 'trial') finishTakeBack(state, job, live, now);
   else if (incompatible !== undefined) {
     if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);

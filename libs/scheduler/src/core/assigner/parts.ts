@@ -1,6 +1,6 @@
 import {
   type Assignment,
-  type AttemptFinished,
+  type CommittedAttempt,
   type JobSpec,
   type NewPart,
   type OpenPart,
@@ -293,7 +293,7 @@ function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
 }
 
 /** Updates the counts of the job after a commit. `isTypical` is false if its duration must not change the estimate. */
-export function updateCounts(job: TrackedJob, finished: AttemptFinished, isTypical: boolean): void {
+export function updateCounts(job: TrackedJob, finished: CommittedAttempt, isTypical: boolean): void {
   if (finished.kind === 'map') {
     job.counts = {
       ...job.counts,

@@ -13,7 +13,6 @@ import {
   type AttemptReport,
   type CommitResult,
   countDoneItems,
-  emptyReport,
   findKeptAttempt,
   toAttemptKey,
   toAttemptReport,
@@ -124,7 +123,7 @@ export class AttemptRun {
     this.stop();
     const { process } = this.executor;
     this.cluster.site.openWorkspace(this.plan).takeBack(this.assignment, process);
-    const report = { ...emptyReport, outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
+    const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
     const end = (): void => this.executor.end(this.#key, this.assignment, 'returned', report);
     if (this.cluster.mutation.confirmsEarly === true) process.runAfter(0, end);
     process.runAfter(exitMs, () => {
@@ -230,14 +229,14 @@ export class AttemptRun {
 
   giveBack(outcome: 'abandoned' | 'staleAttempt' | 'jobEnded'): void {
     this.stop();
-    this.executor.end(this.#key, this.assignment, 'returned', { ...emptyReport, outcome });
+    this.executor.end(this.#key, this.assignment, 'returned', { outcome });
   }
 
   /** Returns the attempt because of this node, or without `incompatible` because of a fence. */
   refuse(incompatible?: Failure): void {
     this.stop();
     const reason = incompatible?.message ?? 'the attempt is fenced';
-    const report = { ...emptyReport, outcome: 'abandoned', reason, incompatible } as const;
+    const report = { outcome: 'abandoned', reason, incompatible } as const;
     this.executor.end(this.#key, this.assignment, 'returned', report);
   }
 

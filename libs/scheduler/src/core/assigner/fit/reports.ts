@@ -1,5 +1,5 @@
 import {
-  type AttemptFinished,
+  type CommittedAttempt,
   type Failure,
   type NodeAttempt,
   type NodeFit,
@@ -76,7 +76,7 @@ export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, atte
   return attempt.items > 0 || attempt.runningMs > (isHeld(fit) ? provenAfterMs[fit.cause] : 0);
 }
 
-type Run = Pick<AttemptFinished, 'node' | 'attempt' | 'isOnCopy'>;
+type Run = Pick<CommittedAttempt, 'node' | 'attempt' | 'isOnCopy'>;
 
 /** Records that an attempt runs or was committed. */
 export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
@@ -101,7 +101,7 @@ function addStrike(
 }
 
 /** Compares the commit of an open part with its failure on a copy. A success is a strike, and the same exit code is a confirmation. */
-export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: AttemptFinished, now: number): void {
+export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: CommittedAttempt, now: number): void {
   const { pin: { suspicion } = {}, tries, former } = job.parts.get(commit.attempt.part)!;
   if (suspicion === undefined || commit.isOnCopy === true) return;
   const { node, item, exitCode } = suspicion;
