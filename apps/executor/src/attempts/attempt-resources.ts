@@ -1,4 +1,4 @@
-import { getJob, getMode, isJobEnded } from '@das/contracts';
+import { getJob, isJobEnded } from '@das/contracts';
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import {
@@ -24,7 +24,7 @@ import { BlockCache } from '../copies/block-cache.js';
 import { FileLink } from '../copies/file-link.js';
 import { ApiRoutes, RelayDialer } from '../copies/relay-dialer.js';
 import { Copies } from '../environments/copies.js';
-import type { Environments } from '../environments/environment.js';
+import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
@@ -154,10 +154,10 @@ export class AttemptResources {
     const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
     const own = { node, limits, note: logs.note.bind(logs) };
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
-    const sandboxes: Environments = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
+    const sandboxes = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const proofs = new ProofFolder(env);
     const workspaces = new Workspaces({ ...own, env, proofs, checker: new ProofChecker(proofs, cluster, clock) });
-    const copies = new Copies(workspaces, {
+    const copies = new Copies({
       ...own,
       clock,
       folders,
@@ -165,9 +165,7 @@ export class AttemptResources {
       createLink: (spec) => new FileLink(new RelayDialer(this.bus, routes, spec), clock),
       openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
-    const open: Environments['open'] = (spec, ...attempt) =>
-      (getMode(spec) === 'sandbox' ? sandboxes : copies).open(spec, ...attempt);
-    return { environments: { open }, workspaces, copies };
+    return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };
   }
 
   /**

@@ -1,7 +1,6 @@
-import { type Assignment, type JobSpec, type CopySettings, hasBegunItems } from '@das/contracts';
+import { type Assignment, type JobSpec, type CopySettings } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
-import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal, lowerProcessLimit } from '@das/workspace';
+import { lowerProcessLimit } from '@das/workspace';
 import { SoftwareViews, ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
@@ -13,7 +12,7 @@ import { Profiles } from '../copies/profiles.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { Environments, FirstPage, JobEnvironment } from './environment.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
-import { NotSharedError, createRefusal } from './proof-checker.js';
+import { createRefusal } from './proof-checker.js';
 
 export interface CopiesContext extends OwnContext {
   readonly clock: Clock;
@@ -29,7 +28,7 @@ const idleJobsMax = 16;
 /** A node that cannot mount a view tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
-/** Runs a job in place if this node can, and otherwise on a copy: in a view of the submitter's files (ADR 83). */
+/** Runs jobs on a copy: in a view of the submitter's files (ADR 83). */
 export class Copies implements Environments {
   readonly #jobs = new Map<JobId, CopyJob>();
   readonly #profiles = new Profiles();
@@ -37,10 +36,7 @@ export class Copies implements Environments {
   #cache: Promise<BlockCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
-  constructor(
-    private readonly inPlace: Environments,
-    private readonly context: CopiesContext,
-  ) {
+  constructor(private readonly context: CopiesContext) {
     this.#software = new SoftwareViews(context.python, context.clock);
   }
 
@@ -50,28 +46,12 @@ export class Copies implements Environments {
     signal: AbortSignal,
     firstPage?: FirstPage,
   ): Promise<JobEnvironment> {
-    try {
-      return await this.inPlace.open(spec, assignment, signal);
-    } catch (error) {
-      const { mayCopy, isUntrusted, ownNodes = [] } = spec.workspace ?? {};
-      // If a node of the submitter lacks the proof or the folder, no file service has them either.
-      if (!(error instanceof NotSharedError) || ownNodes.includes(this.context.node)) throw error;
-      if (isUntrusted === true) {
-        const { message, hint } = explainRefusal({ kind: 'untrusted' });
-        throw createRefusal(`${error.message}, and ${message}`, hint);
-      }
-      if (mayCopy !== true) throw createRefusal(`${error.message}, and your token lacks the scopes for a copy`);
-      const obstacle = await (this.#obstacle ??= this.#findObstacle());
-      if (obstacle !== undefined)
-        throw createRefusal(`${error.message}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
-      if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', error.message, '');
-      if (hasBegunItems(spec.workspace, assignment))
-        throw createRefusal(
-          'the earlier job has begun these items on your machine',
-          'Let your machine finish them, or run all items again with das retry --all',
-        );
-      return this.#openCopy(spec, await this.#createPart(spec, assignment, signal), firstPage);
-    }
+    return this.#openCopy(spec, await this.#createPart(spec, assignment, signal), firstPage);
+  }
+
+  /** Returns why this node cannot mount a view, or undefined if it can. */
+  findObstacle(): Promise<string | undefined> {
+    return (this.#obstacle ??= this.#probe());
   }
 
   /** Fetches the inputs of a part that waits for its slot, until `signal` aborts. Does nothing before the first part of the job has begun. */
@@ -93,7 +73,7 @@ export class Copies implements Environments {
     return this.#software.close();
   }
 
-  async #findObstacle(): Promise<string | undefined> {
+  async #probe(): Promise<string | undefined> {
     const { python, clock } = this.context;
     const found = await probeView(python);
     if (found !== undefined) clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));

@@ -53,7 +53,7 @@ export async function createOwnEnvironment(
   if (lowered.length > 0) await noteLowered(context, spec, lowered);
   const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
   return {
-    binding: { isInPlace: true, interpreter },
+    binding: { isOwnEnvironment: true, interpreter },
     script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
     processLimits: limits,
     mask: secrets.length === 0 ? noMask : new SecretMask(secrets),

@@ -44,7 +44,7 @@ it('starts the interpreter of the submitter with the variables of the proof, and
   const { workspaces, notes } = await createNode();
   const { binding, script, mask, processLimits } = await workspaces.open(spec, assignment);
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
-  expect(binding).toMatchObject({ isInPlace: true, interpreter: { path: '/bin/py', folder: '/', variables } });
+  expect(binding).toMatchObject({ isOwnEnvironment: true, interpreter: { path: '/bin/py', folder: '/', variables } });
   expect(JSON.stringify(binding)).not.toContain('of the node');
   expect([script.umask, processLimits, notes]).toEqual([0o27, {}, []]);
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');

@@ -19,8 +19,8 @@ export interface RuntimePool {
 
 /** The job for which a worker is used, and the language of the job's script. */
 export interface LanguageBinding extends InPlaceBinding {
-  /** The worker runs without a sandbox. @default false */
-  readonly isInPlace?: boolean;
+  /** The worker runs in place or on a copy, and not in a sandbox. @default false */
+  readonly isOwnEnvironment?: boolean;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
   readonly venv?: string | undefined;
   /** The version of Python that the job requires, such as `3.11`. */
@@ -89,8 +89,8 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError if this node has no workers for the language, cannot use the environment, or has another
    * version of Python.
    */
-  async acquire({ isInPlace, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
-    const pool = isInPlace === true ? this.inPlace : this.#findPool(binding.language);
+  async acquire({ isOwnEnvironment, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
+    const pool = isOwnEnvironment === true ? this.inPlace : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
     try {

@@ -1,0 +1,38 @@
+import type { Assignment, JobSpec } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { chooseEnvironments } from './choose-environment.js';
+import type { JobEnvironment } from './environment.js';
+import { NotSharedError } from './proof-checker.js';
+
+interface Case {
+  readonly workspace?: object;
+  readonly isShared?: boolean;
+  readonly obstacle?: string;
+  readonly part?: object;
+}
+
+/** Returns the name of the environment that opens, or the message of the refusal. */
+function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' } }: Case): Promise<unknown> {
+  const createOpen = (name: string) => async () => name as unknown as JobEnvironment;
+  const { open } = chooseEnvironments({
+    node: parseNodeId('lab'),
+    sandboxes: { open: createOpen('sandbox') },
+    workspaces: { open: isShared ? createOpen('in place') : () => Promise.reject(new NotSharedError('no proof')) },
+    copies: { open: createOpen('copy'), findObstacle: async () => obstacle },
+  });
+  const assignment = { kind: 'map', from: 0, to: 1, ...part } as Assignment;
+  return open({ workspace } as JobSpec, assignment, new AbortController().signal).catch(({ message }: Error) => message);
+}
+
+const workspace = { mayCopy: true };
+
+it.each<[Case, string | RegExp]>([
+  [{}, /^sandbox$/],
+  [{ workspace, isShared: true }, /^in place$/],
+  [{ workspace }, /^copy$/],
+  [{ workspace: { ...workspace, ownNodes: ['lab'] } }, /^no proof$/],
+  [{ workspace, part: {} }, /^no proof$/],
+  [{ workspace: { isUntrusted: true } }, 'no proof, and you have not run das login --trust'],
+  [{ workspace: {} }, 'lacks the scopes'],
+  [{ workspace, obstacle: 'it has no /dev/fuse' }, 'no proof, and it has no /dev/fuse'],
+])('chooses for %j: %s', async (given, expected) => expect(await choose(given)).toMatch(expected));
