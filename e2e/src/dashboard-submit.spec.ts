@@ -170,7 +170,6 @@ describe('the web page below a path of a proxy', () => {
     await page.goto(`${proxy.url}/#/`);
   });
 
-
   it('drains and resumes a node with the keyboard alone', async () => {
     await page.goto(`${proxy.url}/#/`);
     await activate(page, 'Drain node-2');

@@ -20,7 +20,6 @@ const waiter = `export const map = (n) => new Promise((done) => setTimeout(done,
 const pause = (item: string): string => `if [ ${item} = ${last} ]; then sleep 600; else sleep 0.1; fi; echo ${item}`;
 const toCommand = (text: string) => ({ code: { language: 'command', text }, command: { results: 'json' } });
 
-
 /** Runs a job with the smallest parts and with one part. In both, only the last item must fail, with a message that contains `reason`. */
 async function compareCuts(name: string, job: object, reason: string): Promise<void> {
   const smallest = 'itemsPerSlot' in job ? Number(job.itemsPerSlot) : 1;

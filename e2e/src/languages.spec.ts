@@ -50,5 +50,4 @@ export function* gather(results: Iterable<{ key: string; value: number }>) { for
       ['Odd', 250_000],
     ]);
   });
-
 });

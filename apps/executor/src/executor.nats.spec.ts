@@ -6,7 +6,8 @@ import { createTestFolder } from '@das/testing/folder';
 import {
   type Assignment,
   type AttemptFinished,
-  type Decision,
+  type AbandonedAttempt,
+  type CommittedAttempt,
   type ExecutorHeartbeat,
   Fault,
   type JobSpec,
@@ -91,7 +92,6 @@ describe('the executor over NATS', () => {
     readonly term?: number;
     readonly generation?: number;
     readonly job?: JobId;
-    readonly decision?: Decision;
   }
   function createSpec(text: string, asked: Asked): JobSpec {
     const has = (name: string): boolean => (asked.functions ?? ['map']).includes(name);
@@ -116,15 +116,19 @@ describe('the executor over NATS', () => {
       traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01',
     };
   }
-  const toAssignment = (spec: JobSpec, { kind, from, to, generation = 1, decision }: Asked): Assignment =>
-    createAssignment({ job: spec.job, generation, decision, kind, from, to });
+  const toAssignment = (spec: JobSpec, { kind, from, to, generation = 1 }: Asked): Assignment =>
+    createAssignment({ job: spec.job, generation, kind, from, to });
   async function send(spec: JobSpec, assignments: Assignment[], term = currentLeader): Promise<string> {
     const leaderRef = { term, leader: parseNodeId('stand-in'), writeSeq: 1 };
     return (await leader.request(assignParts, { leaderRef, spec, assignments }, { node })).body.outcome;
   }
   const waitForCommit = (job: string, part?: string): Promise<RecordedCommit> =>
     store.commits.first(({ attempt }) => attempt.job === job && (part === undefined || attempt.part === part));
-  const waitForEnd = (job: string): Promise<AttemptFinished> => finished.first(({ attempt }) => attempt.job === job);
+  /** The tests check the outcome themselves. */
+  const waitForEnd = (job: string) =>
+    finished.first(({ attempt }) => attempt.job === job) as Promise<
+      AttemptFinished & Partial<Omit<CommittedAttempt, 'outcome'> & Omit<AbandonedAttempt, 'outcome'>>
+    >;
 
   /** Assigns one part of a new job. */
   async function assign(text: string, asked: Asked = {}): Promise<JobSpec> {
@@ -507,7 +511,6 @@ describe('the executor over NATS', () => {
       expect(inDas).toBe(inEnvironment);
       expect(rest).toEqual(['"node-1"', '"main:0-1"']);
     });
-
 
     it('reports an exception as a failure of the step', async () => {
       const commit = await run('def main(): raise KeyError("k")\n', {

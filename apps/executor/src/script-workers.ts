@@ -125,7 +125,11 @@ const isSandboxOptional = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean 
   DAS_SLOTS === 0 && DAS_SANDBOX === 'auto';
 
 /** Scripts can use only environments that they can read in the sandbox, or that the node permits for `--read`. */
-function createVenvFinder({ launcher, readable, layer }: Sandbox, folders: FolderAccess, config: ExecutorConfig): FindVenvStart {
+function createVenvFinder(
+  { launcher, readable, layer }: Sandbox,
+  folders: FolderAccess,
+  config: ExecutorConfig,
+): FindVenvStart {
   return async (folder) => {
     // Any user may have created the Python of an environment, so it must not run without a sandbox unless the operator has chosen that.
     if (layer === 'none' && isSandboxOptional(config)) {

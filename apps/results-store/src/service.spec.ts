@@ -95,7 +95,6 @@ describe('the results-store as a service', () => {
   /** This scenario only creates requests. The test sends them over NATS. */
   const shape = new Scenario({} as never, {} as never);
 
-
   it('processes a job from its creation to its result over NATS, and announces each change', async () => {
     const job = await create();
     await until(() => notified.includes(job));

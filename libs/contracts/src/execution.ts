@@ -206,7 +206,9 @@ const abandonedAttemptSchema = z.object({
     .boolean()
     .optional()
     .describe('the attempt has not started and never will, so a command that runs once can run elsewhere'),
-  incompatible: failureSchema.optional().describe('why this node cannot run any part of the job, and what to change on the node'),
+  incompatible: failureSchema
+    .optional()
+    .describe('why this node cannot run any part of the job, and what to change on the node'),
   quietExit,
 });
 /** The node has ended the attempt without a commit. */

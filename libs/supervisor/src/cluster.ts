@@ -51,7 +51,11 @@ export class LocalCluster implements Cluster {
     };
     this.#stateFile = new StateFile(home, clock, () => this.#collectState());
     this.#machine = createMachine(this.#context);
-    this.#nodes = new NodeGroup({ ...this.#context, getGpus: () => setup.gpus }, this.#machine, () => this.#relay?.nodeEnv);
+    this.#nodes = new NodeGroup(
+      { ...this.#context, getGpus: () => setup.gpus },
+      this.#machine,
+      () => this.#relay?.nodeEnv,
+    );
   }
 
   /** Makes this process the supervisor of the home. After an error, do not call {@link stop}. @throws HomeInUseError, HomeAccessError. */
@@ -129,7 +133,8 @@ export class LocalCluster implements Cluster {
       ...this.urls.map((url) => (this.#frontUrl ? url.replace('http:', 'https:') : url)),
       ...(this.#machine.joined ? [this.#machine.joined.url] : []),
     ],
-    listBrokerUrls: () => [this.#machine.broker.url, this.#machine.broker.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
+    listBrokerUrls: () =>
+      [this.#machine.broker.url, this.#machine.broker.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
   };
 
   async #startRelay(): Promise<void> {

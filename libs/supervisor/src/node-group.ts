@@ -35,7 +35,9 @@ export class NodeGroup implements Component {
   async run(): Promise<void> {
     const { database, broker, waitsForNodes } = this.machine;
     const { home, watch, onWaiting } = this.context;
-    const starts = this.all.map((node) => (waitsForNodes ? node.startUntilReady(onWaiting) : node.start(database.running)));
+    const starts = this.all.map((node) =>
+      waitsForNodes ? node.startUntilReady(onWaiting) : node.start(database.running),
+    );
     const refusals = waitsForNodes ? [this.refusal.then((error) => Promise.reject(error))] : [];
     await Promise.race([Promise.all([database.running, ...starts]), ...refusals]);
     await keepPorts(home, this.all, broker.own?.ports).catch((thrown: unknown) =>

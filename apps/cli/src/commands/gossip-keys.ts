@@ -22,7 +22,10 @@ export async function rotateGossipKey(
   if (given && given !== '-') warnOfSecretArgument(context.io, 'key', 'das cluster rotate-keys gossip -');
   const key = given === '-' ? await readKey(context) : given || undefined;
   const client = await context.createClient();
-  await printKeys(context, await (isListing ? client.call(api.listGossipKeys, {}) : client.call(api.changeGossipKeys, { key })));
+  await printKeys(
+    context,
+    await (isListing ? client.call(api.listGossipKeys, {}) : client.call(api.changeGossipKeys, { key })),
+  );
 }
 
 /** Reads the key from standard input, so that it does not appear in process lists. */

@@ -86,7 +86,10 @@ class JobRun {
   async submit(submit: Submit): Promise<JobView> {
     const { context, client, hosts, interrupt } = this;
     const chosen = hosts && (await interrupt.waitFor(hosts.toOption()));
-    const job = (this.#job = await withWaitNotes({ client }, submit(client, interrupt, chosen ? { hosts: chosen } : {})));
+    const job = (this.#job = await withWaitNotes(
+      { client },
+      submit(client, interrupt, chosen ? { hosts: chosen } : {}),
+    ));
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, context.options)) context.note(note);
     return job;
@@ -191,7 +194,8 @@ async function finish(
   if (results?.isStreamed === false && (job.state !== 'cancelled' || (options.output ?? '-') === '-'))
     await copyResults(context, client, job, options.output);
   if (job.state === 'succeeded') {
-    if (job.items.failed > 0) context.report(undefined, `note: to see which items failed and why, run: das failures ${job.id}`);
+    if (job.items.failed > 0)
+      context.report(undefined, `note: to see which items failed and why, run: das failures ${job.id}`);
     await deliverFiles(context, job, options.outputDir);
     if (results !== undefined || (options.follow === true && (options.output ?? '-') === '-')) return;
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;

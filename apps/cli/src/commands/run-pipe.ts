@@ -147,7 +147,10 @@ class Pipe {
 
   #report({ item, error }: Pick<Outcome, 'item' | 'error'>): void {
     const shown = this.#window.getItem(item).slice(0, shownCharsMax);
-    this.context.report({ event: 'failure', item, error }, `${nameItem(item)} failed: ${error?.message}\n  item: ${shown}`);
+    this.context.report(
+      { event: 'failure', item, error },
+      `${nameItem(item)} failed: ${error?.message}\n  item: ${shown}`,
+    );
   }
 }
 

@@ -43,10 +43,8 @@ describe('the mode of a job', () => {
     expect(proofs.map(Boolean)).toEqual([isInPlace]);
   });
 
-  it.each([[['run', 'a.zip']], [['exec', '--each', 'true']]])(
-    'of %j is not in place',
-    async (words) =>
-      expect((await das(words[0]!, '--no-sandbox', ...words.slice(1))).err).toContain('always runs in a sandbox'),
+  it.each([[['run', 'a.zip']], [['exec', '--each', 'true']]])('of %j is not in place', async (words) =>
+    expect((await das(words[0]!, '--no-sandbox', ...words.slice(1))).err).toContain('always runs in a sandbox'),
   );
 
   it('decides whether private files may be items, because only a sandbox job sends them', async () => {

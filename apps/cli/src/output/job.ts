@@ -22,11 +22,7 @@ export function formatOutcome(job: JobView): string[] {
   const { committed, failed, total } = job.items;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   if (job.state === 'failed')
-    return [
-      `error: job ${job.id} failed${took}`,
-      ...formatFailure(withSandboxHint(job)),
-      ...formatSandboxWarning(job),
-    ];
+    return [`error: job ${job.id} failed${took}`, ...formatFailure(withSandboxHint(job)), ...formatSandboxWarning(job)];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
   const kept = job.retryOf === undefined ? '' : ', including any that the retry did not have to run';
   const count =

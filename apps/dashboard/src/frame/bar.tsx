@@ -36,12 +36,11 @@ export function Bar({ page }: { readonly page: string }) {
         <span>DAS Node</span>
       </a>
       <nav aria-label="Pages">
-        {pages
-          .map(({ path, name }) => (
-            <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
-              {name}
-            </a>
-          ))}
+        {pages.map(({ path, name }) => (
+          <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
+            {name}
+          </a>
+        ))}
       </nav>
       <button
         type="button"

@@ -34,7 +34,6 @@ function printing(): PooledWorker {
       ready: Promise.resolve(),
       waitsForUs: false,
       readPosition: () => ({ item: 0, counter: 0 }),
-      confirm: quiet,
       requestStop: quiet,
       cutRun: quiet,
       inspect: async () => ({}),

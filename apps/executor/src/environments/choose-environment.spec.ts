@@ -21,7 +21,9 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
     copies: { open: createOpen('copy'), findObstacle: async () => obstacle },
   });
   const assignment = { kind: 'map', from: 0, to: 1, ...part } as Assignment;
-  return open({ workspace } as JobSpec, assignment, new AbortController().signal).catch(({ message }: Error) => message);
+  return open({ workspace } as JobSpec, assignment, new AbortController().signal).catch(
+    ({ message }: Error) => message,
+  );
 }
 
 const workspace = { mayCopy: true };

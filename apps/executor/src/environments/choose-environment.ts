@@ -31,14 +31,20 @@ export function chooseEnvironments({ node, sandboxes, workspaces, copies }: Choi
 }
 
 /** `reason` says why the job does not run in place. @throws NodeIncompatibleError if the part cannot run on a copy either. */
-async function checkCopy({ workspace }: JobSpec, assignment: Assignment, reason: string, copies: Choices['copies']): Promise<void> {
+async function checkCopy(
+  { workspace }: JobSpec,
+  assignment: Assignment,
+  reason: string,
+  copies: Choices['copies'],
+): Promise<void> {
   if (workspace?.isUntrusted === true) {
     const { message, hint } = explainRefusal({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
   }
   if (workspace?.mayCopy !== true) throw createRefusal(`${reason}, and your token lacks the scopes for a copy`);
   const obstacle = await copies.findObstacle();
-  if (obstacle !== undefined) throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
+  if (obstacle !== undefined)
+    throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
   if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', reason, '');
   if (hasBegunItems(workspace, assignment))
     throw createRefusal(

@@ -76,7 +76,8 @@ describe('a spool whose disk cannot be read', () => {
     const spool = new Outbox({ files, outputFiles, store, clock, log: warningLog }, { bytesMax: 10_000, filesMax: 10 });
     spool.start({
       onHandedOver: quiet,
-      onEnded: (_key, _assignment, kind, { outcome, reason }) => void ended.push([kind, outcome, reason]),
+      onEnded: (_key, _assignment, kind, report) =>
+        void ended.push([kind, report.outcome, report.outcome === 'abandoned' ? report.reason : undefined]),
     });
     /** Adds an output to the spool. Waits until the output is committed, or until its attempt is returned after too many failed reads. */
     const offerOutput = async () => {

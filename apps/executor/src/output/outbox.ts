@@ -236,8 +236,7 @@ export class Outbox {
   }
 
   #onRejected(key: AttemptKey, assignment: Assignment, error: unknown): void {
-    if (error instanceof RefusedError)
-      return this.#end(key, assignment, 'returned', { outcome: error.outcome });
+    if (error instanceof RefusedError) return this.#end(key, assignment, 'returned', { outcome: error.outcome });
     if (isJobEndedFault(error)) return this.#end(key, assignment, 'returned', { outcome: 'jobEnded' });
     const reason = getErrorMessage(error);
     const { job, part, attempt } = assignment;

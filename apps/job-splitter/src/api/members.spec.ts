@@ -135,7 +135,9 @@ describe('members and gossip keys by REST', () => {
       expect(view.complete).toBe(false);
       expect(outcomes(view)).toEqual(['agent foreign', 'node-1 done', 'node-2 done', 'node-3 unreachable']);
       present = [...body.members, foreign];
-      expect((await ask('/v1/gossip/keys', {})).body).toMatchObject({ detail: expect.stringContaining('members agent') });
+      expect((await ask('/v1/gossip/keys', {})).body).toMatchObject({
+        detail: expect.stringContaining('members agent'),
+      });
       const given = (await ask('/v1/gossip/keys', { key })).body as KeysView;
       expect(outcomes(given)).toEqual(['agent foreign', 'node-1 done', 'node-2 done']);
       expect(

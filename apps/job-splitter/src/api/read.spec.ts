@@ -210,7 +210,6 @@ describe('reading a job', () => {
       expect((await cancel()).body).toMatchObject({ status: 409, code: 'JOB_ENDED' });
     });
 
-
     it.each(['j-nothere', 'not%20an%20id', '..%2f'])('%s is not found', async (id) => {
       expect((await get(`/v1/jobs/${id}`)).body).toMatchObject({ status: 404, code: 'JOB_NOT_FOUND' });
       expect((await api.rest.post(`/v1/jobs/${id}/cancel`)).status).toBe(404);

@@ -38,9 +38,7 @@ describe('PATCH /v1/jobs/{id}', () => {
     expect((await patch(id, { deadlineMs: 60_000 })).body.detail).toContain('counts from the creation');
   });
 
-  it.each([
-    ['succeeded', 'JOB_ENDED'],
-  ] as const)('refuses a job in the state %s', async (state, code) => {
+  it.each([['succeeded', 'JOB_ENDED']] as const)('refuses a job in the state %s', async (state, code) => {
     const id = await submit(mapJob);
     api.store.job(id).state = state;
     expect((await patch(id, { priority: 1 })).body).toMatchObject({ status: 409, code });

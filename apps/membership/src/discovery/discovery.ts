@@ -157,8 +157,7 @@ export class Discovery {
     } catch (error) {
       const differs = await this.#adoption.hasDifferentKeys(found);
       if (this.#stopped) return false;
-      const remedy =
-        'run das cluster rotate-keys gossip - on one node, with the primary key of the other';
+      const remedy = 'run das cluster rotate-keys gossip - on one node, with the primary key of the other';
       if (differs)
         notes.note(
           'keysDiffer',

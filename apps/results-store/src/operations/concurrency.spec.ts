@@ -87,7 +87,6 @@ describe('the locks of the store', () => {
     expect((await s.commit(job, part!)).outcome).toBe('committed');
   });
 
-
   it('do not delay commits while the leader creates parts', async () => {
     const job = await s.create();
     const [part] = await s.assign(job, [0, 5]);

@@ -124,8 +124,7 @@ export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, ...request
     const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
     const { outcome, spec } = decideCancel(before, open > 0, request);
     if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
-    if (outcome === 'cancelled')
-      moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
+    if (outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
     const record = await findRecord(query, id);
     return { outcome, ...(record && { job: record }) };
   });

@@ -45,10 +45,7 @@ const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, 
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
 
 export type RecordRow = FactsRow &
-  Pick<
-    JobEntity,
-    'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'
-  >;
+  Pick<JobEntity, 'spec' | 'failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'>;
 export const recordColumns = sql`${factColumns}, spec, failure, command, created_at, name, owner, code, rejected`;
 
 /**

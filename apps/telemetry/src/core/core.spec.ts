@@ -109,7 +109,7 @@ describe('the metrics of a node', () => {
   it('count only events of this node', () => {
     const view = new TelemetryView(parseNodeId('a'));
     for (const node of ['a', 'a', 'b']) view.recordFinished(createFinished(node), 0);
-    view.recordFinished(createFinished('a', { outcome: 'abandoned', kind: 'gather', items: 3 }), 0);
+    view.recordFinished(createFinished('a', { outcome: 'abandoned', kind: 'gather' }), 0);
     for (const node of ['a', 'b'])
       view.countLogLine({ node: parseNodeId(node), service: 'executor', level: 'warn', message: 'm', at: 0 });
     const values = Object.fromEntries(

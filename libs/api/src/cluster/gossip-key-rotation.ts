@@ -1,6 +1,14 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, formatList, gossipKeys } from '@das/contracts';
+import {
+  Fault,
+  type KeyAction,
+  type KeyChange,
+  type KeysView,
+  type Member,
+  formatList,
+  gossipKeys,
+} from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { BUS, LOGGER, type Logger, createRandomKey } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
@@ -57,7 +65,10 @@ export class GossipKeyRotation {
     const fingerprint = toFingerprint(key);
     return (await this.rotate(key, removed))
       .filter(({ keys }) => keys.length !== 1 || keys[0]?.fingerprint !== fingerprint)
-      .map(({ node, reason }) => `${node} keeps an old gossip key (${reason ?? 'refused'}); see das cluster rotate-keys gossip --list`);
+      .map(
+        ({ node, reason }) =>
+          `${node} keeps an old gossip key (${reason ?? 'refused'}); see das cluster rotate-keys gossip --list`,
+      );
   }
 
   /** Several requests to this node take turns. */

@@ -12,7 +12,8 @@ export function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges
       expected: `at least one of ${changeableFields.map(({ path }) => path).join(', ')}`,
     });
   for (const { path, needs } of given) {
-    if (needs !== undefined && !spec.functions.map) throw createFault(path, `this option applies only to ${optionNeeds[needs]}`);
+    if (needs !== undefined && !spec.functions.map)
+      throw createFault(path, `this option applies only to ${optionNeeds[needs]}`);
   }
   const { rate, deadlineMs } = changes;
   if (rate && spec.command?.perItem === false)

@@ -52,7 +52,6 @@ describe('the view of a job', () => {
     expect(['venv' in plain, 'sandboxes' in plain]).toEqual([false, false]);
   });
 
-
   it('reports all items as committed if a succeeded job has no counts', () => {
     expect(toJobView({ ...record, state: 'succeeded' }, undefined).items.committed).toBe(7);
     const { items } = toJobView({ ...record, state: 'succeeded', rejected: 2 }, undefined);

@@ -55,8 +55,7 @@ export class WaitingReasons implements OnApplicationBootstrap, OnApplicationShut
 
   /** Like {@link find}, but the record decides whether the job is paused, because the leader reports this a moment later. */
   findForRecord({ spec, state }: JobRecord): { readonly waiting?: Waiting } {
-    if (spec.paused === true && !isJobEnded(state))
-      return { waiting: explainPause(spec.job) };
+    if (spec.paused === true && !isJobEnded(state)) return { waiting: explainPause(spec.job) };
     const found = this.find(spec.job, state);
     return found.waiting?.code === 'paused' ? {} : found;
   }

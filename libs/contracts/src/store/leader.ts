@@ -98,9 +98,7 @@ export const advanceJob = defineOperation(
     job: jobIdSchema,
     generation,
     to: jobStateSchema,
-    failure: failureSchema
-      .optional()
-      .describe('reason of the failure'),
+    failure: failureSchema.optional().describe('reason of the failure'),
     /** If this number differs from the number that the store has counted, the store returns `partsOpen` and changes nothing. */
     failed: count('number of failed items that the leader knows').optional(),
     unlessDone: z
@@ -111,9 +109,7 @@ export const advanceJob = defineOperation(
   }),
   z.object({
     outcome: z.enum(['advanced', 'partsOpen', 'jobEnded', 'staleTerm']),
-    job: jobRecordSchema
-      .optional()
-      .describe('the current job'),
+    job: jobRecordSchema.optional().describe('the current job'),
   }),
   { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );

@@ -2,9 +2,7 @@ import { z } from 'zod';
 
 /** Languages of scripts. */
 export const languages = ['python', 'javascript', 'command'] as const;
-export const languageSchema = z
-  .enum(languages)
-  .describe('python; javascript: also TypeScript; command: any program');
+export const languageSchema = z.enum(languages).describe('python; javascript: also TypeScript; command: any program');
 export type Language = z.infer<typeof languageSchema>;
 
 /** Languages whose code may be a bundle of files. */

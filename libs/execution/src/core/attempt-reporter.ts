@@ -21,7 +21,8 @@ export class AttemptReporter {
   ) {}
 
   tell(key: AttemptKey, { job, generation, part, attempt, kind }: Assignment, report: AttemptReport): void {
-    const reason = report.outcome === 'abandoned' && report.reason && { reason: report.reason.slice(0, reasonCharsMax) };
+    const reason = report.outcome === 'abandoned' &&
+      report.reason && { reason: report.reason.slice(0, reasonCharsMax) };
     const finished = {
       attempt: { job, generation, part, attempt },
       kind,

@@ -24,7 +24,7 @@ describe('the messages of an executor', () => {
     reporter.tell('known', assignment, { outcome: 'abandoned', reason: 'x'.repeat(300) });
     reporter.repeat('known');
     reporter.repeat('unknown');
-    expect(published.map(({ reason }) => reason?.length)).toEqual([200, 200]);
+    expect(published).toMatchObject(Array(2).fill({ reason: 'x'.repeat(200) }));
   });
 
   it('refuse only a command that runs once by a report', () => {

@@ -3,7 +3,7 @@ import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { decideCommit } from './commit.js';
 import { type AdvanceRequest, type PartTally } from './advance-decision.js';
-import { decideAdvance as decide } from './advance.js';
+import { decideAdvance } from './advance.js';
 import { decideAppend, decideRestart, decideSeal, getFirstState } from './input.js';
 import { countLines, takeItemsPage, takeOutputPage } from './pages.js';
 import { decideSave } from './save-plan.js';
@@ -24,7 +24,6 @@ const facts = (change: Partial<JobFacts> = {}): JobFacts => ({
 });
 const live = (part: StoredPart): StoredPart =>
   withAttempts(part, [{ attempt: 1, node, term: 1, state: 'live', startedAt: 5 }]);
-const decideAdvance = (about: JobFacts, tally: PartTally, request: AdvanceRequest) => decide(about, tally, request, 7);
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (pieces: readonly Uint8Array[]) => Buffer.concat(pieces).toString();
 
@@ -338,7 +337,7 @@ describe('views of a part', () => {
     const part = live(createPart('map', 0, 1, 0));
     expect(toOpenPart(part)).toMatchObject({ state: 'assigned', live: [{ attempt: 1, node }], lastAttempt: 1 });
     expect(toPartView({ ...part, state: 'assigned' }, {}).attempts).toMatchObject([{ state: 'live' }]);
-    const view = toPartView({ ...part, state: 'cancelled' }, { decision: { decidedAt: 50 }, finishedAt: 90 });
+    const view = toPartView({ ...part, state: 'cancelled' }, { finishedAt: 50 });
     expect(view.attempts).toMatchObject([{ state: 'ended', reason: 'the job ended', endedAt: 50 }]);
   });
 });

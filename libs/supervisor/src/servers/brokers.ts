@@ -8,7 +8,8 @@ import type { Broker, MachineContext } from './machine.js';
 import { type OwnBroker, startOwnBroker } from './own-broker.js';
 
 /** Returns the authority of the home. The first call creates it. */
-export const loadAuthority = ({ home, options, watch }: MachineContext) => secureHome(home, options.env, watch.clock.now());
+export const loadAuthority = ({ home, options, watch }: MachineContext) =>
+  secureHome(home, options.env, watch.clock.now());
 
 /** Returns the NATS server that this machine runs. On a server machine, it has routes to the other two. */
 export function createOwnBroker(context: MachineContext, getMachine?: () => ServerMachine | undefined): Broker {

@@ -32,7 +32,9 @@ export class VenvWorkers {
   /** Like {@link WorkerPool.inspect}. @throws the errors of {@link acquire}; NotStartedError if too many inspections wait. */
   async inspect(folder: string, code: ScriptText, bundle?: string, python?: string): Promise<Inspection> {
     if (this.#inspections.pendingCount >= inspectionsMax.waiting)
-      throw new NotStartedError('too many scripts wait for a virtual environment on this node: submit the job again later');
+      throw new NotStartedError(
+        'too many scripts wait for a virtual environment on this node: submit the job again later',
+      );
     const inspect = (own: OwnStart) => this.pool.inspect(code, bundle, python, { ...own, readyMs: inspectionStartMs });
     return this.#inspections(() => this.#use(folder, inspect));
   }

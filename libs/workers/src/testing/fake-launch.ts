@@ -102,7 +102,6 @@ export async function fakeStart(
 /** Returns a function that creates a fake state file. `close` is called when the state file is closed. */
 export const createFakeStateFile = (close: () => void) => async (): Promise<WorkerStateFile> => ({
   readPosition: () => ({ item: undefined, counter: 0 }),
-  confirm: () => undefined,
   requestStop: () => undefined,
   mailbox: { post: () => undefined, read: () => '' },
   close: async () => close(),
@@ -115,7 +114,6 @@ export function attachFakeWorker(exited: Promise<Exit>): RuntimeWorker {
     load: async () => undefined,
     run: async () => ({ kind: 'gone', exit: await exited }),
     readPosition: () => ({ item: undefined, counter: 0 }),
-    confirm: () => undefined,
     requestStop: () => undefined,
     cutRun: () => undefined,
     waitsForUs: false,

@@ -121,4 +121,3 @@ it('the commit of an ended attempt is rejected, regardless of the term that assi
   settle(cluster);
   expect(hasLogged(cluster, `commitPart of ${victim?.name}`, 'staleAttempt')).toBe(true);
 });
-

@@ -9,8 +9,7 @@ const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COM
 /** Returns the failure of a job. If the code of a sandbox job has failed, adds what such a job lacks. */
 export function withSandboxHint(job: JobView): Failure | undefined {
   const { failure } = job;
-  if (failure === undefined || getMode(job) === 'inPlace')
-    return failure;
+  if (failure === undefined || getMode(job) === 'inPlace') return failure;
   // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
   const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
   if (hasRemedy || !codes.has(failure.code)) return failure;

@@ -102,15 +102,12 @@ export function lastCommitRules(given: NewScenario): void {
       expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
     });
 
-    it.each(['gather', 'reduce'] as const)(
-      'does not complete a job whose script defines %s',
-      async (step) => {
-        const [job, part] = await whole(s, { functions: { [step]: true } });
-        const rows = step === 'reduce' ? { rows: [] } : {};
-        const reply = await s.commit(job, part, { ...rows, ...mayEndJob });
-        expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
-      },
-    );
+    it.each(['gather', 'reduce'] as const)('does not complete a job whose script defines %s', async (step) => {
+      const [job, part] = await whole(s, { functions: { [step]: true } });
+      const rows = step === 'reduce' ? { rows: [] } : {};
+      const reply = await s.commit(job, part, { ...rows, ...mayEndJob });
+      expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
+    });
 
     it('may belong to a step', async () => {
       const [job, part] = await whole(s, { functions: { gather: true } });

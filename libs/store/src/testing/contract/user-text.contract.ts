@@ -25,9 +25,7 @@ export function userTextRules(given: NewScenario): void {
     });
 
     it('does not prevent a failed item or a failure from being stored', async () => {
-      const [job, part] = await s.start(
-        createJobSpec({ ...change, options: { retries: 0 } }),
-      );
+      const [job, part] = await s.start(createJobSpec({ ...change, options: { retries: 0 } }));
       await s.commit(job, part, { done: [[1, 10]], more: { failures: [{ ...failure, item: 0 }] } });
       const [loaded] = (await s.store.loadJobs({ job })).jobs;
       expect(loaded?.counts.firstFailure).toMatchObject(failure);

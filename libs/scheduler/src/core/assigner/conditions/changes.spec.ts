@@ -30,7 +30,6 @@ describe('a job whose options change', () => {
     expect(cluster.state.jobs.get(job)?.record.spec.paused).toBe(true);
   });
 
-
   it.each([
     [undefined, 5_000, 1],
     [5_000, 9_000, 0],

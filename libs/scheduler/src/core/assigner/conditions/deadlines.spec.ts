@@ -29,5 +29,4 @@ describe('a deadline', () => {
     const message = 'the job did not end within 60 s (--deadline). The nodes that fit are drained: node-1.';
     expect(cluster.wait(1).do({ kind: 'tick' }).advances).toMatchObject([{ failure: { message } }]);
   });
-
 });

@@ -97,7 +97,6 @@ describe('a job that some nodes cannot run', () => {
     load();
     expect(cluster.plans.slice(-1)[0]?.attempts.filter(({ node }) => node === 'node-1')).toEqual([]);
   });
-
 });
 
 describe('a job that no available node can run', () => {

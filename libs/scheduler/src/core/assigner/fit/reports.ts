@@ -44,8 +44,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
 export function restoreFits(state: AssignerState, job: TrackedJob, stored: readonly NodeFit[], now: number): void {
   const { state: stage, spec, items, kept = 0 } = job.record;
   const wasSplit = spec.functions.split && items > 0;
-  if (job.counts.committed > kept || wasSplit || stage === 'gathering')
-    job.fits.ranAt = now;
+  if (job.counts.committed > kept || wasSplit || stage === 'gathering') job.fits.ranAt = now;
   for (const { node, fit } of stored) {
     job.fits.set(node, fit);
     const epoch = getEpoch(state, node);
