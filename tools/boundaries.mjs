@@ -142,7 +142,7 @@ export const projects = {
  */
 export const page = {
   project: 'apps/dashboard',
-  npm: ['react', 'react-dom', '@tanstack/*', 'ansi-sequence-parser', '@codemirror/*', '@lezer/highlight', 'fflate'],
+  npm: ['react', 'react-dom', '@tanstack/*', '@codemirror/*', '@lezer/highlight', 'fflate'],
 };
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
@@ -274,7 +274,7 @@ export const folders = {
     processes: [],
     relay: ['core'],
     replication: ['core', 'home', 'nats', 'postgres', 'processes'],
-    servers: ['core', 'home', 'joined', 'nats', 'postgres', 'relay', 'replication'],
+    servers: ['home', 'joined', 'nats', 'postgres', 'relay', 'replication'],
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

@@ -171,7 +171,6 @@ describe('folders', () => {
 
   for (const project of Object.keys(projects)) {
     const source = join(root, project, 'src');
-    const files = sources(source).filter((file) => file.endsWith('.ts'));
 
     it(`${project}: the table lists every folder`, () => {
       const found = readdirSync(source, { withFileTypes: true })

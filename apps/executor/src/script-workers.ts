@@ -11,7 +11,6 @@ import {
   getProbeUid,
 } from '@das/sandbox';
 import {
-  type GpuAllocator,
   InPlacePool,
   InPlaceRuntimes,
   NodeIncompatibleError,

@@ -13,7 +13,6 @@ import {
   restartSplit,
   savePlan,
   defineHealth,
-  formatPartId,
 } from '@das/contracts';
 import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store/testing/contract';
 import { type JobId, parseNodeId } from '@das/kernel';

@@ -4,7 +4,7 @@ import { type CredentialError, SystemClock } from '@das/platform/basics';
 import type { Cluster } from './cluster-handle.js';
 import { type ClusterOptions, findLocalUrl } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
-import { type Component, Lifecycle, Resource } from './core/lifecycle.js';
+import { type Component, Lifecycle, Resource } from './lifecycle.js';
 import { AddressFollower } from './follow-address.js';
 import { HomeSetup } from './home-setup.js';
 import { HomeWatch } from './home-watch.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
 import { type Gpu, findGpus } from '@das/platform/basics';
 import type { ClusterOptions } from './cluster-options.js';
-import { type Component, Resource } from './core/lifecycle.js';
+import { type Component, Resource } from './lifecycle.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { removeUnusedFolders } from './home/unused-folders.js';

@@ -3,7 +3,7 @@ import { getErrorMessage, parseNodeId } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import { getTokenFile } from './cluster-state.js';
-import type { Component } from './core/lifecycle.js';
+import type { Component } from './lifecycle.js';
 import { saveRefusal } from './home/home-record.js';
 import { NodeProcess } from './node-process.js';
 import { chooseRestPorts, keepPorts } from './servers/kept-ports.js';

@@ -182,7 +182,7 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
 
 /** `das job events [-f] ID`: prints each event as a line, or as JSON with `--json`. Without `-f`, prints past events only. */
 export async function printEvents(context: Context<FollowOptions>, id: string): Promise<void> {
-  const { io, options } = context;
+  const { options } = context;
   const client = await context.createClient();
   const view = await client.call(api.getJob, { job: id });
   await client.learn();

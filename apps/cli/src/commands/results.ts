@@ -68,7 +68,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
 
 /** Prints what `das run` prints for a command, whatever the state of its job is. */
 async function printCommand(context: Context<ResultsOptions>, client: ClusterClient, given: JobView): Promise<void> {
-  const { io, options } = context;
+  const { options } = context;
   const results = new CommandResults(context, client, given, false);
   const stop = new AbortController();
   const watching = isJobEnded(given.state)

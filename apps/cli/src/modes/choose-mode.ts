@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/client';
-import { type JobView, api, detectLanguage, getMode } from '@das/contracts';
+import { type JobView, api, getMode } from '@das/contracts';
 import { type JobNote, ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';

@@ -42,8 +42,7 @@ export function useLive<K extends keyof LiveData>(key: K): LiveData[K] | undefin
 }
 
 /** Returns the current time of the node (ms since 1970). The clock of the browser can differ. */
-export const getNodeTime = (difference = queries.getQueryData<number>(['live', 'clock'])): number =>
-  Date.now() + (difference ?? 0);
+const getNodeTime = (difference: number | undefined): number => Date.now() + (difference ?? 0);
 
 /** Returns the current time of the node, and renders the component again whenever the node sends its time. */
 export const useNodeTime = (): number => getNodeTime(useLive('clock'));

@@ -2,13 +2,11 @@ import type { StoreClient } from '@das/store-client';
 import {
   type Assignment,
   type BlockHead,
-  type Failure,
   type JobSpec,
   calculateStartGapMs,
   limits,
   startLimits,
   listBlocks,
-  getResultKind,
 } from '@das/contracts';
 import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
 import { createOutputPages } from '../store/pages.js';

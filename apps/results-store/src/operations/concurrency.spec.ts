@@ -1,7 +1,5 @@
 // @tier always
-import { formatPartId } from '@das/contracts';
-import { Scenario, createLines, createJobSpec } from '@das/store/testing/contract';
-import type { JobId } from '@das/kernel';
+import { Scenario, createLines } from '@das/store/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction as commitBehind, hasBlockedQuery } from '../testing/concurrent-transaction.js';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
@@ -30,16 +28,6 @@ describe('the locks of the store', () => {
   afterEach(() => Promise.all([rival.end(), observer.end(), store.close()]));
 
   const behindRival = <T>(act: Promise<T>): Promise<T> => commitBehind(rival, observer, act);
-
-  /**
-   * Waits until a query is blocked by the transaction of `rival`. Then runs `question` in that transaction, and commits the transaction.
-   */
-  async function whenWaiting(question: string): Promise<string> {
-    while (!(await hasBlockedQuery(observer))) continue;
-    const { rows } = await rival.query<{ now: string }>(question);
-    await rival.query('commit');
-    return rows[0]!.now;
-  }
 
   it('delay a commit until an earlier cancellation is committed, and then reject the commit', async () => {
     const job = await s.create();

@@ -10,7 +10,6 @@ import {
   type PartKind,
   type PartState,
   formatPartId,
-  limits,
   mayOverlap,
   spareReasons,
   type JobSpec,

@@ -2,7 +2,7 @@ import type { CommitRequest, JobSpec } from '@das/contracts';
 import { type PartId, parseJobId, parseNodeId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { decideCommit } from './commit.js';
-import { type AdvanceRequest, type PartTally } from './advance-decision.js';
+import { type PartTally } from './advance-decision.js';
 import { decideAdvance } from './advance.js';
 import { decideAppend, decideRestart, decideSeal, getFirstState } from './input.js';
 import { countLines, takeItemsPage, takeOutputPage } from './pages.js';

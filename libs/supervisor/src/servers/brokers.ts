@@ -1,5 +1,5 @@
 import { isMqttUrl, needsAuthority } from '../cluster-options.js';
-import { Resource } from '../core/lifecycle.js';
+import { Resource } from '../lifecycle.js';
 import { secureHome } from '../home/secured-home.js';
 import type { JoinedNode } from '../joined/joined-node.js';
 import { AnnouncedServers } from '../nats/announced-servers.js';

@@ -1,7 +1,7 @@
 import type { ServerRecord } from '@das/contracts';
 import { waitsWithoutLimit } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
-import { Resource } from '../core/lifecycle.js';
+import { Resource } from '../lifecycle.js';
 import type { JoinedCluster } from '../home/home-record.js';
 import { JoinedNode } from '../joined/joined-node.js';
 import { createOtherBroker, createOwnBroker, loadAuthority } from './brokers.js';

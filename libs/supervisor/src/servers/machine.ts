@@ -1,6 +1,6 @@
 import type { CredentialError, Env } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
-import type { Component } from '../core/lifecycle.js';
+import type { Component } from '../lifecycle.js';
 import type { AddressFollower } from '../follow-address.js';
 import type { HomeRecord } from '../home/home-record.js';
 import type { JoinedNode } from '../joined/joined-node.js';

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Component, Resource } from '../core/lifecycle.js';
+import { type Component, Resource } from '../lifecycle.js';
 import { createPostgresSearch } from '../postgres/binaries.js';
 import { startPostgres } from '../postgres/postgres.js';
 import { openSocketFolder } from '../postgres/socket-folder.js';

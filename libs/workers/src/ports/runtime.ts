@@ -7,7 +7,6 @@ import type {
   ItemEnding,
   Language,
   OutputStream,
-  PartKind,
   Range,
 } from '@das/contracts';
 import type { EffectiveLimits } from '../core/effective-limits.js';
@@ -331,8 +330,6 @@ export interface RuntimeWorker {
    */
   readonly waitsForUs: boolean;
 }
-
-export type StepKind = Exclude<PartKind, 'map'>;
 
 /**
  * The stages in which a worker is stopped. Each includes the earlier ones.

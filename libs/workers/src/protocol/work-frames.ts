@@ -1,4 +1,4 @@
-import type { Pages, Work } from '../ports/runtime.js';
+import type { Work } from '../ports/runtime.js';
 
 /** Returns the header that starts a part. In the worker, python/das_worker/main.py and nodejs/main.mjs read it. */
 export function encodeWorkHeader(work: Work): Record<string, unknown> {

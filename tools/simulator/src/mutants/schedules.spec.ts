@@ -1,4 +1,3 @@
-import { limits } from '@das/contracts';
 import { settle } from '../runs/simulate.js';
 import { Cluster } from '../cluster/cluster.js';
 import { createSpec } from './directed.js';

@@ -1,5 +1,5 @@
 import type { JobRecord, JobSpec } from '@das/contracts';
-import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { listWaiting } from './waiting.js';
 
 const first = createJobRecord('j', 100);

@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
+import { Scenario, createJobRecord, createHeartbeat } from '../../../testing/assigner.scenario.js';
 
 const { options } = createJobRecord('x', 1).spec;
 const record = (ageMs?: number) =>

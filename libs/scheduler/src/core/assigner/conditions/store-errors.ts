@@ -1,4 +1,4 @@
-import { type Failure, formatPartId, limits } from '@das/contracts';
+import { type Failure, limits } from '@das/contracts';
 import { DasError, getErrorMessage, getBackoffMs } from '@das/kernel';
 import type { AssignerState, TrackedJob } from '../state.js';
 
