@@ -4,7 +4,7 @@ import { changeNames } from './core/changes.js';
 import type { FieldFlag } from './core/cli-errors.js';
 import { toExitCode, exitCodes } from './errors.js';
 import { buildProgram } from './program.js';
-import { chooseForm } from './output/form.js';
+import { chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
 import { formatOverview, getPath } from './tree/command-tree.js';
 

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
 import { refreshLogin } from './client/refresh-login.js';
-import { type Form, chooseForm } from './output/form.js';
+import { type Form, chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
 
 /** The environment, options and helpers of a command. */

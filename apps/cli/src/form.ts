@@ -1,5 +1,5 @@
-import type { FieldFlag } from '../core/cli-errors.js';
-import { formatErrorAsJson, formatErrorAsText } from '../errors.js';
+import type { FieldFlag } from './core/cli-errors.js';
+import { formatErrorAsJson, formatErrorAsText } from './errors.js';
 
 /** How a command presents what it has to say: as text for people, or as JSON for programs. A command chooses once. */
 export interface Form {
