@@ -12,7 +12,7 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
 
   it('README.md', async () => {
     const { folder, shell } = openTerminal();
-    await shell('ln -s $CLONE/examples');
+    await shell('ln -s $CLONE/examples $CLONE/node_modules .');
     await followSteps(listSteps(text), folder, shell);
   });
 });
