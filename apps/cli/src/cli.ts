@@ -17,7 +17,7 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
     // Only `das run` and `das retry` need this module, which would delay every other command.
     if (args.includes('run') || args.includes('retry'))
-      own = (await import('./input/command/first-word.js')).prepareArguments(program, args, io);
+      own = (await import('./input/run-line/first-word.js')).prepareArguments(program, args, io);
     await program
       .hook('preAction', (_, command) => {
         if (getPath(command) === 'job set') ownFields = changeNames;

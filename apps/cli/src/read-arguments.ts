@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { decodeExactly } from '@das/bundles';
-import { isSeparator } from './core/command-line/lists.js';
+import { isSeparator } from './core/syntax/lists.js';
 
 /** Returns the arguments of this process. Node.js replaces bytes that are not UTF-8, so the items after `:::` come from the kernel. */
 export function readArguments(): string[] {

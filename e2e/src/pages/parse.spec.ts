@@ -1,7 +1,7 @@
 // @tier always
 // @needs git
 import { execFileSync } from 'node:child_process';
-import { prepareArguments } from '../../../apps/cli/src/input/command/first-word.js';
+import { prepareArguments } from '../../../apps/cli/src/input/run-line/first-word.js';
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';
 import { buildProgram } from '../../../apps/cli/src/program.js';
 import { repository } from '../harness.js';

@@ -1,7 +1,7 @@
 import type { CommandSpec, Submission } from '@das/contracts';
 import { parseOutputName } from '../core/output-name.js';
 import { UsageError } from '../core/parse.js';
-import { describeCommand } from '../input/command/place-items.js';
+import { describeCommand } from '../input/run-line/place-items.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { PrintContext } from '../output/items/command-results.js';
 import type { OutputHabits } from '../output/items/output-habits.js';

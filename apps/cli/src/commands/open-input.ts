@@ -6,7 +6,7 @@ import type { Context } from '../context.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError } from '../core/parse.js';
-import type { LineOptions } from '../input/command/run-line.js';
+import type { LineOptions } from '../input/run-line/run-line.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
 import { liveInput } from '../input/pipe/live-items.js';

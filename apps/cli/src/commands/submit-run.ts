@@ -1,7 +1,7 @@
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type JobOptions, type JobView, jobDefaults } from '@das/contracts';
 import type { Context } from '../context.js';
-import type { Work } from '../input/command/open-values.js';
+import type { Work } from '../input/run-line/open-values.js';
 import type { Upload } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { JobMode } from '../modes/mode.js';

@@ -3,7 +3,7 @@ import type { CommandSpec, JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { formatCount } from '../core/format.js';
-import type { Work } from '../input/command/open-values.js';
+import type { Work } from '../input/run-line/open-values.js';
 import type { FileList } from '../input/list-files.js';
 import type { CommandOptions, Program } from '../input/program.js';
 

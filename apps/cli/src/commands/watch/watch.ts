@@ -3,7 +3,7 @@ import type { Action, Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { Changes } from '../../input/changes.js';
 import { findCodeFiles } from '../../input/code.js';
-import { readRunLine } from '../../input/command/run-line.js';
+import { readRunLine } from '../../input/run-line/run-line.js';
 import { OutputClosedError } from '../../process-io.js';
 import type { RunOptions } from '../run-job.js';
 import { run } from '../run.js';

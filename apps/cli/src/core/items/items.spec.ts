@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { needs } from '@das/testing/run';
 import { StubCluster } from '../../testing/stub-cluster.js';
-import { markCommand } from '../command-line/mark-command.js';
+import { markCommand } from '../syntax/mark-command.js';
 import { cutBlocks } from './blocks.js';
 import { type Row, groupRows } from './groups.js';
 import { cutLines } from './lines.js';

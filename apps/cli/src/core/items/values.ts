@@ -1,6 +1,6 @@
 /* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 98). */
 import type { ValueRules } from '@das/contracts';
-import { type List, combineLists } from '../command-line/lists.js';
+import { type List, combineLists } from '../syntax/lists.js';
 import type { ItemOptions } from '../habits/item-options.js';
 import { UsageError } from '../parse.js';
 import { type Room, type Row, groupRows, isGrouped } from './groups.js';

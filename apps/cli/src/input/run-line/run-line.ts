@@ -1,7 +1,7 @@
 /* Turns the arguments of `das run` into a script or a command, and its items (ADR 94). */
-import { type TypedList, splitLists } from '../../core/command-line/lists.js';
-import { createLateFlagError } from '../../core/command-line/mark-command.js';
-import { type ItemUse, isPlain, namesItem } from '../../core/command-line/placeholders.js';
+import { type TypedList, splitLists } from '../../core/syntax/lists.js';
+import { createLateFlagError } from '../../core/syntax/mark-command.js';
+import { type ItemUse, isPlain, namesItem } from '../../core/syntax/placeholders.js';
 import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { CommandOptions } from '../program.js';

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { standardInputName } from '@das/input';
-import { type TypedList, formatScriptItems, itemsMax } from '../../core/command-line/lists.js';
+import { type TypedList, formatScriptItems, itemsMax } from '../../core/syntax/lists.js';
 import { formatNumber } from '../../core/format.js';
 import type { ItemOptions } from '../../core/habits/item-options.js';
 import { cutBlocks } from '../../core/items/blocks.js';

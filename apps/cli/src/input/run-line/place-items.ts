@@ -8,7 +8,7 @@ import {
   placeItemsInWords,
   quoteWords,
   spellItem,
-} from '../../core/command-line/placeholders.js';
+} from '../../core/syntax/placeholders.js';
 import { checkPerl } from '../../core/habits/refused-habits.js';
 import { formatCount } from '../../core/format.js';
 import type { ItemOptions } from '../../core/habits/item-options.js';

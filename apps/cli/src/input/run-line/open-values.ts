@@ -2,7 +2,7 @@
 import { findPlaceholders } from '@das/contracts';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';
-import type { TypedList } from '../../core/command-line/lists.js';
+import type { TypedList } from '../../core/syntax/lists.js';
 import { type Room, countCommands } from '../../core/items/groups.js';
 import { cutLines } from '../../core/items/lines.js';
 import { type ValueOptions, countValues, formatItem, readHeaders, readValues } from '../../core/items/values.js';
