@@ -1,6 +1,6 @@
 import { loadConfig } from '@das/platform';
 import { sortByStartOrder, nodeConfig } from './config.js';
-import { checkPorts } from './ports.js';
+import { checkPorts } from './node.js';
 
 const parseServices = (list?: string) => loadConfig(nodeConfig, { DAS_NODE_SERVICES: list }).DAS_NODE_SERVICES;
 

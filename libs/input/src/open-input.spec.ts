@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { openInput } from './open-input.js';
-import { splitArray } from './split-array.js';
+import { splitArray } from './read-items.js';
 import { readFiles } from './testing/read-files.js';
 
 const text = '{"a":"é"}\n{"a":2}\n';

@@ -16,7 +16,7 @@ import { readRecords } from './csv-records.js';
 import { formatRows } from './csv-rows.js';
 import { InputError } from './input-error.js';
 import { type OpenedInput, createGrowthAllowance, headBytesMax, openInput } from './open-input.js';
-import { splitArray } from './split-array.js';
+import { ArraySplitter } from './core/array-splitter.js';
 
 /** A file of an input, or a stream such as standard input. */
 export interface InputFile {
@@ -125,4 +125,23 @@ function toLines(file: OpenedInput, format: InputFormat, options: ReadOptions): 
 function unwrap<T extends object>(outcome: T | Refusal): T {
   if ('refused' in outcome) throw new InputError(outcome.refused, { hint: outcome.hint });
   return outcome;
+}
+
+/** Yields each element of a JSON array as a line. @throws InputError if the input is not one array, and any error of the stream. */
+export async function* splitArray(name: string, bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  const splitter = new ArraySplitter();
+  for await (const chunk of bytes) yield withInputError(name, () => splitter.push(chunk));
+  withInputError(name, () => splitter.end());
+}
+
+/** Converts an error of `action` to an InputError. */
+function withInputError<T>(name: string, action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    throw new InputError(`${name}: ${(error as Error).message}`, {
+      expected: 'one JSON array, whose elements are the items',
+      hint: 'if each line is a JSON value, use --format ndjson; for plain text use --format lines',
+    });
+  }
 }

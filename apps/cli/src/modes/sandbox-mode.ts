@@ -1,9 +1,8 @@
 import type { ClusterClient } from '@das/client';
-import { type JobOptions, type JobView, limits } from '@das/contracts';
+import { Fault, type JobOptions, type JobView, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { ProofFolder } from '@das/workspace';
-import { checkCapacity } from '../client/check-capacity.js';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
@@ -18,6 +17,8 @@ import { type CommandOptions, type Program, isCommand, resolveProgram } from '..
 import { listVariableNotes } from '../output/sandbox/variable-notes.js';
 import { type Draft, type JobMode, type ModeOptions, type OldCommand, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
+import { toCliError } from '../core/cli-errors.js';
+import { UsageError } from '../core/parse.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {
@@ -75,5 +76,22 @@ export class SandboxMode implements JobMode {
     if (bytes > limits.packedFileBytesMax)
       this.context.note(`sent ${formatCount(files, 'file')} (${formatBytes(bytes)})`);
     return toFileInput(list, () => items.readLines());
+  }
+}
+
+/**
+ * Refuses a job that fits no node, before its files are sent. The cluster does the same check after the upload.
+ * @throws UsageError, ProblemError, NoClusterError.
+ */
+async function checkCapacity(client: ClusterClient, options: JobOptions, signal: AbortSignal): Promise<void> {
+  const { limits, cpus, gpus } = options;
+  if ((limits ?? cpus ?? gpus) === undefined) return;
+  const { nodes } = await client.call(api.listNodes, {}, { signal });
+  try {
+    checkPermittedLimits(options, nodes);
+  } catch (thrown) {
+    if (!(thrown instanceof Fault)) throw thrown;
+    const { field } = toCliError({ detail: thrown.message, field: thrown.details.field });
+    throw new UsageError(thrown.message, { field, hint: thrown.hint });
   }
 }

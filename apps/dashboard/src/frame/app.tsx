@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useState } from 'react';
-import { RequestError, queries, useSession } from '../api.js';
+import { RequestError, describeError, queries, signIn, useSession } from '../api.js';
 import { ClusterPage } from '../cluster/cluster-page.js';
 import { JobPage } from '../job/job-page.js';
 import { JobsPage } from '../jobs/jobs-page.js';
@@ -13,7 +13,6 @@ import { Banner } from './banner.js';
 import { Bar } from './bar.js';
 import styles from './frame.module.css';
 import { SignIn } from './sign-in.js';
-import { takeTicket } from './ticket.js';
 
 /** The complete page. Without a session, it shows only the form to sign in. */
 export function App() {
@@ -82,4 +81,17 @@ function Content({ route }: { readonly route: Route }) {
       </p>
     </div>
   );
+}
+
+/**
+ * Signs in with the ticket in the address (`#ticket=…&to=/jobs/j-1`), and removes the ticket from the address at once, so that the ticket
+ * does not stay in the history. Returns the error if the ticket is not valid, and undefined if the address has no ticket.
+ */
+async function takeTicket(): Promise<string | undefined> {
+  const values = new URLSearchParams(window.location.hash.slice(1));
+  const ticket = values.get('ticket');
+  if (ticket === null) return undefined;
+  const to = values.get('to') ?? '/';
+  window.history.replaceState(null, '', `#${to.startsWith('/') ? to : '/'}`);
+  return signIn({ ticket }).then(() => undefined, describeError);
 }

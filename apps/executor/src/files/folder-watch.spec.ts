@@ -6,7 +6,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import type { ExceededLimit } from '@das/workers';
-import { measureDeletedFiles } from './deleted-files.js';
+import { measureDeletedFiles } from './folder-watch.js';
 import { FolderWatch } from './folder-watch.js';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 

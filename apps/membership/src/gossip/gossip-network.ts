@@ -1,16 +1,18 @@
-import { toRandomSeed } from './random-seed.js';
 import {
   DnsResolver,
   type MemberlistPorts,
   NodeCipher,
   SystemClock,
   UdpTcpTransport,
+  createRng,
   formatIp,
   parseIp,
-  createRng,
 } from '@das/memberlist';
-import { getErrorMessage, formatAddress } from '@das/kernel';
+import { formatAddress, getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform';
+
+/** Derives a seed for random numbers from a random ID. Do not use these numbers for secrets. */
+const toRandomSeed = (id: string): number => Buffer.from(id, 'base64url').readUInt32LE(0);
 
 export interface GossipBinding {
   /** IP address to listen on. */

@@ -1,15 +1,34 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { MemberlistPorts } from '@das/memberlist';
+import { readFileSync, readdirSync } from 'node:fs';
+import type { Address, MemberlistPorts } from '@das/memberlist';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CommonSettings, NEW_ID, replaceFile } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
+import { tryOr } from '@das/kernel';
 import { type MembershipConfig, MembershipSettings } from '../config.js';
-import { createBusAddress } from './bus-address.js';
+import { createBusAddress, encodeAddress } from './bus-address.js';
 import { BusTransport } from './bus-transport.js';
-import { type GossipNetwork, type GossipBinding, PortInUseError } from './gossip-network.js';
-import { createOwnPortCheck } from './own-ports.js';
+import { type GossipBinding, type GossipNetwork, PortInUseError } from './gossip-network.js';
 import { GossipNotes } from '../gossip-notes.js';
+
+/**
+ * Returns a check whether an address is the gossip port of a node of this home. `folder` has their `.port` files, and `own` is the address
+ * of this node. A worker has the gossip keys, so it can announce any address, but it cannot write these files.
+ */
+function createOwnPortCheck(folder: string, own: Address): (to: Address) => boolean {
+  let ports: number[] = [];
+  return (to) => {
+    if (encodeAddress(to) !== encodeAddress({ ...own, port: to.port })) return false;
+    if (!ports.includes(to.port)) ports = tryOr(() => readPorts(folder), []);
+    return ports.includes(to.port);
+  };
+}
+
+const readPorts = (folder: string): number[] =>
+  readdirSync(folder).flatMap((name) =>
+    name.endsWith('.port') ? Number(readFileSync(join(folder, name), 'utf8')) : [],
+  );
 
 /** Injection token of the network that gossip uses. */
 export const GOSSIP_NETWORK = Symbol('GossipNetwork');

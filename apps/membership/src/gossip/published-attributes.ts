@@ -1,11 +1,31 @@
-import { type BodyOf, type Labels, type NodeRole, type nodeAttributes, softwareVersion } from '@das/contracts';
-import type { Cancel } from '@das/kernel';
+import { readFile } from 'node:fs/promises';
+import {
+  type BodyOf,
+  type Labels,
+  type Member,
+  type NodeRole,
+  memberSchema,
+  type nodeAttributes,
+  softwareVersion,
+} from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
 import { type ServiceContext, attributesEveryMs } from '@das/platform';
 import { membershipLimits } from '../limits.js';
 import { type MemberFacts, encodeMeta } from '../core/meta.js';
 import { LocalServices } from '../core/local-services.js';
 import type { GossipNotes } from '../gossip-notes.js';
-import { watchRouteFile } from './route-file.js';
+
+const readEveryMs = 1_000;
+
+/** Reports the route that the relay of this machine writes into a file, now and then repeatedly. Skips a missing or damaged file. */
+function watchRouteFile(file: string, clock: Clock, onRoute: (route: Member['route']) => void): Cancel {
+  const read = (): void =>
+    void readFile(file, 'utf8')
+      .then((text) => onRoute(memberSchema.shape.route.parse(JSON.parse(text))))
+      .catch(() => undefined);
+  read();
+  return clock.callEvery(readEveryMs, read);
+}
 
 /**
  * The attributes that this node publishes in its gossip metadata. The other services of the node report their attributes to the membership

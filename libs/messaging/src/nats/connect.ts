@@ -1,8 +1,8 @@
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
+import { isIP } from 'node:net';
 import type { ConnectionOptions, NatsConnection, TlsOptions } from '@nats-io/transport-node';
 import { busTlsName, formatInbox } from '@das/contracts';
 import type { BusLog } from '../log.js';
-import { getTlsName } from '../tunnel.js';
 import { signText } from './key-pair.js';
 import { NatsMessageBus } from './nats-message-bus.js';
 import { connect } from './strict-transport.js';
@@ -116,4 +116,11 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     await connection.close();
   }
   return toBus(await connect({ ...settings, ...pings.cluster }));
+}
+
+/** Returns the TLS options that verify the host of `url`, for a connection that reaches this host through a tunnel. */
+function getTlsName(url: string): { readonly host: string; readonly servername: string } {
+  const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
+  // TLS does not allow an IP address as the server name. Without a server name, Node.js verifies `host`.
+  return { host, servername: isIP(host) === 0 ? host : '' };
 }

@@ -1,8 +1,19 @@
 import type { Announcement, Operation } from '@das/contracts';
-import { UseFilters } from '@nestjs/common';
+import { Catch, type ExceptionFilter, UseFilters } from '@nestjs/common';
 import { Ctx, EventPattern, MessagePattern, Payload } from '@nestjs/microservices';
-import type { TypedReply, CallContext } from '../ports/service-bus.js';
-import { FaultFilter } from './fault-filter.js';
+import { type Observable, throwError } from 'rxjs';
+import type { CallContext, TypedReply } from '../ports/service-bus.js';
+
+/**
+ * Passes errors of message handlers to {@link BusStrategy} unchanged. Nest's own filter would replace every error by "Internal server
+ * error".
+ */
+@Catch()
+class FaultFilter implements ExceptionFilter {
+  catch(exception: unknown): Observable<never> {
+    return throwError(() => exception);
+  }
+}
 
 /** The operation or the announcements that a method handles. The decorators store them, and {@link BusStrategy} reads them. */
 export type BusExtras =

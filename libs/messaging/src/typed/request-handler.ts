@@ -4,14 +4,38 @@ import { type Tracer, context } from '@opentelemetry/api';
 import { decodeBody, encodeBody, encodeJson } from '../codec.js';
 import type { BusLog } from '../log.js';
 import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
-import type { TypedReply, CallContext } from '../ports/service-bus.js';
+import type { CallContext, TypedReply } from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
 import { callContext } from './call-context.js';
 import { compileIfHot } from './hot-schemas.js';
-import { RunningRequests } from './running-requests.js';
 import type { SenderCheck } from './senders.js';
-import { SpanKind, toRemoteContext, runInSpan } from './tracing.js';
+import { SpanKind, runInSpan, toRemoteContext } from './tracing.js';
 import { validateReply } from './validate.js';
+
+/**
+ * Maximum number of running requests that a repeated request can join. Above this number, a repeated request runs again, which is safe
+ * because handlers are idempotent.
+ */
+const joinableMax = 4096;
+
+/** If a request arrives again while it is still running, returns the running promise instead of running the request twice. */
+export class RunningRequests<T> {
+  readonly #running = new Map<string, Promise<T>>();
+
+  constructor(private readonly limit: number = joinableMax) {}
+
+  run(id: string | undefined, act: () => Promise<T>): Promise<T> {
+    if (id === undefined) return act();
+    const earlier = this.#running.get(id);
+    if (earlier !== undefined) return earlier;
+    const outcome = act();
+    if (this.#running.size >= this.limit) return outcome;
+    this.#running.set(id, outcome);
+    const remove = (): void => void this.#running.delete(id);
+    outcome.then(remove, remove);
+    return outcome;
+  }
+}
 
 export type OperationHandler<Request, Result> = (
   body: Request,

@@ -4,7 +4,7 @@ import { InvalidTransitionError } from '@das/kernel';
 import { encodeHeaders, readHeaders } from '../headers.js';
 import { parseProblem, toProblem, toFault } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
-import { RunningRequests } from './running-requests.js';
+import { RunningRequests } from './request-handler.js';
 
 const never = <T>(): Promise<T> => new Promise(() => undefined);
 

@@ -6,7 +6,6 @@ import type { Proof } from '../core/proof.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
 import { readSalt } from '../proofs/salt.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
-import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
 import { Inspector } from './inspector.js';
@@ -18,6 +17,34 @@ import { Reader } from './reader.js';
 import { RefusalError, toRefusal } from './refusal.js';
 import { Returns } from './returns.js';
 import { Writer } from './writer.js';
+import { Helper } from './helper.js';
+import { withWalker } from './walker.js';
+
+/** Answers the requests for extended attributes. It has its own helper, which never waits for a replay. */
+class AttributeReader {
+  readonly #helper = new Helper();
+  #isClosed = false;
+
+  constructor(private readonly inspector: Inspector) {}
+
+  /** An access control list is a part of the mode. The value of another attribute counts as content. @throws RefusalError. */
+  async read({ path }: Extract<FileRequest, { ask: 'attributes' }>): Promise<FileReply> {
+    const { zone, stats } = withWalker((walker) => this.inspector.look(walker, path, true));
+    if (zone === 'hidden') throw new RefusalError({ kind: 'read', path, detail: 'hidden' });
+    if (stats === undefined) return { answer: 'attributes', attributes: [] };
+    const { attributes } = await this.#helper.ask('attributes', { path }).finally(() => this.#isClosed && this.close());
+    const isWithheld = (name: string): boolean => zone === 'private' && name.startsWith('user.');
+    return {
+      answer: 'attributes',
+      attributes: attributes.map((one) => (isWithheld(one.name) ? { name: one.name } : one)),
+    };
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#helper.close();
+  }
+}
 
 /** A node has sent its first request, which is not answered yet. */
 export interface FileServiceEvent {

@@ -1,9 +1,45 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type CopySettings, fileBlockBytes, limits } from '@das/contracts';
-import { type Command, type JobFolders, type LaunchContext, listGpuAccess } from '@das/sandbox';
-import { findDriverFiles } from './driver-files.js';
+import {
+  type Command,
+  type JobFolders,
+  type LaunchContext,
+  createLibraryEnvironment,
+  listGpuAccess,
+} from '@das/sandbox';
+import { findProgram, readEnvironment } from '@das/platform/basics';
 import type { ViewMount, ViewPlan } from './messages.js';
+
+/** The libraries that must have the version of the kernel module. The CUDA toolkit is the submitter's. */
+const driverLibrary = /^lib(cuda|cudadebugger|nvcuvid|nvoptix|nvidia-[\w-]+)\.so(\.|$)/;
+/** The folders in which distributions, containers and WSL have the driver. */
+const systemFolders = [
+  '/usr/lib/x86_64-linux-gnu',
+  '/usr/lib/aarch64-linux-gnu',
+  '/usr/lib64',
+  '/usr/lib',
+  '/usr/local/nvidia/lib64',
+  '/usr/lib/wsl/lib',
+  '/run/opengl-driver/lib',
+];
+
+/** Returns the paths of the node's GPU driver by their file names. */
+async function findDriverFiles(): Promise<Map<string, string>> {
+  // The toolkit has libraries with the same names in `stubs`, which serve only the linker.
+  const chosen = (createLibraryEnvironment()['LD_LIBRARY_PATH']?.split(':') ?? []).filter(
+    (path) => !path.endsWith('/stubs'),
+  );
+  const files = new Map<string, string>();
+  for (const folder of [...chosen, ...systemFolders]) {
+    const names = await readdir(folder).catch(() => []);
+    for (const name of names.filter((one) => driverLibrary.test(one) && !files.has(one)))
+      if (existsSync(join(folder, name))) files.set(name, join(folder, name));
+  }
+  const tool = findProgram('nvidia-smi', readEnvironment()['PATH']);
+  return tool === undefined ? files : files.set('nvidia-smi', tool);
+}
 
 /** The folder below which a worker sees folders of the node. */
 export const nodeFolder = '/.das';

@@ -1,5 +1,15 @@
 import { readSecretSetting } from '@das/platform/basics';
-import { type JoinedCluster, readHomeRecord, readServerRecord, startCluster } from '@das/supervisor';
+import {
+  type JoinedCluster,
+  JoinedNode,
+  findSupervisor,
+  isAlive,
+  readHomeRecord,
+  readServerRecord,
+  readState,
+  signalProcess,
+  startCluster,
+} from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
@@ -17,7 +27,6 @@ import { type Stay, planStay, withAllocationHome } from './allocation.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
 import { parseJoinUrl, readInvitation } from './invitation.js';
 import { joinAsServer } from './join-server.js';
-import { followCluster } from './move.js';
 
 /** `das join [URL [INVITATION]]`: runs a node of an existing cluster on this machine. */
 export const joinCluster = (given: Context<StartOptions>, url: string, all: readonly string[]): Promise<void> =>
@@ -90,4 +99,19 @@ async function serveJoinedNode(
       signal,
     });
   await serve(context, 'join', start, stay.stopAt);
+}
+
+/**
+ * `das join URL` without an invitation: saves the new address of the cluster. Returns true if a supervisor runs the node already.
+ * @throws StartError if `url` does not lead to the cluster of this home; CredentialError if the node was removed.
+ */
+async function followCluster(context: Context<StartOptions>, home: string, url: string): Promise<boolean> {
+  const { options, io, clock } = context;
+  const access = { home, clock, env: io.env, ...parseRelayOptions(options) };
+  await new JoinedNode(await recallCluster(context, home), access).move(url);
+  if (!(await findSupervisor(home))) return false;
+  for (const { process } of (await readState(home))?.nodes ?? [])
+    if (process && (await isAlive(process))) signalProcess(process.pid, 'SIGTERM');
+  await context.print({ url }, `the node of this machine restarts, and connects to ${url}`);
+  return true;
 }

@@ -12,8 +12,7 @@ import { Timelines } from '../timeline/timelines.js';
 import { createSink, startStream } from '../../shared/streaming.js';
 import { type Call, Serves } from '../../operations/serves.js';
 import { Owners } from '../../shared/owners.js';
-import { getCaller, getVisibleOwner } from '../../shared/caller.js';
-import { restrictState } from './own-state.js';
+import { type Identity, getCaller, getVisibleOwner } from '../../shared/caller.js';
 
 /**
  * Interval of the event `here`, which is sent even if nothing has changed (ms). If a web page receives no event for 10 s, it considers the
@@ -99,4 +98,31 @@ export class LiveController {
     const summary = await this.state.getSummary(getVisibleOwner(caller));
     return { ...summary, hours: summary.hours.slice(-hours) };
   }
+}
+
+type WatchedState = Pick<LiveState, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
+
+/** Returns the shared state without the rows, alerts and changes of jobs that the caller cannot see. */
+function restrictState(state: LiveState, owners: Owners, caller: Identity): WatchedState {
+  const owner = getVisibleOwner(caller);
+  if (owner === undefined) return state;
+  return {
+    getLiveJob: (id) => state.getLiveJob(id),
+    getChanges: async () => owners.filter(caller, await state.getChanges()),
+    async getCluster() {
+      const cluster = await state.getCluster();
+      return { ...cluster, alerts: await owners.filter(caller, cluster.alerts) };
+    },
+    async getLiveJobs() {
+      const [{ now, rows: all }, { counts }] = await Promise.all([state.getLiveJobs(), state.getSummary(owner)]);
+      const rows = (
+        await owners.filter(
+          caller,
+          all.map((row) => ({ job: row.id, row })),
+        )
+      ).map(({ row }) => row);
+      const count = (group: string): number => rows.filter((row) => row.state === group).length;
+      return { now, rows, counts: { ...counts, running: count('running'), waiting: count('waiting') } };
+    },
+  };
 }
