@@ -13,7 +13,7 @@ export function describeJob(
   now: number,
 ): string[] {
   // After an error, a note on speed would read as its cause. The report panel still shows it.
-  const hasError = (job.failure ?? job.hookFailure) !== undefined;
+  const hasError = job.failure !== undefined;
   const notes = hasError ? [] : (report?.notes ?? []).map(({ text }) => text);
   // No other part of the page shows the notes about the submission, so they are never left out.
   return [

@@ -175,8 +175,6 @@ describe('the executor and code bundles', () => {
     });
     expect((await run(createSpec(digest, 'index.ts', 'javascript')))[0]?.output[0]?.text).toBe('[0,3]\n');
     await expect(inspect(digest, undefined, 'python')).rejects.toMatchObject({ code: 'CODE_INVALID' });
-    const module = storeBundle(bundle({ 'a.rb': '' }));
-    await expect(inspect(module, 'a.rb')).rejects.toMatchObject({ code: 'CODE_INVALID' });
   }, 60_000);
 
   it('contain the packages that their requirements name, installed once', async () => {

@@ -109,7 +109,7 @@ describe('the metrics of a node', () => {
   it('count only events of this node', () => {
     const view = new TelemetryView(parseNodeId('a'));
     for (const node of ['a', 'a', 'b']) view.recordFinished(createFinished(node), 0);
-    view.recordFinished(createFinished('a', { outcome: 'abandoned', kind: 'gather' }), 0);
+    view.recordFinished(createFinished('a', { outcome: 'staleAttempt', kind: 'gather' }), 0);
     for (const node of ['a', 'b'])
       view.countLogLine({ node: parseNodeId(node), service: 'executor', level: 'warn', message: 'm', at: 0 });
     const values = Object.fromEntries(
@@ -120,7 +120,7 @@ describe('the metrics of a node', () => {
     expect(values).toEqual({
       'das.election.term a': 0,
       'das.jobs.attempts.finished a committed map': 2,
-      'das.jobs.attempts.finished a abandoned gather': 1,
+      'das.jobs.attempts.finished a staleAttempt gather': 1,
       'das.jobs.attempts.busy a map': 1,
       'das.jobs.attempts.busy a gather': 0.5,
       'das.jobs.items.done a map': 20,
