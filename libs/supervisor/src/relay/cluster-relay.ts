@@ -134,7 +134,8 @@ export async function withApiTunnel<T>(
 ): Promise<T> {
   const relay = new Relay({ name: options.name, clock: options.clock, upstream: options.via });
   try {
-    await waitForRoute(relay, options);
+    // The caller reports each failed try, so this wait has a limit in a container too.
+    await waitForRoute(relay, waitsWithoutLimit(options.env) ? { ...options, env: {} } : options);
     return await use('https://127.0.0.1', () => relay.open('api'));
   } finally {
     relay.close();
