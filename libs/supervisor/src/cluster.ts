@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { type CredentialError, SystemClock } from '@das/platform/basics';
+import { type CredentialError, type Gpu, SystemClock, findGpus } from '@das/platform/basics';
 import type { Cluster } from './cluster-handle.js';
 import { type ClusterOptions, findLocalUrl } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
@@ -25,6 +25,7 @@ export class LocalCluster implements Cluster {
   #phase: ClusterState['state'] = 'starting';
   /** Exists once the cluster needs it, because it listens on the current address. */
   #relay: ClusterRelay | undefined;
+  #gpus: readonly Gpu[] = [];
   readonly #lifecycle = new Lifecycle();
   readonly #reaper = new Resource(
     () => new ServerReaper(),
@@ -52,7 +53,7 @@ export class LocalCluster implements Cluster {
     this.#stateFile = new StateFile(home, clock, () => this.#collectState());
     this.#machine = createMachine(this.#context);
     this.#nodes = new NodeGroup(
-      { ...this.#context, getGpus: () => setup.gpus },
+      { ...this.#context, getGpus: () => this.#gpus },
       this.#machine,
       () => this.#relay?.nodeEnv,
     );
@@ -66,6 +67,7 @@ export class LocalCluster implements Cluster {
 
   start(): Promise<void> {
     return this.#lifecycle.start([
+      { start: async () => (this.#gpus = await findGpus(this.options.env, this.#context.watch.note)) },
       this.#setup,
       { start: () => this.#context.address.check() },
       this.#reaper,

@@ -1,7 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
-import { type Gpu, findGpus } from '@das/platform/basics';
 import type { ClusterOptions } from './cluster-options.js';
 import { type Component, Resource } from './lifecycle.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
@@ -12,10 +11,10 @@ import { type StoredToken, ensureToken } from './token.js';
 
 /** Prepares the files of a claimed home for its servers and nodes, and removes those that only a running cluster needs. */
 export class HomeSetup implements Component {
-  gpus: readonly Gpu[] = [];
   /** The record from before this start. */
   record: HomeRecord = { restPorts: {} };
   #isConfirmed = false;
+  #preparing: Promise<void> | undefined;
   readonly #token: Resource<StoredToken>;
 
   constructor(
@@ -33,10 +32,13 @@ export class HomeSetup implements Component {
     return this.#token.value?.token ?? '';
   }
 
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    return (this.#preparing = this.#prepare());
+  }
+
+  async #prepare(): Promise<void> {
     const { home, options } = this;
     if (!options.joined) await this.#token.start();
-    this.gpus = await findGpus(options.env, (message) => options.note?.(message));
     await removeUnusedFolders(home, options.nodes);
     this.record = await readHomeRecord(home);
     // A broker that runs elsewhere may already connect other nodes, from which the new ones request the keyring.
@@ -50,6 +52,8 @@ export class HomeSetup implements Component {
   }
 
   async stop(): Promise<void> {
+    // The home must not change after its release.
+    await Promise.allSettled([this.#preparing]);
     if (this.options.databaseUrl === undefined) await removeSocketFolder(join(this.home, 'postgres'));
     await rm(join(this.home, 'pids'), { recursive: true, force: true });
     await this.#token.stop();
