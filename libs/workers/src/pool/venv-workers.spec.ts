@@ -37,5 +37,6 @@ it('parses two scripts at a time, and lets only few wait', async () => {
   for (let at = 0; at < inspectionsMax.running + inspectionsMax.waiting; at += 1) void venvs.inspect(`/v${at}`, script);
   await flushPromises();
   expect(inspect).toHaveBeenCalledTimes(inspectionsMax.running);
+  expect(await Promise.race([venvs.inspect('/v0', script), flushPromises()])).toBeUndefined();
   await expect(venvs.inspect('/more', script)).rejects.toThrow('later');
 });

@@ -10,7 +10,7 @@ import type { Binding, WorkerPool } from './worker-pool.js';
 /** Returns how a worker starts with the environment in a folder. @throws NodeIncompatibleError if this node cannot use it. */
 export type FindVenvStart = (folder: string) => Promise<OwnStart>;
 
-/** Maximum numbers of inspections that run and that wait. Clients can name any folder, so nothing else limits them. */
+/** Maximum numbers of inspections that run, and of further environments that wait. Clients can name any folder, so nothing else limits them. */
 export const inspectionsMax = { running: 2, waiting: 8 } as const;
 /** Time for the start of a worker that parses a script (ms). The request for it fails after 10 s. */
 const inspectionStartMs = 8_000;
@@ -18,6 +18,8 @@ const inspectionStartMs = 8_000;
 /** Starts the workers of a pool with the Python of a virtual environment. */
 export class VenvWorkers {
   readonly #inspections = pLimit(inspectionsMax.running);
+  /** The folder of each inspection that has not ended. */
+  readonly #folders: string[] = [];
 
   constructor(
     private readonly pool: Pick<WorkerPool, 'acquire' | 'inspect'>,
@@ -29,14 +31,15 @@ export class VenvWorkers {
     return this.#use(folder, (own) => this.pool.acquire({ ...binding, own }));
   }
 
-  /** Like {@link WorkerPool.inspect}. @throws the errors of {@link acquire}; NotStartedError if too many inspections wait. */
+  /** Like {@link WorkerPool.inspect}. @throws the errors of {@link acquire}; NotStartedError if too many environments wait. */
   async inspect(folder: string, code: ScriptText, bundle?: string, python?: string): Promise<Inspection> {
-    if (this.#inspections.pendingCount >= inspectionsMax.waiting)
+    if (new Set([...this.#folders, folder]).size > inspectionsMax.running + inspectionsMax.waiting)
       throw new NotStartedError(
-        'too many scripts wait for a virtual environment on this node: submit the job again later',
+        'too many virtual environments wait on this node: submit the job again later',
       );
     const inspect = (own: OwnStart) => this.pool.inspect(code, bundle, python, { ...own, readyMs: inspectionStartMs });
-    return this.#inspections(() => this.#use(folder, inspect));
+    this.#folders.push(folder);
+    return this.#inspections(() => this.#use(folder, inspect)).finally(() => this.#folders.splice(this.#folders.indexOf(folder), 1));
   }
 
   async #use<T>(folder: string, use: (own: OwnStart) => Promise<T>): Promise<T> {
