@@ -82,7 +82,14 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
     const rotate = (words: string[], input?: string) => das(['cluster', 'rotate-keys', 'gossip', ...words], input);
     expect([await rotate([]), await rotate(['-'], 'KEY\n')]).toMatchObject(Array(2).fill({ code: 0, err: '' }));
     expect((await rotate(['KEY'])).err).toContain('`echo KEY | das cluster rotate-keys gossip -`');
-    expect(requests).toEqual(['{}', '{"key":"KEY"}', '{"key":"KEY"}'].map((body) => `POST /v1/gossip/keys ${body}`));
+    const given = 'POST /v1/gossip/keys {"key":"KEY"}';
+    expect(requests).toEqual(['GET /v1/gossip/keys', expect.stringMatching(/^POST .*"key":"\S{44}"/), given, given]);
+  });
+
+  it('draws no key that foreign members would lack', async () => {
+    reply = { complete: false, nodes: [{ node: 'agent', outcome: 'foreign', keys: [] }] };
+    expect((await das(['cluster', 'rotate-keys', 'gossip'])).err).toContain('foreign members agent');
+    expect(requests).toEqual(['GET /v1/gossip/keys']);
   });
 
   it('exits with 1 and names the node that failed', async () => {

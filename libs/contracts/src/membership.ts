@@ -246,8 +246,8 @@ export const membersViewSchema = z.object({
 export type MembersView = z.infer<typeof membersViewSchema>;
 
 export const keyChangeSchema = z
-  .strictObject({ key: keyText.optional() })
-  .meta({ description: 'the new key of all members; without it, the cluster draws one', example: { key: '<base64>' } });
+  .strictObject({ key: keyText })
+  .meta({ description: 'the new key of all members', example: { key: '<base64>' } });
 export type KeyChange = z.infer<typeof keyChangeSchema>;
 
 export const keysViewSchema = z.object({

@@ -1,4 +1,6 @@
-import { type KeysView, api } from '@das/contracts';
+import type { ClusterClient } from '@das/client';
+import { type KeysView, api, formatList } from '@das/contracts';
+import { createRandomKey } from '@das/platform/basics';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
@@ -6,6 +8,8 @@ import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { warnOfSecretArgument } from '../output/secret-words.js';
 
+/** Length of a new key. `das up` creates keys of the same length. */
+const keyBytes = 32;
 /** Maximum number of characters to read from standard input. Every valid key is shorter. */
 const keyCharsMax = 1_000;
 
@@ -20,12 +24,20 @@ export async function rotateGossipKey(
   const isListing = context.options.list === true;
   if (isListing && given) throw new UsageError('--list takes no key', { field: 'KEY' });
   if (given && given !== '-') warnOfSecretArgument(context.io, 'key', 'das cluster rotate-keys gossip -');
-  const key = given === '-' ? await readKey(context) : given || undefined;
+  const key = given === '-' ? await readKey(context) : given;
   const client = await context.createClient();
-  await printKeys(
-    context,
-    await (isListing ? client.call(api.listGossipKeys, {}) : client.call(api.changeGossipKeys, { key })),
-  );
+  if (isListing) return printKeys(context, await client.call(api.listGossipKeys, {}));
+  await printKeys(context, await client.call(api.changeGossipKeys, { key: key || (await drawKey(client)) }));
+}
+
+/** The key is drawn here, so that a repeated request has the same one. @throws UsageError if the cluster has foreign members. */
+async function drawKey(client: ClusterClient): Promise<string> {
+  const { nodes } = await client.call(api.listGossipKeys, {});
+  const foreign = nodes.flatMap(({ node, outcome }) => (outcome === 'foreign' ? node : []));
+  if (foreign.length === 0) return Buffer.from(createRandomKey(keyBytes)).toString('base64');
+  throw new UsageError(`a random key would exclude the foreign members ${formatList(foreign)}`, {
+    hint: 'install a new key on them with their own tools, and pass that key',
+  });
 }
 
 /** Reads the key from standard input, so that it does not appear in process lists. */

@@ -85,12 +85,6 @@ describe('members and gossip keys by REST', () => {
     for (const node of nodes) expect(node.asked).toEqual(steps);
   });
 
-  it('draws another key each time', async () => {
-    for (const _ of [1, 2]) await post({});
-    const drawn = nodes[0]!.asked.filter((step) => /^install \S{44}$/.test(step));
-    expect(new Set(drawn).size).toBe(2);
-  });
-
   it.each([
     [{ key: 'c2hvcnQ=' }, 'key', 'base64 of 16, 24 or 32 bytes'],
     [{ key: '1a2b3c4d' }, 'key', 'base64 of 16, 24 or 32 bytes'],
@@ -134,10 +128,9 @@ describe('members and gossip keys by REST', () => {
       const view = (await ask('/v1/gossip/keys')).body as KeysView;
       expect(view.complete).toBe(false);
       expect(outcomes(view)).toEqual(['agent foreign', 'node-1 done', 'node-2 done', 'node-3 unreachable']);
+      expect((await ask('/v1/gossip/keys', { key })).body.complete).toBe(false);
+      expect(nodes[0]!.asked).toEqual(['list', `install ${key}`]);
       present = [...body.members, foreign];
-      expect((await ask('/v1/gossip/keys', {})).body).toMatchObject({
-        detail: expect.stringContaining('members agent'),
-      });
       const given = (await ask('/v1/gossip/keys', { key })).body as KeysView;
       expect(outcomes(given)).toEqual(['agent foreign', 'node-1 done', 'node-2 done']);
       expect(

@@ -10,7 +10,7 @@ import {
   gossipKeys,
 } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { BUS, LOGGER, type Logger, createRandomKey } from '@das/platform';
+import { BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { Cluster } from './cluster.js';
 
@@ -21,7 +21,6 @@ const askMs = 3_000;
 /** Maximum number of nodes that are asked at the same time. */
 const askedMax = 64;
 const keySizes: ReadonlySet<number> = new Set([16, 24, 32]);
-const newKeyBytes = 32;
 
 /**
  * Changes the gossip encryption keys of the whole cluster. A key rotation has three steps: install the new key, use it, and remove the old
@@ -46,21 +45,17 @@ export class GossipKeyRotation {
   }
 
   /**
-   * Replaces the key of all members. Without `key`, it draws one. A member that misses this adopts the key when it returns.
+   * Replaces the key of all members. If a node cannot install it, none uses it, and the reply names that node. The request can be repeated.
    * @throws Fault REQUEST_INVALID, before anything has changed.
    */
   async change({ key }: KeyChange): Promise<KeysView> {
-    const members = key === undefined ? await this.listPresent() : [];
-    const foreign = members.flatMap(({ node, version }) => (version === undefined ? node : []));
-    if (foreign.length > 0)
-      throw new Fault('REQUEST_INVALID', `a random key would exclude the foreign members ${formatList(foreign)}`, {
-        field: 'key',
-        hint: 'install a new key on them with their own tools, and pass that key',
-      });
-    return toKeysView(await this.rotate(key ?? Buffer.from(createRandomKey(newKeyBytes)).toString('base64')));
+    return toKeysView(await this.rotate(key));
   }
 
-  /** Like {@link change}, for all members except `removed`. Returns a warning for each member that keeps an old key. */
+  /**
+   * Like {@link change}, for all members except `removed`. It also leaves members behind, because the old key must not stay in use. They
+   * adopt the key when they return. Returns a warning for each of them.
+   */
   async replace(key: string, removed: string): Promise<string[]> {
     const fingerprint = toFingerprint(key);
     return (await this.rotate(key, removed))
@@ -75,7 +70,9 @@ export class GossipKeyRotation {
   private rotate(key: string, except?: string): Promise<NodeKeys[]> {
     const fingerprint = toFingerprint(key);
     const done = this.#turn.then(async () => {
-      await this.ask('install', key, except);
+      const installed = await this.ask('install', key, except);
+      const lacksKey = ({ outcome }: NodeKeys): boolean => outcome !== 'foreign' && !hasSucceeded(outcome);
+      if (except === undefined && installed.some(lacksKey)) return installed;
       let nodes = await this.ask('use', fingerprint, except);
       const known = new Set(nodes.flatMap(({ keys }) => keys.map((one) => one.fingerprint)));
       for (const old of known) if (old !== fingerprint) nodes = await this.ask('remove', old, except);
@@ -118,8 +115,10 @@ export class GossipKeyRotation {
   }
 }
 
+const hasSucceeded = (outcome: NodeKeys['outcome']): boolean => outcome === 'done' || outcome === 'unchanged';
+
 const toKeysView = (nodes: NodeKeys[]): KeysView => ({
-  complete: nodes.every(({ outcome }) => outcome === 'done' || outcome === 'unchanged'),
+  complete: nodes.every(({ outcome }) => hasSucceeded(outcome)),
   nodes,
 });
 
@@ -134,6 +133,6 @@ function toFingerprint(key: string): string {
   throw new Fault('REQUEST_INVALID', 'key: not a valid gossip key', {
     field: 'key',
     expected: 'base64 of 16, 24 or 32 bytes',
-    hint: 'omit the key to get a random one',
+    hint: 'create one with `openssl rand -base64 32`',
   });
 }
