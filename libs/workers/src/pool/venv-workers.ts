@@ -34,12 +34,12 @@ export class VenvWorkers {
   /** Like {@link WorkerPool.inspect}. @throws the errors of {@link acquire}; NotStartedError if too many environments wait. */
   async inspect(folder: string, code: ScriptText, bundle?: string, python?: string): Promise<Inspection> {
     if (new Set([...this.#folders, folder]).size > inspectionsMax.running + inspectionsMax.waiting)
-      throw new NotStartedError(
-        'too many virtual environments wait on this node: submit the job again later',
-      );
+      throw new NotStartedError('too many virtual environments wait on this node: submit the job again later');
     const inspect = (own: OwnStart) => this.pool.inspect(code, bundle, python, { ...own, readyMs: inspectionStartMs });
     this.#folders.push(folder);
-    return this.#inspections(() => this.#use(folder, inspect)).finally(() => this.#folders.splice(this.#folders.indexOf(folder), 1));
+    return this.#inspections(() => this.#use(folder, inspect)).finally(() =>
+      this.#folders.splice(this.#folders.indexOf(folder), 1),
+    );
   }
 
   async #use<T>(folder: string, use: (own: OwnStart) => Promise<T>): Promise<T> {
