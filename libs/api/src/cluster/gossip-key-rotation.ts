@@ -1,14 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import {
-  Fault,
-  type KeyAction,
-  type KeyChange,
-  type KeysView,
-  type Member,
-  formatList,
-  gossipKeys,
-} from '@das/contracts';
+import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, gossipKeys } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
