@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, Optional
 from zlib import crc32
 
 from .errors import DasError, warn
-from .namespace import MAIN, Key, get_main_globals, read, warn_of_variable
+from .namespace import MAIN, Key, get_main_globals, read, read_variable, warn_of_variable
 from .reducers import has_name
 from .stamps import ATOMS, CONTAINERS, is_same, take_stamp
 from .variables import is_in_program, is_sent, list_used
@@ -48,8 +48,8 @@ class Watched(NamedTuple):
     unsent: list[Key]
 
     def take_stamp(self, *more: object) -> list[Any] | None:
-        stamp = take_stamp([*more, *map(read, self.sent)])
-        return None if stamp is None else [*stamp, *map(read, self.unsent)]
+        stamp = take_stamp([*more, *map(read_variable, self.sent)])
+        return None if stamp is None else [*stamp, *map(read_variable, self.unsent)]
 
 
 class Snapshot:
@@ -121,7 +121,7 @@ class Snapshot:
     def _get_entry(self, key: Key) -> Encoded:
         """Returns a variable. Its text is empty if it is not sent."""
         if key not in self._entries:
-            value = read(key)
+            value = read_variable(key)
             if is_sent(key, value):
                 self.watched.sent.append(key)
                 self._entries[key] = self._encode_entry(key)
@@ -135,7 +135,7 @@ class Snapshot:
         if leader := self._leaders.get(key):
             return self._get_entry(leader)._replace(needs=(leader,))
         members = sorted(member for member in self._leaders if self._leaders[member] == key)
-        values = {name: read((module, name)) for module, name in (key, *members)}
+        values = {name: read_variable((module, name)) for module, name in (key, *members)}
         if key[0] != MAIN:
             values['__file__'] = getattr(sys.modules[key[0]], '__file__', '')
         self._open.append(key)
@@ -153,6 +153,13 @@ class Snapshot:
         finally:
             self._open.pop()
         return self._encode_entry(key)
+
+    def warn_of_generator(self) -> None:
+        """Warns that the variable that is being pickled is a random generator, or contains one."""
+        warn(
+            f'each worker gets a copy of the random generator in {".".join(self._open[-1]).removeprefix(f"{MAIN}.")}, '
+            'so calls can draw the same numbers. Create the generator in the call, from a seed that you pass'
+        )
 
     def is_in_module(self, module: object) -> bool:
         """Returns whether a variable of this module is being pickled. The worker then imports the module."""

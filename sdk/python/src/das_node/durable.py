@@ -58,13 +58,11 @@ class DurableMap:
         self._items: list[Encoded] = []
         fingerprints, began = Fingerprints(), time.monotonic()
         self._function = encode_map_function(fn, launcher.objects, began)
-        # These change no result, and the libraries of a notebook set them at any time.
-        settings = {module: values for module, values in read_settings().items() if module not in ('logging', 'sys')}
         defaults = launcher.connection.call('GET', '/v1/job-defaults')
         self._user: str = defaults['user']
         identity = json.dumps([defaults['cluster'], self._user, self.name, launcher.objects.is_in_place])
         self._notes = find_proof_folder() / 'maps' / sha256(identity.encode()).hexdigest()
-        self._digest = fingerprints.compute_once((fn, settings)).hex()
+        self._digest = fingerprints.compute_once((fn, _read_compared_settings())).hex()
         self._read_input(iterables, fingerprints, began)
         launcher.mode.get_bundle({code for item in self._items for code in item.code})
         self._moment = launcher.capture()
@@ -90,8 +88,8 @@ class DurableMap:
         connection, missing = self.launcher.connection, {key: index for index, key in enumerate(self.keys)}
         stored: dict[int, dict[str, Any]] = {}
         sources: list[Source] = []
-        for view in sorted(self._find_own_jobs(), key=lambda view: view['state'] not in ENDED):
-            job, keys = Job(connection, view, is_own=False), self._read_keys(view) if missing else []
+        for view, digest in self._find_equal_jobs():
+            job, keys = Job(connection, view, is_own=False), self._read_keys(digest) if missing else []
             indexes = {number: missing[key] for number, key in enumerate(keys) if key in missing}
             if not indexes:
                 continue
@@ -120,16 +118,25 @@ class DurableMap:
             )
         return [view for view in views if view['id'] in noted]
 
-    def _read_keys(self, view: JobView) -> list[bytes]:
-        """Returns the keys of the items of a job, or none if it has another function."""
-        durable = self.launcher.connection.call('GET', f'/v1/jobs/{view["id"]}/submission')['params'].get('durable')
-        if not isinstance(durable, dict):
-            return []
-        if durable.get('function') != self._digest:
-            if view['state'] not in ENDED:
+    def _find_equal_jobs(self) -> list[tuple[JobView, str]]:
+        """Returns the jobs with this function, each with the object that has its keys. Ended jobs come first."""
+        views, equal = sorted(self._find_own_jobs(), key=lambda view: view['state'] not in ENDED), []
+        for view in views:
+            durable = self.launcher.connection.call('GET', f'/v1/jobs/{view["id"]}/submission')['params']['durable']
+            if durable['function'] == self._digest:
+                equal.append((view, durable['keys']))
+            elif view['state'] not in ENDED:
                 warn(f'an earlier map {self.name!r} still runs another function. To stop it: das cancel {view["id"]}')
-            return []
-        data = bytes(self.launcher.objects.load(durable['keys']))
+        if views and not equal:
+            warn(
+                f'the map {self.name!r} computes all calls again, because its function, a variable or a module that '
+                f'it uses, or a setting of a library differs from the job {views[0]["id"]}. '
+                'If you have changed nothing, look for a global variable whose value differs in each run'
+            )
+        return equal
+
+    def _read_keys(self, digest: str) -> list[bytes]:
+        data = bytes(self.launcher.objects.load(digest))
         return [data[at : at + KEY_BYTES] for at in range(0, len(data), KEY_BYTES)]
 
     def submit(self, indexes: Sequence[int]) -> Source:
@@ -154,6 +161,13 @@ class DurableMap:
             accepted.service.outlive_process()
         self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, service=accepted.service))
         return Source(job, dict(enumerate(indexes)), is_own=True)
+
+
+def _read_compared_settings() -> dict[str, dict[str, Any]]:
+    """Omits the settings for logs and for display, which the libraries of a notebook change at any time."""
+    settings = {module: dict(values) for module, values in read_settings().items() if module not in ('logging', 'sys')}
+    pandas = {name: value for name, value in settings.pop('pandas', {}).items() if not name.startswith('display.')}
+    return {**settings, 'pandas': pandas}
 
 
 def _find_jobs(connection: Connection, name: str, user: str) -> Iterator[JobView]:

@@ -47,6 +47,8 @@ class DurableResults(Iterator[T]):
         stored, sources = calls.start()
         self.total, self.reused = len(calls.keys), len(stored)
         self._done = self.reused
+        # The log records of these calls belong to an earlier run.
+        self._stored = set(stored)
         if stored:
             note = f'{len(stored):,} of {self.total:,} results of {calls.name!r} are from an earlier run'
             print(f'das: {note}. If data files or packages have changed, use a new name', file=sys.stderr)
@@ -63,13 +65,13 @@ class DurableResults(Iterator[T]):
             raise CancelledError
         with retry_until(self._deadline):
             try:
-                _, line = next(self._arrivals)
+                index, line = next(self._arrivals)
             except NotReachable:
                 self._check_deadline()
                 raise
             objects = self._calls.launcher.objects
             value, error = (
-                decode_outcome(line['value'], objects, self._cell)
+                decode_outcome(line['value'], objects, self._cell, logs=index not in self._stored)
                 if 'value' in line
                 else (None, to_error(line['error']))
             )

@@ -16,7 +16,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, TypeVar
 
 from .modules import list_imported_files, list_imports
-from .namespace import MAIN, Key, read
+from .namespace import MAIN, Key, read, read_variable
 from .picklers import Ref
 from .reducers import CACHED_FUNCTION, dump_result, has_name
 from .stamps import read_loose_globals
@@ -77,7 +77,7 @@ def _compute_with_uses(value: object) -> bytes:
 
 
 def _walk_variable(key: Key) -> _Walk:
-    value, walk = read(key), _Walk()
+    value, walk = read_variable(key), _Walk()
     if not is_sent(key, value):
         walk.needs.update(list_used(value, set()))
         return walk

@@ -60,6 +60,25 @@ def read(key: Key) -> Any:
     return value
 
 
+def read_attribute(owner: object, name: str) -> Any:
+    """Like `getattr`, but returns `MISSING` instead of an error. It runs only the getter of a property with a setter."""
+    inherited = next((vars(base)[name] for base in type(owner).__mro__ if name in vars(base)), MISSING)
+    try:
+        if hasattr(type(inherited), '__set__') and getattr(inherited, 'fset', True):
+            return getattr(owner, name)
+        return getattr(owner, '__dict__', {}).get(name, inherited)
+    except Exception:
+        return MISSING
+
+
+def read_variable(key: Key) -> Any:
+    """Like `read`, but also finds the attributes of objects, as in `conf.flag`."""
+    value, module = read(key), sys.modules.get(key[0])
+    if value is not MISSING or (type(module) is ModuleType and '.' not in key[1]):
+        return value
+    return reduce(read_attribute, key[1].split('.'), module)
+
+
 def map_object(digest: str) -> mmap.mmap:
     """Maps an object copy-on-write: the workers of a node share its pages, and each sees only its own changes."""
     with open(worker.object(digest), 'rb') as file:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import io
 import sys
 from collections.abc import Callable
+from random import SystemRandom
 from types import CodeType, FunctionType
 from typing import IO, Any, Generic, TypeVar
 
@@ -14,6 +16,7 @@ from .handles import reduce_handle
 from .module_variables import LOCKS
 from .namespace import MAIN, Key
 from .reducers import CACHED_FUNCTION, Pickler, has_name, reduce_sent_class
+from .settings import Changed
 from .variables import is_in_program, list_used, list_used_by_code
 from .vendor import cloudpickle
 
@@ -21,6 +24,7 @@ T = TypeVar('T')
 
 ARGUMENTS_INLINE_MAX = 64 * 1024
 MUTABLE_TYPES = frozenset({list, dict, set, bytearray})
+GENERATORS = (('random', 'Random'), *(('numpy.random', name) for name in ('Generator', 'RandomState')))
 
 
 @publish
@@ -66,6 +70,8 @@ class CallPickler(Pickler):
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
+        if kind is Changed:
+            return bytes, (self._dump_separately(dict(value)),)
         if kind is Ref:
             self._include(value._encoded)
             # The stored value has the variables as they were at `put`.
@@ -73,6 +79,14 @@ class CallPickler(Pickler):
         return (
             self._refer(value) or reduce_handle(value, self._is_in_place) or _reduce_array(value) or self._copy(value)
         )
+
+    def _dump_separately(self, value: object) -> bytes:
+        file = io.BytesIO()
+        pickler = CallPickler(file, lambda _: True, self._snapshot, self._is_in_place)
+        pickler.dump(value)
+        self.objects += pickler.objects
+        self.code += pickler.code
+        return file.getvalue()
 
     def _refer(self, value: Any) -> tuple[Any, ...] | None:
         """Returns a reference to a variable. Arguments are copies, unless only their identity matters."""
@@ -140,12 +154,19 @@ class VariablePickler(CallPickler):
             return namespace.find, variable
         if (key := _find_definition(value)) and key[0] != MAIN:
             self.needs += list_used(value, set())
+        if _is_generator(type(value)):
+            self._snapshot.warn_of_generator()
         # As after a fork, each process has a lock of its own.
         return (LOCKS[type(value)], ()) if type(value) in LOCKS else None
 
     def _require(self, needs: tuple[Key, ...]) -> str:
         self.needs += needs
         return ''
+
+
+def _is_generator(kind: type) -> bool:
+    """Returns whether the objects of a class have the state of a random sequence."""
+    return any(namespace.read(key) in kind.__mro__ for key in GENERATORS) and kind is not SystemRandom
 
 
 def _reduce_array(value: Any) -> Any:

@@ -190,13 +190,16 @@ def name_unsent(error: BaseException, subject: str, args: tuple[Any, ...]) -> Ba
     return error
 
 
-def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, BaseException | None]:
+def decode_outcome(
+    text: str, store: Objects, cell: Cell = None, *, logs: bool = True
+) -> tuple[Any, BaseException | None]:
     """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
 
-    Raises the warnings of the call again. In a notebook, they appear under `cell`.
+    Raises the warnings of the call again. In a notebook, they appear under `cell`. With `logs`, its log records
+    reach the handlers.
     """
     if text[0] == wire.REPORT_MARK:
-        return _decode_reported(text, store, cell)
+        return _decode_reported(text, store, cell, logs)
     try:
         if text[0] != wire.ERROR_MARK:
             return wire.decode(text, store.load), None
@@ -225,12 +228,12 @@ def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | N
     return ChunkOutcome(size, values, errors)
 
 
-def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseException | None]:
+def _decode_reported(text: str, store: Objects, cell: Cell, logs: bool) -> tuple[Any, BaseException | None]:
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:
         warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
-        if records:
+        if records and logs:
             deliver_records(records)
         read_news(news)
         for pickled, base, message, file, line, times, module, imported in warned:

@@ -17,9 +17,12 @@ from functools import partial
 from typing import Any, TextIO
 
 from . import wire
+from .errors import DasWarning
 
 # Number of different warnings of one call. Further ones are printed.
 WARNINGS_MAX = 100
+# Number of log records of one call. Further ones are counted and dropped.
+RECORDS_MAX = 10_000
 # `_IONBF` of the C library.
 UNBUFFERED = 2
 
@@ -27,6 +30,7 @@ UNBUFFERED = 2
 pending: dict[tuple[type[Warning], str, str, int] | None, list[Any]] = {}
 _news: list[object] = []
 _records: list[object] = []
+_dropped = 0
 _taking = threading.Lock()
 
 
@@ -37,8 +41,12 @@ def add_news(news: object) -> None:
 
 
 def add_record(record: object) -> None:
-    """Adds a log record to the next report."""
-    _records.append(record)
+    """Adds a log record to the next report, or counts it if the report is full."""
+    global _dropped
+    if len(_records) < RECORDS_MAX:
+        _records.append(record)
+    else:
+        _dropped += 1
     pending[None] = []
 
 
@@ -58,6 +66,7 @@ def start_reporting() -> None:
 
 def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Callable[[object], str]) -> str:
     """Returns the text that precedes the outcome, and starts the next report."""
+    global _dropped
     taken = [(key, pending.pop(key, None)) for key in list(pending)]
     _watch_streams()
     warned = []
@@ -66,6 +75,11 @@ def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Ca
             (category, message, file, line), (warning, times, *modules) = key, entry
             base = next(kind for kind in category.__mro__ if kind.__module__ == 'builtins')
             warned.append((encode_warning(warning, message), base, message, file, line, times, *modules))
+    dropped, _dropped = _dropped, 0
+    if dropped:
+        message = f'your handlers get only the first {RECORDS_MAX:,} log records of a call; {dropped:,} were dropped. '
+        message += 'Raise the level of the logger, or let the call write its own file'
+        warned.append((None, DasWarning, message, __file__, 1, 1, __name__, None))
     parts = (warned, _take_all(_news), _take_all(_records))
     return wire.REPORT_MARK + (encode(parts) if any(parts) else '') + wire.REPORT_MARK
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import pickle
 import sys
 import threading
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from copy import copy
 from functools import cache
 from importlib import import_module
@@ -17,6 +17,8 @@ from .errors import warn
 Values = Mapping[str, Any]
 # The values that differ from their defaults, by the name of their module.
 Settings = Mapping[str, Values]
+# The same, as a worker receives them.
+Pickles = Mapping[str, bytes]
 
 DECIMAL = {'prec': 28, 'rounding': 'ROUND_HALF_EVEN', 'Emin': -999_999, 'Emax': 999_999, 'capitals': 1, 'clamp': 0}
 DECIMAL_TRAPS = {'DivisionByZero': True, 'InvalidOperation': True, 'Overflow': True}
@@ -27,6 +29,10 @@ NUMPY_PRINTING |= {'floatmode': 'maxprec', 'nanstr': 'nan', 'infstr': 'inf', 'le
 NUMPY = {**NUMPY_ERRORS, **NUMPY_PRINTING}
 # These choose the windows of the caller's screen or notebook.
 MATPLOTLIB_OMITTED = ('backend', 'backend_fallback', 'interactive')
+
+
+class Changed(dict[str, Any]):
+    """The settings of one library. They arrive as a pickle of their own, because loading them can need the library."""
 
 
 class Library(NamedTuple):
@@ -150,11 +156,13 @@ LIBRARIES = {
 
 class _ThreadState(threading.local):
     def __init__(self) -> None:
-        self.settings: Settings = {}
+        self.settings: Pickles = {}
+        self.values: dict[str, Values] = {}
 
 
 _thread = _ThreadState()
-_process_settings: Settings = {}
+_process_settings: Pickles = {}
+_values: dict[str, Values] = {}
 # No call may begin while another thread still applies the settings.
 _applying = threading.Lock()
 
@@ -169,29 +177,42 @@ def read_settings() -> Settings:
         try:
             defaults, values = library.read_defaults(module), library.read(module)
             if changed := {key: copy(value) for key, value in values.items() if value != defaults.get(key)}:
-                settings[name] = changed
+                settings[name] = Changed(changed)
         except Exception as error:
-            warn(f'calls do not get the settings of {name}: {error!r}. Set them in an initializer')
+            _warn_of_library(name, error)
     return settings
 
 
-def apply_settings(settings: Settings) -> None:
+def apply_settings(settings: Pickles) -> None:
     """Applies only what the caller has changed since the last call, so that the settings of an initializer remain."""
     global _process_settings
     if settings is _process_settings and settings is _thread.settings:
         return
     with _applying:
         for name, library in LIBRARIES.items():
-            applied = _thread.settings if library.is_per_thread else _process_settings
-            _write_changes(name, applied.get(name, {}), settings.get(name, {}))
+            old, values = (_thread.settings, _thread.values) if library.is_per_thread else (_process_settings, _values)
+            if old.get(name) != settings.get(name):
+                values[name] = _write_changes(name, values.get(name, {}), settings.get(name))
         _process_settings = _thread.settings = settings
 
 
-def _write_changes(name: str, old: Values, new: Values) -> None:
-    if old != new:
+def _write_changes(name: str, old: Values, pickled: bytes | None) -> Values:
+    """Returns the values that now differ from their defaults."""
+    try:
+        library, module = LIBRARIES[name], import_module(name)
+    except ModuleNotFoundError:
         # A sandbox can lack a package that only the caller needs.
-        with suppress(ModuleNotFoundError):
-            library, module = LIBRARIES[name], import_module(name)
-            restored = {key: library.read_defaults(module).get(key) for key in old if key not in new}
-            changed = {key: value for key, value in new.items() if key not in old or value != old[key]}
-            library.write(module, {**restored, **changed})
+        return old
+    try:
+        new: Values = pickle.loads(pickled) if pickled else {}
+    except Exception as error:
+        _warn_of_library(name, error)
+        return old
+    restored = {key: library.read_defaults(module).get(key) for key in old if key not in new}
+    changed = {key: value for key, value in new.items() if key not in old or value != old[key]}
+    library.write(module, {**restored, **changed})
+    return new
+
+
+def _warn_of_library(name: str, error: Exception) -> None:
+    warn(f'calls do not get the settings of {name}: {error!r}. Set them in an initializer')

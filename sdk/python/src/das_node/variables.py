@@ -17,8 +17,8 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 from .modules import is_installed
-from .namespace import MAIN, MISSING, Key, read
-from .reducers import has_name
+from .namespace import MAIN, MISSING, Key, read, read_attribute
+from .reducers import MPMATH_CONTEXT, has_name
 from .stamps import ATOMS, CONTAINERS, list_captured, list_wrapped
 
 GLOBAL_STEPS = ('LOAD_GLOBAL', 'STORE_GLOBAL', 'DELETE_GLOBAL', 'LOAD_NAME')
@@ -104,6 +104,31 @@ def list_used_by_code(function: FunctionType) -> Iterator[Key]:
                 used = names + (_list_plain(vars(module)) if MODULE_LOOKUPS.intersection(names) else ())
             yield from ((module.__name__, name) for name in used if '.' not in name and name[:2] != '__')
             candidates += map(vars(module).get, names)
+    for module in dict.fromkeys(one for one in candidates if issubclass(type(one), ModuleType)):
+        name = vars(module).get('__name__', '')
+        if sys.modules.get(name) is module and not is_in_program(name) and _has_constants(name):
+            yield from ((name, path) for path in _list_nested_constants(module, names))
+
+
+def _list_nested_constants(module: ModuleType, names: tuple[str, ...]) -> Iterator[str]:
+    """Yields the paths, such as `conf.flag`, on which these names lead through the objects of a package to a scalar."""
+    # `settings` sends the state of this context.
+    owners, seen = [('', module)], {id(module), id(read(MPMATH_CONTEXT))}
+    for prefix, owner in owners:
+        for name in (name for name in names if '.' not in name and name[:2] != '__'):
+            value = read_attribute(owner, name)
+            if type(value) in ATOMS:
+                yield from () if type(owner) is ModuleType else (prefix + name,)
+            elif value is not MISSING and type(value) is not ModuleType and id(value) not in seen:
+                seen.add(id(value))
+                # A getter can create new objects without end.
+                if name not in prefix.split('.'):
+                    owners.append((f'{prefix}{name}.', value))
+
+
+def _has_constants(module: str) -> bool:
+    """The facts in a built-in module belong to the worker's process."""
+    return hasattr(sys.modules.get(module), '__file__') and not _is_client(module)
 
 
 @lru_cache(maxsize=4096)
@@ -125,9 +150,8 @@ def is_sent(key: Key, value: Any) -> bool:
     if isinstance(value, (type, FunctionType)) and value.__module__ == MAIN:
         return True
     if not is_in_program(module):
-        # The objects of an installed package, and the facts in a built-in module, belong to the worker's process.
-        is_constant = type(value) in ATOMS and read((module, '__file__')) is not MISSING and not _is_client(module)
-        return is_constant or key == ('sys', 'argv')
+        # The objects of an installed package belong to the worker's process.
+        return (type(value) in ATOMS and _has_constants(module)) or key == ('sys', 'argv')
     if name[:2] == '__' or _edited.get(module, MISSING) is _get_source(module).spec:
         return False
     return not (callable(value) and has_name(value) and (value.__module__, value.__qualname__) == key)

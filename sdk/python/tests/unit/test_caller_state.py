@@ -1,0 +1,112 @@
+"""The state of the caller that travels with a call, and the reports that return."""
+
+import logging
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from support import ClientTest
+
+import das_node
+from das_node import DasWarning, durable, job, reports
+from das_node.durable_results import DurableResults
+
+PREAMBLE = """
+import sys, types, warnings
+sys.path[:0] = [{source!r}, '.', 'site-packages']
+warnings.showwarning = lambda message, *_: print(message)
+from das_node import job, pickling
+class Store:
+    is_in_place = True
+def send(function):
+    pickling.FUNCTION_INLINE_MAX = 10**6
+    store = Store()
+    open('item', 'w').write(pickling.encode_call(pickling.encode_function(function, store, 0), (), {{}}, store, 0).text)
+"""
+WORKER = """
+from das_node import module_variables
+module_variables.IS_IN_PLACE = {is_in_place}
+print(*pickling.decode_outcome(job.run_call(open('item').read()), types.SimpleNamespace(load=None)))
+"""
+PACKAGE = """
+import types
+conf = types.SimpleNamespace(flag=False)
+_state = [False]
+class Backend(types.ModuleType):
+    exact = property(lambda _: _state[0], lambda _, value: _state.__setitem__(0, value))
+backend = Backend('pkg.backend')
+"""
+
+
+class SentStateTest(ClientTest):
+    def run_program(self, text):
+        program = PREAMBLE.format(source=str(Path(das_node.__file__).parents[1])) + text
+        return subprocess.check_output([sys.executable, '-B', '-S', '-c', program], text=True).strip()
+
+    def install(self, name, text):
+        Path('site-packages').mkdir(exist_ok=True)
+        Path('site-packages', f'{name}.py').write_text(text)
+
+    def test_a_random_generator_in_a_variable_warns(self):
+        Path('sim.py').write_text('import random\nstate = [random.Random()]\ndef draw(): return state[0].random()')
+        self.assertIn('random generator in sim.state,', self.run_program('import sim; send(sim.draw)'))
+        self.assertIn('generator in rng,', self.run_program('import random; rng = random.Random(); send(lambda: rng)'))
+        self.assertEqual(self.run_program('from random import random; send(lambda: random())'), '')
+
+    def test_a_worker_can_lack_the_library_of_a_setting(self):
+        self.install('matplotlib', 'class Cycler: pass\nrcParamsDefault, rcParams = {}, {"cycle": Cycler()}')
+        self.run_program(
+            'import decimal, matplotlib; decimal.getcontext().prec = 3; send(lambda: decimal.Decimal(1) / 3)'
+        )
+        Path('site-packages/matplotlib.py').unlink()
+        self.assertEqual(self.run_program(WORKER.format(is_in_place=False)), '0.333 None')
+
+    def test_the_scalars_in_the_objects_of_a_package_arrive_or_warn(self):
+        self.install('pkg', PACKAGE)
+        self.run_program(
+            'import pkg; pkg.conf.flag = pkg.backend.exact = True\nsend(lambda: (pkg.conf.flag, pkg.backend.exact))'
+        )
+        self.assertEqual(self.run_program(WORKER.format(is_in_place=True)), '(True, True) None')
+        self.assertIn("the node's value of pkg.conf.flag", self.run_program(WORKER.format(is_in_place=False)))
+
+
+class DurableTest(unittest.TestCase):
+    def test_the_display_options_of_pandas_are_not_compared(self):
+        def read(settings):
+            with mock.patch.object(durable, 'read_settings', lambda: settings):
+                return durable._read_compared_settings()
+
+        self.assertEqual(read({'pandas': {'display.max_rows': 5}}), read({}))
+        self.assertNotEqual(read({'pandas': {'mode.copy_on_write': True}}), read({}))
+
+    def test_results_of_another_function_warn(self):
+        calls = mock.Mock(_digest='new', _find_own_jobs=lambda: [{'id': 'j1', 'state': 'cancelled'}])
+        calls.launcher.connection.call.return_value = {'params': {'durable': {'function': 'old', 'keys': ''}}}
+        with self.assertWarnsRegex(DasWarning, 'computes all calls again.* j1'):
+            self.assertEqual(durable.DurableMap._find_equal_jobs(calls), [])
+
+
+class RecordsTest(unittest.TestCase):
+    def setUp(self):
+        self.handler = mock.Mock(level=0)
+        logging.getLogger('calls').addHandler(self.handler)
+        self.addCleanup(logging.getLogger('calls').removeHandler, self.handler)
+
+    def create_outcome(self, records):
+        for _ in range(records):
+            reports.add_record(('calls', {'name': 'calls', 'levelno': logging.ERROR}))
+        with mock.patch.object(reports, '_watch_streams'):
+            return reports.take_report(job.encode_error, job.encode_result) + job.encode_result(1)
+
+    def test_the_records_of_a_call_are_bounded(self):
+        with mock.patch.object(reports, 'RECORDS_MAX', 2), self.assertWarnsRegex(DasWarning, '3 were dropped'):
+            das_node.pickling.decode_outcome(self.create_outcome(5), mock.Mock())
+        self.assertEqual(self.handler.handle.call_count, 2)
+
+    def test_a_stored_outcome_delivers_no_records(self):
+        calls = mock.Mock(keys=[b''], start=lambda: ({0: {'value': self.create_outcome(1)}}, []))
+        with mock.patch('sys.stderr'):
+            results = DurableResults(calls, ordered=True, raises=True, deadline=None, progress=False)
+        self.assertEqual((list(results), self.handler.handle.call_count), ([1], 0))
