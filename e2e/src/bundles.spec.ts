@@ -218,6 +218,16 @@ describe('a command on a cluster whose policy is the sandbox', () => {
     });
   });
 
+  it('gets real files, and returns only those that it has written', async () => {
+    const facts = await das('run', 'find {} -type f -printf "%s\\n"', ...items);
+    expect(facts).toMatchObject({ code: 0, stdout: '8\n6\n' });
+    const command = 'case {} in *a.txt) gzip -k {} ;; *) sed -i s/three/3/ {} ;; esac';
+    const { stderr } = await das('run', '--output-dir', 'packed', command, ...items);
+    expect(stderr).toMatch(/^2 files in \S*packed/m);
+    expect(stderr).not.toContain('is not returned');
+    expect((await das('files', 'last')).stdout).toMatch(/speeches\/a\.txt\.gz[^]*speeches\/b c\.txt/);
+  });
+
   it('gets other files with the option that its error names', async () => {
     await files('.', { 'head.txt': 'Dear reader,\n' });
     const failed = await das('run', '--retries', '1', 'cat', 'head.txt', ...items);

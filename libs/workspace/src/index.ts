@@ -15,6 +15,7 @@ export { comparePlaces } from './core/places.js';
 export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
 export { listStateFolders } from './core/replay/state-folders.js';
+export { credentialPlaces } from './core/copies/credentials.js';
 export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';

@@ -57,6 +57,7 @@ class Command:
         self.is_in_place = 'workspace' in head
         # The job slots of the running items.
         self._slots: set[int] = set()
+        self.bundle: str | None = None if self.is_in_place else head.get('folder')
         self._orphans = Orphans(head)
         self.temp_folders = TempFolders(not self.is_in_place and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:

@@ -14,6 +14,7 @@ from .channel import U32, Channel
 from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
+from .input_copies import InputCopies
 from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FLUSH_BYTES, FLUSH_S, Full, get_failures_max
@@ -215,4 +216,14 @@ class CommandMapper:
         source = None if self.command.program.has_placeholder else source or partial(next, iter([item + b'\n']), b'')
         if self.state.output:
             self.state.output.enter(number, item if path is None else {'name': item.decode('utf-8', 'replace')})
+        if self.command.bundle and path is None:
+            self._copy_inputs(self.command.bundle, item, cleanup)
         return self.command.start(source, out.on_output, out.on_error, item, number, path)
+
+    def _copy_inputs(self, bundle: str, item: bytes, cleanup: ExitStack) -> None:
+        copies = InputCopies(bundle, self.state.output is not None)
+        cleanup.callback(copies.close)
+        try:
+            copies.add(self.command.program.list_texts(item))
+        except OSError as fault:
+            raise BadItem('the files that the item names cannot be copied: %s' % fault) from None

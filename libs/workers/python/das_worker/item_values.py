@@ -42,6 +42,10 @@ class ItemValues:
         self._row = parse_row(item) if head.get('fields') else None
         self._values = [item] if rules.get('count') == 1 else [] if rules.get('count') == 0 else parse_values(item)
 
+    def list_texts(self) -> list[bytes | str]:
+        """Returns the values that are texts."""
+        return [value for value in self._values if isinstance(value, (bytes, str))]
+
     def join(self) -> str:
         """Returns all values as one text."""
         return to_argument(' '.join(to_argument(value, 'the item') for value in self._values), 'the item')

@@ -78,6 +78,10 @@ class Program:
             return words, {}
         return [*self._list_interpreter(self.path), self.path, *words], {}
 
+    def list_texts(self, item: bytes) -> list[bytes | str]:
+        """Returns the values of an item that can be paths. Raises BadItem."""
+        return ItemValues(self._head, item, {}, None).list_texts()
+
     def _list_interpreter(self, path: str) -> list[str]:
         if self.text.startswith('#!'):
             # A sandbox gets an executable copy, so only the person's own file can lack the bit.

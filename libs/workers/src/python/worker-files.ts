@@ -37,6 +37,7 @@ const modules = [
   'steps',
   'splitting',
   'plain_command',
+  'input_copies',
   'item_values',
   'program',
   'piping',

@@ -4,7 +4,7 @@ import { isAbsolute, posix, resolve } from 'node:path';
 import { type FoundFile, encodeExactly, findPathProblem } from '@das/bundles';
 import { peek } from '@das/input';
 import { formatBytes, tryOr } from '@das/kernel';
-import { listAncestors } from '@das/workspace';
+import { credentialPlaces, listAncestors } from '@das/workspace';
 import { keptBytesMax } from '../../client/repeatable-parts.js';
 import { formatCount, formatShellWords } from '../../core/format.js';
 import type { ProcessIo } from '../../process-io.js';
@@ -80,7 +80,10 @@ async function selectFiles(
     const stats = examine(value, io.cwd);
     if (stats === undefined || !(stats.isFile() || stats.isDirectory())) continue;
     if (isAbsolute(value) ? listAncestors(full).some((folder) => ofNodes.has(folder)) : present.has(full)) continue;
-    const obstacle = findRefusal(full) === undefined ? findObstacle(value, full, stats.isFile()) : 'credential';
+    const obstacle =
+      findRefusal(full) === undefined && !hasCredentialName(full)
+        ? findObstacle(value, full, stats.isFile())
+        : 'credential';
     if (obstacle === undefined) files.set(full, { path: posix.normalize(value), full });
     else
       skipped.set(obstacle, { first: value, ...skipped.get(obstacle), count: (skipped.get(obstacle)?.count ?? 0) + 1 });
@@ -91,6 +94,10 @@ async function selectFiles(
     );
   return [...files.values()];
 }
+
+/** A project can have its own `.netrc` or `.aws`. A wrong match only costs an `--include`. */
+const hasCredentialName = (path: string): boolean =>
+  credentialPlaces.some((place) => place.startsWith('.') && `${path}/`.includes(`/${place}/`));
 
 /** Looks up a value as a program would. Most values are no paths, and an exception for each would be slow. */
 function examine(value: string, cwd: string): Stats | undefined {
