@@ -54,7 +54,7 @@ describe('das cluster setup', () => {
 
   it.each([
     [['--kubernetes', '../das', '--out', 'other'], 'the name of a Helm release'],
-    [['--kubernetes', 'das'], 'das cluster setup --kubernetes das --out das-secrets'],
+    [['--kubernetes', 'das'], 'das cluster setup --kubernetes das --out ~/das-secrets'],
   ])('refuses %j', async (given, reason) => {
     expect(await setUp(...given)).toMatchObject({ stdout: '', stderr: expect.stringContaining(reason) });
   });

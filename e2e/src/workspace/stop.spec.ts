@@ -87,7 +87,7 @@ das down >&2; rm closed; das up --nodes 1 --detach >&2; das results last | wc -l
   it('an item that ends in time is kept, and no further one starts', async () => {
     const { shell } = await prepare();
     // The byte at this position tells the worker about the stop.
-    const waitForStop = 'until [ $(od -An -j24 -N1 -tu1 $DAS_WORKER_FOLDER/.das-progress) != 0 ]; do sleep 0.05; done';
+    const waitForStop = 'until [ $(od -An -j16 -N1 -tu1 $DAS_WORKER_FOLDER/.das-progress) != 0 ]; do sleep 0.05; done';
     await shell(
       `das run --detach ${parts} --command 'echo {} >> log; ${waitForStop}'; ${waitForStarts(2)}; das cancel last`,
     );

@@ -15,7 +15,7 @@ export async function startClusterOnTestBus(options: ClusterOptions): Promise<Cl
     // Stock clients sign in with the token of a cluster on loopback, as they do with NATS.
     const shared = env['DAS_TLS'] === 'on' ? {} : { token: broker.token };
     const cluster = await startCluster({ ...shared, ...options, env: { ...env, ...login } });
-    return Object.assign(cluster, { nats: broker });
+    return Object.defineProperty(cluster, 'nats', { value: broker });
   } catch (error) {
     await broker.stop();
     throw error;
