@@ -15,7 +15,9 @@ export async function startClusterOnTestBus(options: ClusterOptions): Promise<Cl
     // Stock clients sign in with the token of a cluster on loopback, as they do with NATS.
     const shared = env['DAS_TLS'] === 'on' ? {} : { token: broker.token };
     const cluster = await startCluster({ ...shared, ...options, env: { ...env, ...login } });
-    return Object.defineProperty(cluster, 'nats', { value: broker });
+    const stopCluster = cluster.stop.bind(cluster);
+    const stop = (): Promise<void> => stopCluster().finally(() => broker.stop());
+    return Object.defineProperties(cluster, { nats: { value: broker }, stop: { value: stop } });
   } catch (error) {
     await broker.stop();
     throw error;
