@@ -754,7 +754,8 @@ describe('the executor over NATS', () => {
       const told = finished.seen.filter(({ attempt }) => attempt.job === spec.job);
       expect(told.map(({ outcome }) => outcome)).toEqual(['abandoned', 'abandoned', 'abandoned']);
       expect(heartbeats.seen.at(-1)?.draining).toBe(true);
-      const mine = children.filter((pid) => /das: |sleep/.test(readCommand(pid)));
+      // The server reaper belongs to the NATS server of this test.
+      const mine = children.filter((pid) => /das: (?!server reaper)|sleep/.test(readCommand(pid)));
       expect(mine.filter(isRunning)).toEqual([]);
       expect((await readdir(join(home, 'scratch', node))).filter((name) => name.startsWith('w-'))).toEqual([]);
       running = await start();
