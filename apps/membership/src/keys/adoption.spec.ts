@@ -111,7 +111,7 @@ describe('newer gossip keys', () => {
     await startWith({ ...fresh, keys: [someKey(5)] }, b);
     await cluster.pass(12_000);
     await allHave(fresh, a);
-    expect(cluster.lines).toContainEqual(expect.stringMatching(/different gossip keys of the same .*gossip - with/));
+    expect(cluster.lines).toContainEqual(expect.stringMatching(/different gossip keys of the same .*gossip - on/));
     await cluster.keys(b, 'install', someKey(2));
     await cluster.keys(b, 'use', someKey(2));
     await untilConverged(30_000, a, b);

@@ -1,3 +1,4 @@
+# @tier fast
 """The state of the caller that travels with a call, and the reports that return."""
 
 import logging
