@@ -25,6 +25,8 @@ export class Machine {
   onBus = true;
   /** Time since which the machine has been running and connected to the bus (ms). */
   hearsSinceMs = 0;
+  /** The end of the last long pause. */
+  resumedAtMs: number | undefined;
   /** Maximum delay of everything that runs on the machine (ms). */
   slowMs = 0;
   #pausedAtMs = 0;
@@ -91,7 +93,7 @@ export class Machine {
    */
   resume(): void {
     this.paused = false;
-    if (this.time.now - this.#pausedAtMs > longPauseMs) this.hearsSinceMs = this.time.now;
+    if (this.time.now - this.#pausedAtMs > longPauseMs) this.hearsSinceMs = this.resumedAtMs = this.time.now;
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const { process, run } of inbox.filter(({ timer }) => timer)) this.take(process, run, true);

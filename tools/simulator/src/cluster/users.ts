@@ -33,6 +33,10 @@ export class Users {
   /** Deletes an ended job after its user has received the final state. This limits the memory of long runs. */
   sweep(client: Client): void {
     const { job } = client.plan.spec;
+    // A retry that is still on its way needs the job.
+    const isRetry = ({ plan: { spec } }: Client): boolean =>
+      spec.retry?.of === job && !this.cluster.store.data.jobs.has(spec.job);
+    if (this.clients.some(isRetry)) return;
     this.cluster.store.data.jobs.delete(job);
     this.cluster.checker.forgetJob(job);
     this.cluster.site.forget(client.plan.spec.retry?.of ?? job);

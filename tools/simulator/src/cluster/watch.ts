@@ -82,12 +82,14 @@ export class Watch {
   }
 
   /** Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. */
-  checkEffects(machine: Machine, effects: readonly SchedulerEffect[]): void {
+  checkEffects(machine: Machine, effects: readonly SchedulerEffect[], followsSave: boolean): void {
+    // Ticks wait while a plan is saved, and keep their time. So a tick from before a pause can take effect after it.
+    const hasEarlierTicks = followsSave && machine.hearsSinceMs === machine.resumedAtMs;
     for (const effect of effects) {
       this.#checkTakeBacks(effect);
       const hasLostNodes =
         effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('no heartbeat'));
-      if (!hasLostNodes) continue;
+      if (!hasLostNodes || hasEarlierTicks) continue;
       const connectedMs = this.time.now - machine.hearsSinceMs;
       if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)
         this.checker.fail(
