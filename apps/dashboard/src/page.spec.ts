@@ -2,8 +2,8 @@ import type { ClusterEvent, JobRow } from '@das/contracts';
 import { describeJobs, describeReturn, describeCluster } from './cluster/headline.js';
 import { findRuns, placeLabel, stackJobs } from './cluster/stack.js';
 import { formatAge, formatEstimate, formatHour, formatPercent } from './format.js';
-import { describeFailures } from './jobs/jobs-page.js';
-import { mergeRows } from './jobs/job-list.js';
+import { describeFailures } from './jobs/describe-failures.js';
+import { mergeRows } from './jobs/merge-rows.js';
 import { addChange, groupChanges, mergeCluster } from './live/merge.js';
 import { parseRoute } from './route.js';
 

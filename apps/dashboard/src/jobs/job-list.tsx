@@ -1,23 +1,16 @@
 import { type Virtualizer, useVirtualizer, useWindowVirtualizer } from '@tanstack/react-virtual';
-import { type RefObject, useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore } from 'react';
-import type { JobGroup, JobRow } from '@das/contracts';
+import { type RefObject, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import type { JobRow } from '@das/contracts';
 import { NoJobs } from '../cluster/jobs-panel.js';
 import { formatHour, formatNumber } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
+import { useIsPhone } from '../ui/width.js';
 import { JobListRow } from './job-list-row.js';
 import styles from './jobs.module.css';
+import { mergeRows } from './merge-rows.js';
 import { type Filter, parseGroups, useRows } from './use-rows.js';
-
-/** Below this width, the rows of a list have two lines. */
-const phone = window.matchMedia('(max-width: 640px)');
-
-const subscribe = (listener: () => void): (() => void) => {
-  phone.addEventListener('change', listener);
-  return () => phone.removeEventListener('change', listener);
-};
-const useIsPhone = (): boolean => useSyncExternalStore(subscribe, () => phone.matches);
 
 /**
  * The live events contain only a limited number of new jobs. So when this number of new jobs has arrived, the page requests the list again.
@@ -163,23 +156,4 @@ function Table({ rows, onScroll, onEnd, virtualizer, box, start, isPhone }: Tabl
       </div>
     </div>
   );
-}
-
-export interface Merged {
-  readonly rows: readonly JobRow[];
-  /** New jobs that are not in the list yet. */
-  readonly newer: readonly JobRow[];
-}
-
-/** Updates the rows of the job list with newer data from the event stream. Removes rows that no longer match the filter. */
-export function mergeRows(loaded: readonly JobRow[], live: readonly JobRow[], groups: readonly JobGroup[]): Merged {
-  const latest = new Map(live.map((row) => [row.id, row]));
-  const isWanted = ({ state }: JobRow): boolean => groups.length === 0 || groups.includes(state);
-  const known = new Set(loaded.map(({ id }) => id));
-  const first = loaded[0]?.createdAt ?? -Infinity;
-  const newer = live.filter((row) => !known.has(row.id) && row.createdAt >= first && isWanted(row));
-  return {
-    rows: loaded.map((row) => latest.get(row.id) ?? row).filter(isWanted),
-    newer: newer.sort((one, other) => other.createdAt - one.createdAt),
-  };
 }

@@ -1,4 +1,4 @@
-import type { JobGroup, JobsSummary } from '@das/contracts';
+import type { JobGroup } from '@das/contracts';
 import { useEffect, useState } from 'react';
 import { describeJobs } from '../cluster/headline.js';
 import { formatCount, formatHour, formatNumber } from '../format.js';
@@ -6,6 +6,7 @@ import { useLive } from '../live/connection.js';
 import { replaceQuery } from '../route.js';
 import { StateShape, stateNames } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
+import { describeFailures } from './describe-failures.js';
 import { HoursChart, countAll } from './hours-chart.js';
 import { JobList } from './job-list.js';
 import styles from './jobs.module.css';
@@ -109,17 +110,4 @@ function SearchField({ search }: { readonly search: string }) {
       onChange={({ target }) => setText(target.value)}
     />
   );
-}
-
-/**
- * Returns how many jobs of the last week failed. If at least five jobs failed, and at least a third of them were submitted in the same
- * hour, also names this hour. These failures probably have the same cause.
- */
-export function describeFailures({ hours }: Pick<JobsSummary, 'hours'>): string {
-  const failed = hours.reduce((sum, hour) => sum + hour.failed, 0);
-  if (failed === 0) return 'No job of the last week failed.';
-  const [worst] = [...hours].sort((one, other) => other.failed - one.failed);
-  const all = `${formatCount(failed, 'job')} of the last week failed`;
-  if (worst === undefined || failed < 5 || worst.failed < failed / 3) return `${all}.`;
-  return `${all}, ${worst.failed} of them submitted in the hour from ${formatHour(worst.at)}.`;
 }
