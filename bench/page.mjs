@@ -10,7 +10,7 @@ import process from 'node:process';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { chromium } from 'playwright-core';
-import { startSession } from '../e2e/src/page-pictures.mjs';
+import { startSession } from '../e2e/src/support/page-pictures.mjs';
 import { api } from '../libs/contracts/dist/index.js';
 import { findProgram } from '../libs/platform/dist/basics.js';
 import { median, spin, withCluster } from './lib/cluster.mjs';

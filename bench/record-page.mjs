@@ -6,7 +6,7 @@ import { chromium } from 'playwright-core';
 import { api } from '../libs/contracts/dist/index.js';
 import { withCluster } from './lib/cluster.mjs';
 import { findProgram } from '../libs/platform/dist/basics.js';
-import { jobs, showPages } from '../e2e/src/page-pictures.mjs';
+import { jobs, showPages } from '../e2e/src/support/page-pictures.mjs';
 
 const docs = join(import.meta.dirname, '../docs/images');
 

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
-import { startJaeger, sweep } from '../e2e/src/jaeger.mjs';
+import { startJaeger, sweep } from '../e2e/src/support/jaeger.mjs';
 import { api } from '../libs/contracts/dist/index.js';
 import { freePort } from '../libs/supervisor/dist/index.js';
 import { findProgram } from '../libs/platform/dist/basics.js';

@@ -25,6 +25,6 @@ async function runDefaultMode() {
     DAS_TEST_DEADLINE: '86400',
   });
   const title = values.outage === undefined ? 'under random faults' : 'a cut link|a paused submitter';
-  process.argv.splice(2, Infinity, 'e2e/src/reliability.spec.ts', '-t', title);
+  process.argv.splice(2, Infinity, 'e2e/src/cluster/reliability.spec.ts', '-t', title);
   await import('./test/main.mjs');
 }

@@ -46,7 +46,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: npm test -- tools/memberlist-package.spec.mjs e2e/src/package.spec.ts
+      - run: npm test -- tools/memberlist-package.spec.mjs e2e/src/cluster/package.spec.ts
 
   # An ordinary user on Ubuntu follows the hint of `das doctor`. The restriction of user namespaces stays on.
   apparmor:

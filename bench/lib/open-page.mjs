@@ -1,6 +1,6 @@
 // Keeps the page of a running job open for several minutes. Measures its memory and its tasks, and interrupts its connections.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findLongestTask, interrupt, readLog, startProxy } from '../../e2e/src/page-probe.mjs';
+import { findLongestTask, interrupt, readLog, startProxy } from '../../e2e/src/support/page-probe.mjs';
 import { api } from '../../libs/contracts/dist/index.js';
 
 /** On three slots, this script runs about 17 parts per second, and prints about 100 lines per second. */

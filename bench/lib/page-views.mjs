@@ -1,5 +1,5 @@
 // Measures how long a person waits for the first page and for the list of jobs in Chromium, and how fast a page reacts.
-import { findLongestTask } from '../../e2e/src/page-probe.mjs';
+import { findLongestTask } from '../../e2e/src/support/page-probe.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 

@@ -1,4 +1,4 @@
-// Finds the test files and reads what they declare. A suite is a file, or a variant of it such as `e2e/src/exec.spec.ts@split`.
+// Finds the test files and reads what they declare. A suite is a file, or a variant of it such as `e2e/src/cli/exec.spec.ts@split`.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from './needs.mjs';

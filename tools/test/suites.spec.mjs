@@ -45,7 +45,7 @@ test('each test file of the repository is a suite, or belongs to the tests that 
 
 test('the needs of a file include those of its helpers, and all needs are known', () => {
   const suites = listSuites();
-  const names = listNeeds(matchSuites(suites, ['e2e/src/main-path']));
+  const names = listNeeds(matchSuites(suites, ['e2e/src/jobs/main-path']));
   assert.ok(names.includes('postgres') && !names.includes('chromium'), names.join(' '));
   findMissing(listNeeds(suites));
   assert.throws(() => findMissing(['postgress']), /unknown need "postgress"/);

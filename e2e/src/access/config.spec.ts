@@ -1,7 +1,7 @@
 // @tier always
 import { useDatabase } from '@das/store/backup';
-import { runDas, runDasWith } from '../command-line.js';
-import { clusterForTests, script } from '../harness.js';
+import { runDas, runDasWith } from '../support/command-line.js';
+import { clusterForTests, script } from '../support/harness.js';
 
 // Only node-1 runs a store at the first start. Later, node-2 adds one with another retention.
 let secondEnv: Record<string, string> = { DAS_NODE_SERVICES: 'membership,election,job-splitter' };

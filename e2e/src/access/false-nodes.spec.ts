@@ -11,7 +11,7 @@ import { computePin } from '@das/platform/basics';
 import { identify, identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { dasProgram, writeFiles } from '../harness.js';
+import { dasProgram, writeFiles } from '../support/harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
 needs('python');

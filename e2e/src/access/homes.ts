@@ -1,5 +1,5 @@
-import { type Ended, callDas, startProcess } from '../command-line.js';
-import { dasProgram, userHome } from '../harness.js';
+import { type Ended, callDas, startProcess } from '../support/command-line.js';
+import { dasProgram, userHome } from '../support/harness.js';
 
 /** The commands that start or stop other processes. */
 const spawned = new Set(['up', 'join', 'down', 'restart', 'backup', 'restore', 'doctor', 'rotate-keys']);

@@ -7,8 +7,8 @@ import { type Bundle, type BundleFile, createBundle, packChunks, sha256 } from '
 import { type JobView, api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { clusterForTests, script, until, writeFiles } from '../harness.js';
-import { Rest, getRejection } from '../rest.js';
+import { clusterForTests, script, until, writeFiles } from '../support/harness.js';
+import { Rest, getRejection } from '../support/rest.js';
 import { runAtHome } from './homes.js';
 
 /*

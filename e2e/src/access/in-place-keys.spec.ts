@@ -6,8 +6,8 @@ import { type JobView, api, workspaceKeyHeader } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { type Proof, createWorkspaceKey, toWorkspaceId } from '@das/workspace';
 import { connect } from '@nats-io/transport-node';
-import { waitForEnd, writeFiles } from '../harness.js';
-import { type Rest, getRejection } from '../rest.js';
+import { waitForEnd, writeFiles } from '../support/harness.js';
+import { type Rest, getRejection } from '../support/rest.js';
 import { startSession } from './sessions.js';
 import { Submitter, hold } from './submitter.js';
 

@@ -4,8 +4,8 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { startProcess } from '../command-line.js';
-import { dasProgram, patientDetectors, until } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { dasProgram, patientDetectors, until } from '../support/harness.js';
 import { Submitter } from './submitter.js';
 
 needs('root');

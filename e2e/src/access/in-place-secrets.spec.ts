@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 import { connect } from '@nats-io/transport-node';
-import { startProcess } from '../command-line.js';
-import { until, waitForEnd, writeFiles } from '../harness.js';
-import { OtlpReceiver } from '../otlp-receiver.js';
+import { startProcess } from '../support/command-line.js';
+import { until, waitForEnd, writeFiles } from '../support/harness.js';
+import { OtlpReceiver } from '../support/otlp-receiver.js';
 import { readFolder, tryRead } from './home-secrets.js';
 import { Submitter, hold, spell } from './submitter.js';
 

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors, until, userHome, writeFiles } from '../harness.js';
-import { OtlpReceiver } from '../otlp-receiver.js';
+import { startProcess } from '../support/command-line.js';
+import { dasProgram, needsCluster, patientDetectors, until, userHome, writeFiles } from '../support/harness.js';
+import { OtlpReceiver } from '../support/otlp-receiver.js';
 import { listSecrets, readFolder, tryRead } from './home-secrets.js';
 
 needsCluster();

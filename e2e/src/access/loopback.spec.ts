@@ -10,8 +10,8 @@ import { type NodeCredential, busTlsName } from '@das/contracts';
 import { getJoinHome } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { connect, jwtAuthenticator } from '@nats-io/transport-node';
-import { Gate, allowGates, waitForHeldParts } from '../gate.js';
-import { clusterForTests, patientDetectors } from '../harness.js';
+import { Gate, allowGates, waitForHeldParts } from '../support/gate.js';
+import { clusterForTests, patientDetectors } from '../support/harness.js';
 import { runAtHome } from './homes.js';
 import { inviteMachine } from './invite.js';
 

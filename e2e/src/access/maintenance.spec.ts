@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { readHomeRecord } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
-import { Gate } from '../gate.js';
-import { needsCluster, parseLines, writeFiles } from '../harness.js';
+import { Gate } from '../support/gate.js';
+import { needsCluster, parseLines, writeFiles } from '../support/harness.js';
 import { runAtHome } from './homes.js';
 
 needsCluster();

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { Gate } from '../gate.js';
-import { needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
+import { Gate } from '../support/gate.js';
+import { needsCluster, patientDetectors, until, writeFiles } from '../support/harness.js';
 import { runAtHome } from './homes.js';
 
 needsCluster();

@@ -2,9 +2,9 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { Gate } from '../gate.js';
-import { needsCluster, patientDetectors, writeFiles } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { Gate } from '../support/gate.js';
+import { needsCluster, patientDetectors, writeFiles } from '../support/harness.js';
 import { listSecrets, tryRead } from './home-secrets.js';
 import { runAtHome } from './homes.js';
 import { startSession, tryHeaders } from './sessions.js';

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { limits } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { readJobId } from '../command-line.js';
+import { readJobId } from '../support/command-line.js';
 import { Site } from '../faults/network/site.js';
-import { dasProgram, needsCluster, until, writeFiles } from '../harness.js';
-import { findProcesses } from '../processes.js';
-import type { Command } from '../two-machines.js';
+import { dasProgram, needsCluster, until, writeFiles } from '../support/harness.js';
+import { findProcesses } from '../support/processes.js';
+import type { Command } from '../support/two-machines.js';
 
 needsCluster();
 needs('root', 'tun', 'iproute', 'patroni');

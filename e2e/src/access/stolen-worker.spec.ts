@@ -12,7 +12,7 @@ import { getJoinHome, readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
 import request from 'supertest';
-import { addSandboxPolicy, needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
+import { addSandboxPolicy, needsCluster, patientDetectors, until, writeFiles } from '../support/harness.js';
 import { runAtHome } from './homes.js';
 
 needsCluster();

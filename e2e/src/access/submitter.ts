@@ -2,10 +2,10 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readState } from '@das/supervisor';
 import type { Proof } from '@das/workspace';
-import type { Ended } from '../command-line.js';
-import { until } from '../harness.js';
+import type { Ended } from '../support/command-line.js';
+import { until } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { Rest } from '../rest.js';
+import { Rest } from '../support/rest.js';
 import { tryRead } from './home-secrets.js';
 
 /** Shell text that creates the file `held`, and waits for the file `go`. */

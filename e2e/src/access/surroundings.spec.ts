@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { findServerPrograms } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors, userHome } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { dasProgram, needsCluster, patientDetectors, userHome } from '../support/harness.js';
 
 needsCluster();
 needs('root');

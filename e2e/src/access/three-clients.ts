@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Ended, startProcess } from '../command-line.js';
-import { addDasToPath } from '../das-on-path.js';
-import { dasProgram, repository } from '../harness.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { addDasToPath } from '../support/das-on-path.js';
+import { dasProgram, repository } from '../support/harness.js';
 
 const typescript = `
 const { connect } = await import(${JSON.stringify(join(repository, 'libs/sdk/dist/index.js'))});

@@ -5,9 +5,9 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { callDas } from '../command-line.js';
+import { callDas } from '../support/command-line.js';
 import { findFreePorts } from '../grpc/clients.js';
-import { clusterForTests, until, writeFiles } from '../harness.js';
+import { clusterForTests, until, writeFiles } from '../support/harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
 needs('python');

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { browserForTests, openPage } from '../browser.js';
-import { callDas, startProcess } from '../command-line.js';
-import { Gate } from '../gate.js';
-import { type TestCluster, clusterForTests, dasProgram, parseLines, until, writeFiles } from '../harness.js';
+import { browserForTests, openPage } from '../support/browser.js';
+import { callDas, startProcess } from '../support/command-line.js';
+import { Gate } from '../support/gate.js';
+import { type TestCluster, clusterForTests, dasProgram, parseLines, until, writeFiles } from '../support/harness.js';
 import { listSecrets, tryRead } from './home-secrets.js';
 import { tryHeaders } from './sessions.js';
 

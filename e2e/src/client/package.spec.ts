@@ -4,9 +4,9 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { browserForTests, openPage } from '../browser.js';
-import { addDasToPath } from '../das-on-path.js';
-import { clusterForTests, repository, until, writeFiles } from '../harness.js';
+import { browserForTests, openPage } from '../support/browser.js';
+import { addDasToPath } from '../support/das-on-path.js';
+import { clusterForTests, repository, until, writeFiles } from '../support/harness.js';
 import { endless, interrupted, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
 

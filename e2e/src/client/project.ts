@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { startProcess } from '../command-line.js';
-import { repository, writeFiles } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { repository, writeFiles } from '../support/harness.js';
 
 /** Returns the TypeScript blocks of a page as one program. */
 export const readProgram = (page: string): string =>

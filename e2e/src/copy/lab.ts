@@ -3,9 +3,9 @@ import { chmodSync, chownSync, existsSync, mkdirSync, realpathSync, statSync } f
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, patientDetectors, repository } from '../harness.js';
-import type { Namespace } from '../namespace.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { dasProgram, patientDetectors, repository } from '../support/harness.js';
+import type { Namespace } from '../support/namespace.js';
 
 export interface LabOptions {
   readonly network: Namespace;

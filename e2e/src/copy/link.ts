@@ -1,8 +1,8 @@
 // Observes the traffic and the processes of the second machine, and slows its link down or cuts it.
 import { readdirSync, readlinkSync } from 'node:fs';
-import type { Namespace } from '../namespace.js';
-import { listDescendants, readLines } from '../processes.js';
-import type { TwoMachines } from '../two-machines.js';
+import type { Namespace } from '../support/namespace.js';
+import { listDescendants, readLines } from '../support/processes.js';
+import type { TwoMachines } from '../support/two-machines.js';
 
 /** Bytes that the second machine has received and sent. */
 export type Traffic = Readonly<Record<'received' | 'sent', number>>;

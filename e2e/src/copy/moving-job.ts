@@ -2,9 +2,9 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkEffects, checkResult, listInterrupted } from '@das/reliability';
-import type { Ended } from '../command-line.js';
-import { until } from '../harness.js';
-import { findProcesses, readLines, signalAll } from '../processes.js';
+import type { Ended } from '../support/command-line.js';
+import { until } from '../support/harness.js';
+import { findProcesses, readLines, signalAll } from '../support/processes.js';
 import type { CopySite } from './site.js';
 
 /** An item takes 0.3 s, so a part has several. The last digits distinguish the items of this test from all other processes. */

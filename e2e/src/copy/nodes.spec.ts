@@ -1,7 +1,7 @@
 // @tier slice
 import { spareReasons } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { compareWithShell, saveHome } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
 import { readTraffic, throttle } from './link.js';

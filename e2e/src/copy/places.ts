@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type PartView, api, spareReasons } from '@das/contracts';
-import { until } from '../harness.js';
-import { readLines } from '../processes.js';
+import { until } from '../support/harness.js';
+import { readLines } from '../support/processes.js';
 import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
 import type { Task } from '../workspace/task.js';
 import type { CopySite } from './site.js';

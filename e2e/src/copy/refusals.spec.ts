@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createId } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
 import { CopySite } from './site.js';
 import { chooseLab, expectRefusals, holdInPlace } from './places.js';

@@ -6,13 +6,13 @@ import type { PartView } from '@das/contracts';
 import { getJoinHome, readState } from '@das/supervisor';
 import { type Mosquitto, startMosquitto } from '@das/testing';
 import { explainFailures, needs } from '@das/testing/run';
-import type { Ended } from '../command-line.js';
+import type { Ended } from '../support/command-line.js';
 import { User, firstWord } from '../faults/network/programs.js';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { readLines } from '../processes.js';
-import type { Rest } from '../rest.js';
-import { TwoMachines } from '../two-machines.js';
+import { readLines } from '../support/processes.js';
+import type { Rest } from '../support/rest.js';
+import { TwoMachines } from '../support/two-machines.js';
 import { Lab, type LabOptions } from './lab.js';
 import { listSoftwareProcesses, listViewProcesses } from './link.js';
 

@@ -1,7 +1,7 @@
 // @tier slice
 // @also mqtt
 // The stream between a copy and its file service: on a link that breaks, and on its way through a relay and a second API node.
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { type Traffic, cutLink, readTraffic, throttle } from './link.js';
 import { CopySite, relayPort } from './site.js';
 

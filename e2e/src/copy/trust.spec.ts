@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { createId } from '@das/platform/basics';
 import { spell } from '../access/submitter.js';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { compareWithShell, saveHome } from '../workspace/differential.js';
 import { onCopy } from './places.js';
 import { CopySite } from './site.js';

@@ -1,6 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestCluster, until } from '../harness.js';
+import { type TestCluster, until } from '../support/harness.js';
 import type { Count } from './gate.js';
 
 /** The program of a node that counts. */

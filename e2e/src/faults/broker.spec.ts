@@ -1,8 +1,8 @@
 // @tier always
 // @also split
 import { needs } from '@das/testing/run';
-import { allowGates } from '../gate.js';
-import { clusterForTests, until } from '../harness.js';
+import { allowGates } from '../support/gate.js';
+import { clusterForTests, until } from '../support/harness.js';
 import { runWithFault } from './work.js';
 
 describe('a cluster on mosquitto', () => {

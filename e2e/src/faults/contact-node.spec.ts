@@ -1,8 +1,8 @@
 // @tier slice
 // @also split
-import { Gate, waitForHeldParts } from '../gate.js';
-import { clusterForTests, lines, script, until, waitForEnd } from '../harness.js';
-import type { Rest } from '../rest.js';
+import { Gate, waitForHeldParts } from '../support/gate.js';
+import { clusterForTests, lines, script, until, waitForEnd } from '../support/harness.js';
+import type { Rest } from '../support/rest.js';
 import { expectCompleteResult, findRoles, parseNodeNumber, work } from './work.js';
 
 describe('a job whose node is killed', () => {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { clusterForTests, lines, restoreCluster, until } from '../harness.js';
+import { clusterForTests, lines, restoreCluster, until } from '../support/harness.js';
 
 describe('a command that runs once', () => {
   const running = clusterForTests({ detectors: 'real', hasScriptFolder: true });

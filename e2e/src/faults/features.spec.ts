@@ -4,11 +4,11 @@ import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { readJobId, runDas } from '../command-line.js';
-import { Gate, waitForHeldParts } from '../gate.js';
-import { clusterForTests, lines, restoreCluster, script, until, writeFiles } from '../harness.js';
-import { startPipedRun } from '../piped-run.js';
-import { getRejection } from '../rest.js';
+import { readJobId, runDas } from '../support/command-line.js';
+import { Gate, waitForHeldParts } from '../support/gate.js';
+import { clusterForTests, lines, restoreCluster, script, until, writeFiles } from '../support/harness.js';
+import { startPipedRun } from '../support/piped-run.js';
+import { getRejection } from '../support/rest.js';
 
 const folder = createTestFolder();
 const running = clusterForTests({ detectors: 'real', hasScriptFolder: true });

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ServerReaper, freePort } from '@das/supervisor';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 
 const keys = { id: 'das-test', secret: 'das-test-secret' };
 const bucket = 'das-test';

@@ -1,6 +1,6 @@
 // @tier slice
-import { allowGates } from '../gate.js';
-import { clusterForTests } from '../harness.js';
+import { allowGates } from '../support/gate.js';
+import { clusterForTests } from '../support/harness.js';
 import { NatsTrio } from './nats-trio.js';
 import { findRoles, runWithFault } from './work.js';
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ServerReaper, findNatsServer, freePort } from '@das/supervisor';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 
 interface ServerPorts {
   readonly name: string;

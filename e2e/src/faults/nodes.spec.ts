@@ -1,7 +1,7 @@
 // @tier always
 // @also split
 import { setTimeout as pause } from 'node:timers/promises';
-import { clusterForTests } from '../harness.js';
+import { clusterForTests } from '../support/harness.js';
 import { findRoles, parseNodeNumber, runWithFault, runWithKilledNode } from './work.js';
 
 const running = clusterForTests({ detectors: 'real', env: { DAS_INITIAL_CONFIG: 'election-preempt=off' } });

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { findProgram } from '@das/platform/basics';
-import { startLine, type Ended } from '../command-line.js';
-import { Gate } from '../gate.js';
-import { clusterForTests, until, writeFiles } from '../harness.js';
+import { startLine, type Ended } from '../support/command-line.js';
+import { Gate } from '../support/gate.js';
+import { clusterForTests, until, writeFiles } from '../support/harness.js';
 import { Minio } from './minio.js';
 
 const files = 40;

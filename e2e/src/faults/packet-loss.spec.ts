@@ -1,5 +1,5 @@
 // @tier slice
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { distantClusterForTests } from './network/distant-cluster.js';
 import { expectCompleteResult, work } from './work.js';
 

@@ -5,7 +5,7 @@ import { type Strategy, performRuns, shortPace } from '@das/reliability';
 import { startClusterOnTestBus } from '@das/testing';
 import { testSeed } from '@das/testing/run';
 import { findLeftovers } from '../../../tools/leftovers.mjs';
-import { needsCluster, repository } from '../harness.js';
+import { needsCluster, repository } from '../support/harness.js';
 
 needsCluster();
 

@@ -2,8 +2,8 @@
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startProcess } from '../command-line.js';
-import { needsCluster, repository } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { needsCluster, repository } from '../support/harness.js';
 
 needsCluster();
 

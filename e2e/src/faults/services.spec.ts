@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServiceName } from '@das/platform';
-import type { Gate } from '../gate.js';
-import { clusterForTests, until } from '../harness.js';
+import type { Gate } from '../support/gate.js';
+import { clusterForTests, until } from '../support/harness.js';
 import { findRoles, parseNodeNumber, runWithFault, work } from './work.js';
 
 const services: readonly ServiceName[] = [

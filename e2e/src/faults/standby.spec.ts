@@ -1,7 +1,7 @@
 // @tier slice
 import { ReplicatedPostgres, queryOnce } from '@das/testing';
-import { startLine } from '../command-line.js';
-import { clusterForTests, needsCluster, until } from '../harness.js';
+import { startLine } from '../support/command-line.js';
+import { clusterForTests, needsCluster, until } from '../support/harness.js';
 import { expectCompleteResult, runWithFault, work } from './work.js';
 
 needsCluster();

@@ -1,7 +1,7 @@
 // @tier slice
 import { api } from '@das/contracts';
-import { Gate, waitForHeldParts } from '../gate.js';
-import { lines, needsCluster, testCluster, until } from '../harness.js';
+import { Gate, waitForHeldParts } from '../support/gate.js';
+import { lines, needsCluster, testCluster, until } from '../support/harness.js';
 import { expectCompleteResult } from './work.js';
 
 needsCluster();

@@ -1,7 +1,7 @@
 import type { PartView } from '@das/contracts';
-import { Gate, waitForHeldParts } from '../gate.js';
-import { type TestCluster, lines, script, sleepy, until, waitForEnd } from '../harness.js';
-import type { Rest } from '../rest.js';
+import { Gate, waitForHeldParts } from '../support/gate.js';
+import { type TestCluster, lines, script, sleepy, until, waitForEnd } from '../support/harness.js';
+import type { Rest } from '../support/rest.js';
 
 /** A job and its expected result. */
 export interface Work {

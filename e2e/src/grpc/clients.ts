@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type Server, createServer } from 'node:net';
-import { type Ended, startProcess } from '../command-line.js';
+import { type Ended, startProcess } from '../support/command-line.js';
 
 /** Debian's interpreter, for which `python3-grpcio` is installed. */
 export const python = '/usr/bin/python3';

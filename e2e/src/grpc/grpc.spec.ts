@@ -6,9 +6,9 @@ import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { startProcess } from '../command-line.js';
-import { clusterForTests, repository, until } from '../harness.js';
-import { requestOverBus } from '../bus-requests.js';
+import { startProcess } from '../support/command-line.js';
+import { clusterForTests, repository, until } from '../support/harness.js';
+import { requestOverBus } from '../support/bus-requests.js';
 import { parseMessages, python, runLine } from './clients.js';
 import { GrpcGuide } from './guide.js';
 

@@ -1,6 +1,6 @@
 // @tier always
 import { needs } from '@das/testing/run';
-import { clusterForTests } from '../harness.js';
+import { clusterForTests } from '../support/harness.js';
 import { GrpcGuide } from './guide.js';
 
 needs('grpcurl', 'python-grpc');

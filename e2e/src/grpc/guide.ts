@@ -1,7 +1,7 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { repository } from '../harness.js';
+import { repository } from '../support/harness.js';
 import { followSteps, listSteps, readPage } from '../pages/page.js';
 import { findFreePorts, python, runLine } from './clients.js';
 

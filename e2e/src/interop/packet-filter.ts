@@ -1,5 +1,5 @@
 // Lets the kernel drop the packets of a network.
-import type { Namespace } from '../namespace.js';
+import type { Namespace } from '../support/namespace.js';
 
 function addRule(network: Namespace, rule: string): void {
   network.run('nft', 'add table inet faults');

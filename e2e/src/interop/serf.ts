@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { freePort } from '@das/supervisor';
 import { findProgram } from '@das/platform/basics';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { LineProcess, type Waiting } from './line-process.mjs';
 
 const run = promisify(execFile);

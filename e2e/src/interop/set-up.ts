@@ -1,4 +1,4 @@
-import { repository } from '../harness.js';
+import { repository } from '../support/harness.js';
 import { originalPeer } from './original.mjs';
 import { ourPeer } from './peer.mjs';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { Network } from '../faults/network/network.js';
-import { dasProgram, needsCluster, parseLines, repository, until } from '../harness.js';
+import { dasProgram, needsCluster, parseLines, repository, until } from '../support/harness.js';
 import { ControlPlane, namespace, readOutput } from './control-plane.js';
 import { provideDatabase } from './database.js';
 import { listKind } from './objects.js';

@@ -1,9 +1,9 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Ended, startProcess } from '../command-line.js';
+import { type Ended, startProcess } from '../support/command-line.js';
 import type { Network } from '../faults/network/network.js';
-import { until, writeFiles } from '../harness.js';
+import { until, writeFiles } from '../support/harness.js';
 
 export const namespace = 'jobs';
 export type Started = ReturnType<typeof startProcess>;

@@ -1,9 +1,9 @@
 import { chmod, chown, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ended } from '../command-line.js';
-import { repository, until, writeFiles } from '../harness.js';
-import { listDescendants } from '../processes.js';
+import type { Ended } from '../support/command-line.js';
+import { repository, until, writeFiles } from '../support/harness.js';
+import { listDescendants } from '../support/processes.js';
 import { type ControlPlane, type Started, namespace, readOutput, toIsolated } from './control-plane.js';
 import {
   type ApiObject,

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Member, NodeCredential } from '@das/contracts';
 import { getJoinHome } from '@das/supervisor';
 import { type Site, root } from '../faults/network/site.js';
-import { until } from '../harness.js';
-import type { Command } from '../two-machines.js';
+import { until } from '../support/harness.js';
+import type { Command } from '../support/two-machines.js';
 
 /** Settings of `das up` for {@link Site.boot}. A busy machine can start a node within the short lifetime. */
 export const lifetimes = {

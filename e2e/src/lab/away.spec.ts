@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
-import { needsCluster } from '../harness.js';
-import type { Command } from '../two-machines.js';
+import { needsCluster } from '../support/harness.js';
+import type { Command } from '../support/two-machines.js';
 import {
   bootUntilReady,
   bootUntilRefused,

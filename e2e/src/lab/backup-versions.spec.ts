@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { needsCluster, writeFiles } from '../harness.js';
+import { needsCluster, writeFiles } from '../support/harness.js';
 import { createHomeRunner } from './home-runner.js';
 import { type Build, Installation, versions } from './next-version.js';
 

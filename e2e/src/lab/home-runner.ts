@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram } from '../harness.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { dasProgram } from '../support/harness.js';
 
 /**
  * Runs `das` in a folder that is also the home folder of the user. The home of the cluster is `<folder>/home`. `das` returns the words that

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { readHomeRecord } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
-import { needsCluster, patientDetectors, until } from '../harness.js';
+import { needsCluster, patientDetectors, until } from '../support/harness.js';
 import { bootUntilReady, typeDas } from './absence.js';
 
 needs('root', 'tun', 'iproute', 'mount');

@@ -1,9 +1,9 @@
 // @tier slice
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
-import { Gate, allowGates, waitForHeldParts } from '../gate.js';
-import { lines, needsCluster, until, waitForEnd } from '../harness.js';
-import { getRejection } from '../rest.js';
+import { Gate, allowGates, waitForHeldParts } from '../support/gate.js';
+import { lines, needsCluster, until, waitForEnd } from '../support/harness.js';
+import { getRejection } from '../support/rest.js';
 import { Installation, versions } from './next-version.js';
 
 needs('tun', 'iproute', 'nftables');

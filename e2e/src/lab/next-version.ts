@@ -14,8 +14,8 @@ import {
 import { dirname, join } from 'node:path';
 import { softwareVersion } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, startProcess } from '../command-line.js';
-import { repository, userHome } from '../harness.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { repository, userHome } from '../support/harness.js';
 
 /*
  * Builds the next release from the bundles of this one, in less than a second. It has one more option of jobs, `--colour`, and one more

@@ -8,8 +8,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startMirror } from '../bare/mirror.js';
 import { Disk } from '../faults/network/disk.js';
-import { Gate } from '../gate.js';
-import { dasProgram, needsCluster, parseLines, until, writeFiles } from '../harness.js';
+import { Gate } from '../support/gate.js';
+import { dasProgram, needsCluster, parseLines, until, writeFiles } from '../support/harness.js';
 import { createHomeRunner } from './home-runner.js';
 
 needsCluster();

@@ -4,8 +4,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Migration, migrations } from '@das/store/database';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { needsCluster, repository } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { needsCluster, repository } from '../support/harness.js';
 import { createHomeRunner } from './home-runner.js';
 
 needsCluster();

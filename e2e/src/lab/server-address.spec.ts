@@ -1,7 +1,7 @@
 // @tier slice
 import { getJoinHome, readHomeRecord } from '@das/supervisor';
 import { client, serversForTests, testMs } from '../faults/machines/servers.js';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { ageCredential, bootUntilReady, bootUntilRefused, typeDas } from './absence.js';
 
 const withServers = serversForTests();

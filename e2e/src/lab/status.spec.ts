@@ -1,7 +1,7 @@
 // @tier slice
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
-import { needsCluster } from '../harness.js';
+import { needsCluster } from '../support/harness.js';
 import { followStep, runDas, waitForFault, waitForHealth } from '../faults/network/status.js';
 
 needs('tun', 'iproute');

@@ -2,9 +2,9 @@
 import { startFileJob, waitForJob } from '../faults/machines/load.js';
 import { createCheck, expectNoLoss } from '../faults/machines/outage.js';
 import { type Servers, machines } from '../faults/machines/servers.js';
-import { Gate } from '../gate.js';
-import { script, sleepy, until } from '../harness.js';
-import { getRejection } from '../rest.js';
+import { Gate } from '../support/gate.js';
+import { script, sleepy, until } from '../support/harness.js';
+import { getRejection } from '../support/rest.js';
 import { type Build, Installation, versions } from './next-version.js';
 
 /** Stops a machine, installs a build, and starts the machine. Does not wait until it is ready. */

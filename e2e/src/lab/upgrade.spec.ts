@@ -6,9 +6,9 @@ import type { JobView, NodeView } from '@das/contracts';
 import { SystemClock } from '@das/platform';
 import { useHomeDatabase } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { Gate } from '../gate.js';
-import { lines, needsCluster, until, writeFiles } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { Gate } from '../support/gate.js';
+import { lines, needsCluster, until, writeFiles } from '../support/harness.js';
 import { Installation, versions } from './next-version.js';
 
 needsCluster();

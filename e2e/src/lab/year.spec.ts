@@ -9,8 +9,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
 import { followStep, runDas, waitForFault, waitForHealth } from '../faults/network/status.js';
-import { Gate, allowGates } from '../gate.js';
-import { lines, needsCluster, until, writeFiles } from '../harness.js';
+import { Gate, allowGates } from '../support/gate.js';
+import { lines, needsCluster, until, writeFiles } from '../support/harness.js';
 import { bootUntilReady, bootUntilRefused, lifetimes, typeDas, waitForExpiry, waitUntilBack } from './absence.js';
 import { Installation, versions } from './next-version.js';
 

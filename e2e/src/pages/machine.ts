@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors, repository, writeFiles } from '../harness.js';
-import type { Namespace } from '../namespace.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { dasProgram, needsCluster, patientDetectors, repository, writeFiles } from '../support/harness.js';
+import type { Namespace } from '../support/namespace.js';
 
 /** ID of an ordinary user who has a name, because initdb requires one. */
 const uid = 65_534;

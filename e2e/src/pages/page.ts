@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Ended } from '../command-line.js';
-import { repository, writeFiles } from '../harness.js';
+import type { Ended } from '../support/command-line.js';
+import { repository, writeFiles } from '../support/harness.js';
 
 /** A command of a page. */
 export interface Step {

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { prepareArguments } from '../../../apps/cli/src/input/run-line/first-word.js';
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';
 import { buildProgram } from '../../../apps/cli/src/program.js';
-import { repository } from '../harness.js';
+import { repository } from '../support/harness.js';
 import { listBlocks, listPages, listSteps, readPage } from './page.js';
 
 /** Matches a comment, a word with its quoted parts, or a character that ends a command. */

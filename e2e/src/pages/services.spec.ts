@@ -1,6 +1,6 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { readLines, findProcesses, listDescendants, signalAll } from '../processes.js';
+import { readLines, findProcesses, listDescendants, signalAll } from '../support/processes.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 

@@ -1,8 +1,8 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
-import { Namespace } from '../namespace.js';
-import { signalAll } from '../processes.js';
+import { until } from '../support/harness.js';
+import { Namespace } from '../support/namespace.js';
+import { signalAll } from '../support/processes.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { SshSite } from '../ssh/site.js';
 import { followSteps, listSteps, readPage } from './page.js';
 

@@ -1,6 +1,6 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { writeFiles } from '../harness.js';
+import { writeFiles } from '../support/harness.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 

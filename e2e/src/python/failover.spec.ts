@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { Gate } from '../gate.js';
-import { until } from '../harness.js';
+import { Gate } from '../support/gate.js';
+import { until } from '../support/harness.js';
 import { pythonClusterForTests, pythons, runChecked, sdk } from './pytest.js';
 
 needs('python');

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { startProcess } from '../command-line.js';
-import { addDasToPath } from '../das-on-path.js';
-import { needsCluster } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { addDasToPath } from '../support/das-on-path.js';
+import { needsCluster } from '../support/harness.js';
 import { pythons, runChecked, sdk } from './pytest.js';
 
 needsCluster();

@@ -1,8 +1,8 @@
 // Runs Python programs that use the package das_node against a cluster. A pickle contains bytecode, so the nodes get the same interpreter.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startProcess } from '../command-line.js';
-import { type TestCluster, type TestClusterOptions, clusterForTests, repository } from '../harness.js';
+import { startProcess } from '../support/command-line.js';
+import { type TestCluster, type TestClusterOptions, clusterForTests, repository } from '../support/harness.js';
 
 /** The folder of the package. */
 export const sdk = join(repository, 'sdk/python');

@@ -4,7 +4,7 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { repository } from '../harness.js';
+import { repository } from '../support/harness.js';
 import { pythonClusterForTests, pythons, runChecked } from './pytest.js';
 
 needs('notebook', 'pandas', 'pytest', 'python-build', 'scikit-learn', 'tqdm');

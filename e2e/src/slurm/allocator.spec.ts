@@ -1,6 +1,6 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { writeFiles } from '../harness.js';
+import { writeFiles } from '../support/harness.js';
 import { SlurmUser } from './slurm-user.js';
 
 needs('slurm');

@@ -2,7 +2,7 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@das/supervisor';
-import { until, writeFiles } from '../harness.js';
+import { until, writeFiles } from '../support/harness.js';
 import type { Terminal } from '../pages/machine.js';
 
 async function formatConfiguration(folder: string, user: string): Promise<string> {

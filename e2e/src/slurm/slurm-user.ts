@@ -1,5 +1,5 @@
 import type { NodeView } from '@das/contracts';
-import { parseLines, until, writeFiles } from '../harness.js';
+import { parseLines, until, writeFiles } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
 import { startSlurm, stopSlurm } from './slurm-site.js';
 

@@ -1,6 +1,6 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { SlurmUser } from './slurm-user.js';
 
 needs('slurm');

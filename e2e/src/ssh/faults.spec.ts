@@ -1,6 +1,6 @@
 // @tier slice
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite } from './site.js';
 

@@ -1,7 +1,7 @@
 // @tier always
 import type { Report } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite } from './site.js';
 

@@ -1,6 +1,6 @@
-import type { Ended } from '../command-line.js';
-import { until } from '../harness.js';
-import { orEmpty } from '../processes.js';
+import type { Ended } from '../support/command-line.js';
+import { until } from '../support/harness.js';
+import { orEmpty } from '../support/processes.js';
 import type { Machine } from './machine.js';
 
 /** The start of a command whose items are numbers. The item waits until the test ends its `sleep`, on whichever machine it runs. */

@@ -1,6 +1,6 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite, password } from './site.js';
 

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Ended, startProcess } from '../command-line.js';
-import { repository } from '../harness.js';
-import { orEmpty } from '../processes.js';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { repository } from '../support/harness.js';
+import { orEmpty } from '../support/processes.js';
 
 const uids = { root: 0, ada: 1500, amy: 1501, bob: 1600, eve: 1601, carl: 1602 };
 export type UserName = keyof typeof uids;

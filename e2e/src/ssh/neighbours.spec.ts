@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JoinReply, NodeView } from '@das/contracts';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite } from './site.js';
 

@@ -5,8 +5,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { explainFailures, needs } from '@das/testing/run';
 import { getBareDebian } from '../bare/bare-debian.js';
 import { listMirroredFiles } from '../bare/mirror.js';
-import { needsCluster, patientDetectors, until } from '../harness.js';
-import { readLines } from '../processes.js';
+import { needsCluster, patientDetectors, until } from '../support/harness.js';
+import { readLines } from '../support/processes.js';
 import { Machine, type UserName } from './machine.js';
 
 export const password = 'correct horse';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { readJobId, runDasWith, startProgram } from '../command-line.js';
-import { clusterForTests, dasProgram, until } from '../harness.js';
+import { readJobId, runDasWith, startProgram } from '../support/command-line.js';
+import { clusterForTests, dasProgram, until } from '../support/harness.js';
 
 describe('the failures of a job in place', () => {
   const [home, otherHome] = [createTestFolder(), createTestFolder()];

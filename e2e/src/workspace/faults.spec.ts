@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { runDasWith } from '../command-line.js';
+import { runDasWith } from '../support/command-line.js';
 import { expectCompleteResult, findRoles, parseNodeNumber, work } from '../faults/work.js';
-import { Gate } from '../gate.js';
-import { clusterForTests, until, waitForEnd } from '../harness.js';
-import type { Rest } from '../rest.js';
+import { Gate } from '../support/gate.js';
+import { clusterForTests, until, waitForEnd } from '../support/harness.js';
+import type { Rest } from '../support/rest.js';
 
 /** More items wait for the gate than the cluster has slots, so every node gets some. */
 const [itemCount, freeItemCount] = [40, 8];

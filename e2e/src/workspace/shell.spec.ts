@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';
-import { until } from '../harness.js';
+import { until } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { findProcesses } from '../processes.js';
+import { findProcesses } from '../support/processes.js';
 import { compareWithShell } from './differential.js';
 import { makeTasks } from './tasks/make.js';
 import { shellTasks } from './tasks/shell.js';

@@ -1,7 +1,7 @@
 // Tasks in Python. The Python client is compared in place with the same programs.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repository } from '../../harness.js';
+import { repository } from '../../support/harness.js';
 import type { Task } from '../../workspace/task.js';
 
 const source = readFileSync(join(repository, 'sdk/python/tests/test_in_place.py'), 'utf8');

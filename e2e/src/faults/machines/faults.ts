@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { Gate } from '../../gate.js';
+import { Gate } from '../../support/gate.js';
 import { SmallJobs, startFileJob } from './load.js';
 import { type Servers, listOthers } from './servers.js';
 

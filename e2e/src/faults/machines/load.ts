@@ -2,8 +2,8 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type JobView, api } from '@das/contracts';
 import { ProblemError } from '@das/client';
-import { type Gate, waitForHeldParts } from '../../gate.js';
-import { lines, script, sleepy, until, writeFiles } from '../../harness.js';
+import { type Gate, waitForHeldParts } from '../../support/gate.js';
+import { lines, script, sleepy, until, writeFiles } from '../../support/harness.js';
 import { type Servers, listOthers, machines } from './servers.js';
 
 /** Timeout for a job to end after the last fault (ms). */

@@ -1,5 +1,5 @@
 // @tier always
-import { dasProgram } from '../../harness.js';
+import { dasProgram } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { jobResult, machineForTests, submitJob } from './power-machine.js';
 import { testMs } from './servers.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createWheel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { needsCluster, writeFiles } from '../../harness.js';
+import { needsCluster, writeFiles } from '../../support/harness.js';
 import { Site, root } from '../network/site.js';
 
 // An empty module can be imported, so a lost file changes the result and causes no error.

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { explainFailures } from '@das/testing/run';
-import { until } from '../../harness.js';
+import { until } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { jobResult, machineForTests, submitJob } from './power-machine.js';
 import { testMs } from './servers.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { findServerPrograms } from '@das/supervisor';
-import { dasProgram, until } from '../../harness.js';
+import { dasProgram, until } from '../../support/harness.js';
 import { expectSurvival } from './faults.js';
 import { serversForTests, testMs } from './servers.js';
 

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Proof } from '@das/workspace';
-import { dasProgram, until } from '../../harness.js';
+import { dasProgram, until } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { machineForTests } from './power-machine.js';
 import { testMs } from './servers.js';

@@ -1,7 +1,7 @@
 // @tier slice
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../harness.js';
+import { until } from '../../support/harness.js';
 import { faults } from './faults.js';
 import { createCheck, expectNoLoss, runStatement } from './outage.js';
 import { client, listOthers } from './servers.js';

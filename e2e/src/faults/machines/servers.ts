@@ -5,11 +5,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Survival, api } from '@das/contracts';
 import { findServerPrograms, getTokenFile } from '@das/supervisor';
 import { needs } from '@das/testing/run';
-import { allowGates } from '../../gate.js';
-import { dasProgram, needsCluster, until } from '../../harness.js';
-import { readLines } from '../../processes.js';
-import type { Rest } from '../../rest.js';
-import type { Command } from '../../two-machines.js';
+import { allowGates } from '../../support/gate.js';
+import { dasProgram, needsCluster, until } from '../../support/harness.js';
+import { readLines } from '../../support/processes.js';
+import type { Rest } from '../../support/rest.js';
+import type { Command } from '../../support/two-machines.js';
 import { User, firstWord, onHost } from '../network/programs.js';
 import { Site } from '../network/site.js';
 

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { api } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { dasProgram, until, waitForEnd } from '../../harness.js';
+import { dasProgram, until, waitForEnd } from '../../support/harness.js';
 import { serversForTests, testMs } from './servers.js';
 
 describe('the machine of the submitter is one of three servers, and loses power', () => {

@@ -1,6 +1,6 @@
 // @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
-import { dasProgram, until } from '../../harness.js';
+import { dasProgram, until } from '../../support/harness.js';
 import { waitForFault } from '../network/status.js';
 import { faults } from './faults.js';
 import { blockDatabase, createCheck, expectNoLoss, interruptCommits, runStatement } from './outage.js';

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { openLog } from '@das/supervisor';
 import { needs } from '@das/testing/run';
-import { allowGates } from '../../gate.js';
-import { needsCluster, repository, until, waitForEnd } from '../../harness.js';
-import type { Rest } from '../../rest.js';
+import { allowGates } from '../../support/gate.js';
+import { needsCluster, repository, until, waitForEnd } from '../../support/harness.js';
+import type { Rest } from '../../support/rest.js';
 import { Network } from './network.js';
 import { User, firstWord, stopProgram, onHost } from './programs.js';
 

@@ -1,7 +1,7 @@
 // @tier slice
 import { execFileSync } from 'node:child_process';
 import { needs } from '@das/testing/run';
-import { until } from '../../harness.js';
+import { until } from '../../support/harness.js';
 import { Network } from './network.js';
 import { firstWord, stopProgram, onHost } from './programs.js';
 

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { Namespace } from '../../namespace.js';
+import { Namespace } from '../../support/namespace.js';
 
 const switchProgram = join(__dirname, 'switch.py');
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Rest } from '../../rest.js';
+import { Rest } from '../../support/rest.js';
 import type { Network } from './network.js';
 
 /** Starts a program on a host. The test communicates with it over an IPC channel. The program exits when that channel closes. */

@@ -1,5 +1,5 @@
 import type { Site } from './site.js';
-import { until } from '../../harness.js';
+import { until } from '../../support/harness.js';
 
 /** An entry of `troubles` in `das status --json`. */
 interface Trouble {

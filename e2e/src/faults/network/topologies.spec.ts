@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';
-import { needsCluster, repository, script, until, waitForEnd } from '../../harness.js';
+import { needsCluster, repository, script, until, waitForEnd } from '../../support/harness.js';
 import { expectCompleteResult, work } from '../work.js';
 import { Site, root } from './site.js';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';
-import { repository } from '../../harness.js';
+import { repository } from '../../support/harness.js';
 import { type Terminal, machineForTests } from '../../pages/machine.js';
 import { runOnFreshCopy, saveHome } from '../differential.js';
 

@@ -1,7 +1,7 @@
 // @tier fast
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repository } from '../../harness.js';
+import { repository } from '../../support/harness.js';
 import { isEqual, readCases } from './compare.js';
 
 const page = readFileSync(join(repository, 'docs/coming-from/gnu-parallel.md'), 'utf8');

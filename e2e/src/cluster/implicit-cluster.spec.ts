@@ -1,0 +1,88 @@
+// @tier slice
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
+import { type Ended, readJobId, startProcess } from '../support/command-line.js';
+import { dasProgram, needsCluster, writeFiles } from '../support/harness.js';
+
+needsCluster();
+
+/** The tests share one home, because each first start of a cluster takes seconds. */
+describe('commands without a running cluster', () => {
+  const folder = createTestFolder();
+  const home = join(folder, '.local/state/das', hostname());
+  const { PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } = process.env;
+  const env = { HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM };
+  const das = (line: string): Promise<Ended> =>
+    startProcess([process.execPath, dasProgram, ...line.split(' ')], folder, env, '').ended;
+  const started = 'note: started a cluster on this machine; it stops after 10 minutes without work';
+
+  beforeAll(() =>
+    writeFiles(folder, {
+      'square.py': 'def map(n):\n    return n * n\n',
+      'wait.py': 'import time\ndef map(n):\n    time.sleep(3600)\n',
+    }),
+  );
+  afterAll(() => das('down'), 90_000);
+
+  it('start none to read the jobs of a new home, to show the status, or with the address of another cluster', async () => {
+    for (const line of ['jobs', 'status', '--url http://127.0.0.1:1 run square.py --range 0:3'])
+      expect(await das(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('no cluster') });
+    expect(await findSupervisor(home)).toBeUndefined();
+  });
+
+  it('share one cluster in the default home if they begin at the same time', async () => {
+    const runs = await Promise.all([das('run square.py --range 0:3'), das('run square.py --range 3:5')]);
+    expect(runs).toMatchObject([{ stdout: '0\n1\n4\n' }, { stdout: '9\n16\n' }]);
+    expect(runs.filter(({ stderr }) => stderr.includes(started))).toHaveLength(1);
+    expect(await findSupervisor(home)).toBeDefined();
+  });
+
+  it('start it again to read jobs', async () => {
+    const id = readJobId(await das('run square.py --range 0:1'));
+    await das('down');
+    const { stdout, stderr } = await das('jobs');
+    expect([stdout, stderr]).toEqual([expect.stringMatching(`${id}.*succeeded`), expect.stringContaining(started)]);
+  });
+
+  it('do not make DAS_TOKEN the token of an existing home', async () => {
+    await das('down');
+    const { ended } = startProcess([process.execPath, dasProgram, 'jobs'], folder, {
+      ...env,
+      DAS_TOKEN: 'x'.repeat(20),
+    });
+    expect((await ended).stderr).toContain('rejected the token from DAS_TOKEN');
+  });
+
+  it('leave a busy cluster to das up, which does not restart it', async () => {
+    const id = (await das('run wait.py --range 0:1 --detach')).stdout.trim();
+    const before = await findSupervisor(home);
+    expect(await das('up --nodes 2')).toMatchObject({ code: 2, stderr: expect.stringContaining('require a restart') });
+    expect(await das('up')).toMatchObject({ code: 0, stderr: expect.stringContaining('no longer stops') });
+    expect(await findSupervisor(home)).toEqual(before);
+    expect((await das('up')).stderr).toContain('already runs');
+    await das(`cancel ${id}`);
+    await das('down');
+  });
+
+  it('leave an idle cluster to das up, which restarts it', async () => {
+    await das('run square.py --range 0:1');
+    const before = await findSupervisor(home);
+    expect(await das('up --nodes abc')).toMatchObject({ code: 2 });
+    expect(await findSupervisor(home)).toEqual(before);
+    expect(await das('up --detach --bind 127.0.0.1')).toMatchObject({ code: 0 });
+    expect([undefined, before]).not.toContainEqual(await findSupervisor(home));
+    expect((await readHomeRecord(home)).up?.options.bind).toBe('127.0.0.1');
+    await das('down');
+  });
+
+  it('start none in a home that was last used with --bind, or that has joined a cluster', async () => {
+    await updateHomeRecord(home, { up: { options: { bind: '127.0.0.1' }, settings: {} } });
+    expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });
+    await updateHomeRecord(home, { up: undefined });
+    await updateHomeRecord(getJoinHome(home), { join: { options: {}, settings: {} } });
+    expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });
+    expect(await findSupervisor(home)).toBeUndefined();
+  });
+});

@@ -1,0 +1,99 @@
+// @tier fast
+// @also split
+import { api } from '@das/contracts';
+import { Gate } from '../support/gate.js';
+import { script, clusterForTests, shared, until, parseLines } from '../support/harness.js';
+import { findProcesses } from '../support/processes.js';
+
+const running = clusterForTests(shared.threeNodes);
+
+describe('a cancellation', () => {
+  it('stops all processes, can be repeated, and is rejected after the job has ended', async () => {
+    const marker = `das-cancel-${process.pid}-${Date.now()}`;
+    const text = `import os, subprocess, time\ndef map(x):\n    subprocess.Popen(["sleep", "300"], env={"MARK": "${marker}"})\n    time.sleep(300)\n`;
+    const job = await running
+      .node(1)
+      .submit({ code: script(text), input: { range: [0, 4] }, itemsPerPart: 1, timeoutMs: 300_000 });
+    await until('the child processes run', async () => findProcesses('environ', marker).length >= 4);
+    const view = await running.node(2).cancel(job.id);
+    expect(view.state).toBe('cancelled');
+    await until('the child processes have exited', async () => findProcesses('environ', marker).length === 0);
+    expect((await running.node(1).cancel(job.id)).state).toBe('cancelled');
+    const done = await running.runJob({ code: script('def map(x):\n    return x\n'), input: { items: [1] } });
+    await expect(running.node(2).cancel(done.id)).rejects.toMatchObject({
+      status: 409,
+      problem: { code: 'JOB_ENDED' },
+    });
+    await expect(running.node(2).results(job.id)).rejects.toMatchObject({ status: 409 });
+  });
+});
+
+describe('a script that fails', () => {
+  it('fails the job with the traceback, the number of the item and the beginning of the item', async () => {
+    const text =
+      'def check(item):\n    if item["n"] == 4711:\n        raise ValueError("bad luck")\n    return item["n"]\n\ndef map(item):\n    return check(item)\n';
+    const input = Array.from({ length: 6_000 }, (_, n) => `{"n": ${n}, "name": "item ${n}"}\n`).join('');
+    const job = await running.node(1).upload({ code: script(text, 'luck.py'), input: { format: 'ndjson' } }, input);
+    const { state, failure } = await running.waitForEnd(job.id);
+    expect(state).toBe('failed');
+    expect(failure).toMatchObject({ item: 4711, message: expect.stringContaining('ValueError: bad luck') });
+    expect(failure?.itemText).toContain('"name":"item 4711"');
+    expect(failure?.traceback).toContain('File "luck.py", line 3, in check');
+    expect(failure?.traceback).not.toContain('das_worker');
+  });
+
+  it('does not fail the job within `tolerate`, and the results contain the error in place of the item', async () => {
+    const text = 'def map(item):\n    return 10 // item\n';
+    const job = await running.runJob({ code: script(text), input: { items: [1, 0, 2] }, tolerate: '40%', retries: 1 });
+    expect(job).toMatchObject({ state: 'succeeded', items: { committed: 2, failed: 1 } });
+    const [first, second, third] = parseLines(await running.node(2).results(job.id));
+    expect([first, third]).toEqual([10, 5]);
+    expect(second).toMatchObject({ $error: { message: expect.stringContaining('ZeroDivisionError') } });
+  });
+
+  it('fails the job immediately if it cannot be imported', async () => {
+    const { state, failure } = await running.runJob({
+      code: script('import nonsense_module\ndef map(x):\n    return x\n'),
+      input: { range: [0, 1_000] },
+    });
+    expect(state).toBe('failed');
+    expect(failure?.message).toContain("No module named 'nonsense_module'");
+  });
+
+  it('reports the item that killed the worker or made no progress', async () => {
+    const crash = await running.runJob({
+      code: script('import os\ndef map(x):\n    if x == 57:\n        os._exit(3)\n    return x\n'),
+      input: { range: [0, 100] },
+      tolerate: 1,
+      retries: 1,
+    });
+    expect(crash).toMatchObject({
+      state: 'succeeded',
+      items: { committed: 99, failed: 1 },
+    });
+    const crashed = (await running.node(1).results(crash.id)).split('\n')[57]!;
+    expect(JSON.parse(crashed)).toMatchObject({ $error: { item: 57 } });
+    const { state, failure } = await running.runJob({
+      code: script('import time\ndef map(x):\n    if x == 3:\n        time.sleep(600)\n    return x\n'),
+      input: { range: [0, 6] },
+      timeoutMs: 2_000,
+      retries: 0,
+    });
+    expect(state).toBe('failed');
+    expect(failure).toMatchObject({ item: 3, message: expect.stringContaining('no progress') });
+  });
+});
+
+describe('a running job', () => {
+  it('returns its results only with `follow`', async () => {
+    using gate = new Gate();
+    const job = await running.node(1).submit({ ...gate.createJob(30), input: { range: [0, 60] }, itemsPerPart: 2 });
+    await expect(running.node(2).results(job.id)).rejects.toMatchObject({
+      status: 409,
+      problem: { code: 'JOB_UNFINISHED' },
+    });
+    const followed = await running.node(2).open(api.followResults, { job: job.id });
+    gate.open();
+    expect(await followed.text()).toBe(Array.from({ length: 60 }, (_, n) => `${n * 2}\n`).join(''));
+  });
+});
