@@ -61,7 +61,7 @@ const modules = [
 
 /** The standard modules that the worker imports within functions, and the codecs that it names. */
 export const lateImports: readonly string[] = [
-  ...'asyncio fcntl gzip hashlib json subprocess sys threading traceback'.split(' '),
+  ...'asyncio fcntl gzip hashlib json shutil subprocess sys threading traceback'.split(' '),
   ...['ascii', 'latin_1', 'utf_16', 'utf_8_sig'].map((name) => `encodings.${name}`),
 ];
 
