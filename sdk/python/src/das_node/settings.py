@@ -45,11 +45,14 @@ class Library(NamedTuple):
 
 
 def _describe_attributes(defaults: Values, find_owner: Callable[[Any], Any] = lambda module: module) -> Library:
-    return Library(
-        lambda _: defaults,
-        lambda module: {name: getattr(find_owner(module), name) for name in defaults},
-        lambda module, values: [setattr(find_owner(module), *entry) for entry in values.items()],
-    )
+    def read(module: Any) -> Values:
+        return {name: getattr(find_owner(module), name) for name in defaults}
+
+    def write(module: Any, values: Values) -> None:
+        for name, value in values.items():
+            setattr(find_owner(module), name, value)
+
+    return Library(lambda _: defaults, read, write)
 
 
 def _describe_limit(default: int, getter: str, setter: str) -> Library:

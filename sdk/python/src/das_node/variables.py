@@ -104,10 +104,15 @@ def list_used_by_code(function: FunctionType) -> Iterator[Key]:
                 used = names + (_list_plain(vars(module)) if MODULE_LOOKUPS.intersection(names) else ())
             yield from ((module.__name__, name) for name in used if '.' not in name and name[:2] != '__')
             candidates += map(vars(module).get, names)
+    yield from _list_package_constants(candidates, names)
+
+
+def _list_package_constants(candidates: list[Any], names: tuple[str, ...]) -> Iterator[Key]:
+    """Yields the scalars to which these names lead in the installed modules among the candidates."""
     for module in dict.fromkeys(one for one in candidates if issubclass(type(one), ModuleType)):
         name = vars(module).get('__name__', '')
         if sys.modules.get(name) is module and not is_in_program(name) and _has_constants(name):
-            yield from ((name, path) for path in _list_nested_constants(module, names))
+            yield from ((name, path) for path in _list_nested_constants(sys.modules[name], names))
 
 
 def _list_nested_constants(module: ModuleType, names: tuple[str, ...]) -> Iterator[str]:
