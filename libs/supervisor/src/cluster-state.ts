@@ -15,15 +15,17 @@ import {
   machineSchema,
   sharesProcesses,
 } from './home/machine.js';
+import { type ServerName, serverNames } from './server-kinds.js';
 import { waitUntil } from './wait-until.js';
 import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });
 const serverSchema = z.object({
-  url: z.string(),
+  url: z.string().describe('without user and password'),
   process: identitySchema.optional(),
   logFile: z.string().optional().describe('only if the supervisor runs this server'),
 });
+const serverFields = Object.fromEntries(serverNames.map((name) => [name, serverSchema.optional()]));
 
 /**
  * The content of `<home>/cluster.json`: the processes of the cluster that uses this home folder. The commands of `das` and the next start
@@ -35,10 +37,7 @@ const clusterStateSchema = z.object({
   supervisor: identitySchema,
   tokenFile: z.string(),
   isLoopback: z.boolean().optional().describe('a loopback cluster, whose own clients use no TLS'),
-  nats: serverSchema.optional(),
-  postgres: serverSchema.optional().describe('url without user and password'),
-  etcd: serverSchema.optional(),
-  patroni: serverSchema.optional(),
+  ...(serverFields as Record<ServerName, z.ZodOptional<typeof serverSchema>>),
   nodes: z.array(
     z.object({
       name: nodeIdSchema,
@@ -214,9 +213,7 @@ async function createState(home: string, state: ClusterState): Promise<boolean> 
 
 /** Waits until the remaining processes of a killed supervisor have exited. Kills those that do not exit in time. */
 async function endLeftovers(state: ClusterState, clock: Clock): Promise<void> {
-  const processes = [...state.nodes, state.nats, state.postgres, state.patroni, state.etcd].flatMap(
-    (part) => part?.process ?? [],
-  );
+  const processes = [...state.nodes, ...serverNames.map((name) => state[name])].flatMap((part) => part?.process ?? []);
   const haveExited = async () => !(await Promise.all(processes.map(isAlive))).includes(true);
   if (await waitUntil(haveExited, { clock, withinMs: leftoversMs })) return;
   for (const process of processes) if (await isAlive(process)) signalProcess(process.pid, 'SIGKILL');

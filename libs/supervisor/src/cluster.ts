@@ -13,6 +13,7 @@ import type { NodeProcess } from './node-process.js';
 import { type Servers, openServer } from './relay/broker-link.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
 import type { Target } from './relay/uplink.js';
+import { type ByServer, serverKinds, serverNames } from './server-kinds.js';
 import { ServerReaper } from './server-reaper.js';
 import type { WatchedServer } from './server-watch.js';
 import { createMachine } from './servers/machine-kinds.js';
@@ -115,6 +116,9 @@ export class LocalCluster implements Cluster {
   get refusal(): Promise<CredentialError> {
     return this.#nodes.refusal;
   }
+  get #servers(): ByServer<WatchedServer> {
+    return { nats: this.nats, ...this.#machine.database.servers };
+  }
   get #frontUrl(): string | undefined {
     return this.#machine.broker.own?.front?.url;
   }
@@ -168,18 +172,17 @@ export class LocalCluster implements Cluster {
 
   /** Saves the current state, and informs the reaper about the servers. */
   #save(): Promise<void> {
-    const { postgres, patroni, etcd } = this.#machine.database.servers ?? {};
-    this.#reaper.value?.watch([
-      ...[this.nats, patroni, etcd].map((server) => ({ pid: server?.pid ?? 0, signal: 'TERM' as const })),
-      // SIGINT requests a fast shutdown of Postgres. After SIGTERM, Postgres would wait until its clients disconnect.
-      ...(postgres ? [{ pid: postgres.pid ?? 0, signal: 'INT' as const }] : []),
-    ]);
+    this.#reaper.value?.watch(
+      serverNames.map((name) => ({ pid: this.#servers[name]?.pid ?? 0, signal: serverKinds[name].stopSignal })),
+    );
     return this.#stateFile.save();
   }
 
   #collectState(): Promise<ClusterState> {
-    const { nodes, nats, tokenFile, options } = this;
-    const servers = { nats, ...this.#machine.database.servers };
-    return describeCluster({ state: this.#phase, tokenFile, nodes, servers, frontUrl: this.#frontUrl }, options);
+    const { nodes, tokenFile, options } = this;
+    return describeCluster(
+      { state: this.#phase, tokenFile, nodes, servers: this.#servers, frontUrl: this.#frontUrl },
+      options,
+    );
   }
 }

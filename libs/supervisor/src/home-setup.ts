@@ -32,13 +32,13 @@ export class HomeSetup implements Component {
     return this.#token.value?.token ?? '';
   }
 
-  start(): Promise<void> {
-    return (this.#preparing = this.#prepare());
+  start(signal: AbortSignal): Promise<void> {
+    return (this.#preparing = this.#prepare(signal));
   }
 
-  async #prepare(): Promise<void> {
+  async #prepare(signal: AbortSignal): Promise<void> {
     const { home, options } = this;
-    if (!options.joined) await this.#token.start();
+    if (!options.joined) await this.#token.start(signal);
     await removeUnusedFolders(home, options.nodes);
     this.record = await readHomeRecord(home);
     // A broker that runs elsewhere may already connect other nodes, from which the new ones request the keyring.

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { checkDiskSpace } from './home/disk-space.js';
 import { rotateLog } from './processes/log-file.js';
+import { getServerLog, serverNames } from './server-kinds.js';
 
 const checkIntervalMs = 10_000;
 
@@ -60,5 +61,5 @@ export class HomeWatch {
 async function findLogs(home: string): Promise<string[]> {
   const names = await readdir(join(home, 'log')).catch(() => []);
   const logs = names.filter((name) => name.endsWith('.log')).map((name) => join(home, 'log', name));
-  return [...logs, join(home, 'nats', 'nats.log'), join(home, 'postgres', 'postgres.log')];
+  return [...new Set([...logs, ...serverNames.map((name) => getServerLog(home, name))])];
 }

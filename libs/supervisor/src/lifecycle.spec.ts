@@ -1,5 +1,5 @@
 import { flushPromises } from '@das/testing';
-import { type Component, Lifecycle, Resource } from './lifecycle.js';
+import { BackgroundStart, type Component, Lifecycle, Resource } from './lifecycle.js';
 
 let events: string[];
 beforeEach(() => void (events = []));
@@ -43,7 +43,26 @@ it('closes a resource that was still opening, and starts nothing after the stop'
 it('does not close a resource that has failed to open', async () => {
   const close = jest.fn();
   const resource = new Resource(() => Promise.reject(new Error('no disk')), close);
-  await expect(resource.start()).rejects.toThrow('no disk');
+  await expect(resource.start(new AbortController().signal)).rejects.toThrow('no disk');
   await resource.stop();
   expect(close).not.toHaveBeenCalled();
+});
+
+it('aborts a pending start at the stop, and ignores its error', async () => {
+  const start = (signal: AbortSignal) => new Promise((_, reject) => signal.addEventListener('abort', reject));
+  const lifecycle = new Lifecycle();
+  await Promise.all([
+    lifecycle.start([record('a'), { start }, record('c')]),
+    flushPromises().then(() => lifecycle.stop()),
+  ]);
+  expect(events).toEqual(['start a', 'stop a']);
+});
+
+it('starts the next component during a start in the background, and keeps the order of the stop', async () => {
+  const slow = new BackgroundStart(record('a', () => flushPromises().then(() => Promise.reject(new Error('no disk')))));
+  const lifecycle = new Lifecycle();
+  await lifecycle.start([slow, record('b')]);
+  await expect(slow.started).rejects.toThrow('no disk');
+  await lifecycle.stop();
+  expect(events).toEqual(['start a', 'start b', 'stop b', 'stop a']);
 });

@@ -33,13 +33,13 @@ export class NodeGroup implements Component {
 
   /** Resolves when all nodes are ready. @throws the error of a node or of the database. */
   async run(): Promise<void> {
-    const { database, broker, waitsForNodes } = this.machine;
+    const { databaseStart, broker, waitsForNodes } = this.machine;
     const { home, watch, onWaiting } = this.context;
     const starts = this.all.map((node) =>
-      waitsForNodes ? node.startUntilReady(onWaiting) : node.start(database.running),
+      waitsForNodes ? node.startUntilReady(onWaiting) : node.start(databaseStart),
     );
     const refusals = waitsForNodes ? [this.refusal.then((error) => Promise.reject(error))] : [];
-    await Promise.race([Promise.all([database.running, ...starts]), ...refusals]);
+    await Promise.race([Promise.all([databaseStart, ...starts]), ...refusals]);
     await keepPorts(home, this.all, broker.own?.ports).catch((thrown: unknown) =>
       watch.note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );

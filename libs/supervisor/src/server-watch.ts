@@ -3,12 +3,13 @@ import { StartError } from '@das/platform/basics';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
 import { readLastLine } from './processes/log-file.js';
 import { identify } from './processes/process-identity.js';
+import { type ServerName, getServerLog, serverKinds } from './server-kinds.js';
 
 const checkIntervalMs = 1_000;
 /** Number of early exits in a row after which a server is considered unable to start. */
 const failedStartsMax = 3;
 
-/** A server that the cluster started: NATS or Postgres. */
+/** A server that the cluster started, such as NATS or Postgres. */
 export interface Server {
   /** URL of the server. It can contain a secret, so never log it. */
   readonly url: string;
@@ -121,3 +122,7 @@ export class WatchedServer implements Server {
     this.#busy = false;
   }
 }
+
+/** Begins to watch a running server of a home. */
+export const watchServer = (home: string, name: ServerName, server: Server, options: WatchOptions): WatchedServer =>
+  new WatchedServer(serverKinds[name].title, server, options, getServerLog(home, name));

@@ -3,6 +3,7 @@ import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-
 import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
 import type { NodeProcess } from './node-process.js';
 import { identify } from './processes/process-identity.js';
+import { type ByServer, type ServerName, serverNames } from './server-kinds.js';
 import type { WatchedServer } from './server-watch.js';
 
 /**
@@ -62,7 +63,7 @@ interface ClusterParts extends Pick<ClusterState, 'state' | 'tokenFile'> {
   readonly nodes: readonly NodeProcess[];
   /** The URL at which NATS accepts the token. */
   readonly frontUrl: string | undefined;
-  readonly servers: Partial<Record<'nats' | 'postgres' | 'etcd' | 'patroni', WatchedServer | undefined>>;
+  readonly servers: ByServer<WatchedServer>;
 }
 
 /** Returns the content of the state file. */
@@ -71,15 +72,15 @@ export async function describeCluster(
   options: ClusterOptions,
 ): Promise<ClusterState> {
   const { natsUrl = frontUrl, databaseUrl } = options;
+  const urls: ByServer<string> = { nats: natsUrl, postgres: databaseUrl === 'none' ? undefined : databaseUrl };
+  const described: Pick<ClusterState, ServerName> = {};
+  for (const name of serverNames) described[name] = await describeServer(urls[name], servers[name]);
   return {
     version: 1,
     ...cluster,
     isLoopback: isLoopbackCluster(options),
     supervisor: await identifySelf(),
-    nats: await describeServer(natsUrl, servers.nats),
-    postgres: databaseUrl === 'none' ? undefined : await describeServer(databaseUrl, servers.postgres),
-    etcd: await describeServer(undefined, servers.etcd),
-    patroni: await describeServer(undefined, servers.patroni),
+    ...described,
     nodes: await Promise.all(nodes.map((node) => describeNode(node, options))),
   };
 }

@@ -77,12 +77,13 @@ export interface PostgresServer extends Server {
 
 /**
  * Starts a Postgres server with password authentication and fsync. It listens only on 127.0.0.1 or on a Unix socket. The data folder is
- * created if it is missing. Later starts use it again.
+ * created if it is missing. Later starts use it again. After `signal`, a complete data folder remains, but no server starts.
  * @throws Error with the reason: the port or the data folder is in use, or programs are missing. After an error, no process is running.
  */
-export async function startPostgres(options: PostgresOptions): Promise<PostgresServer> {
+export async function startPostgres(options: PostgresOptions, signal?: AbortSignal): Promise<PostgresServer> {
   const server = new LocalPostgres(options);
   await server.prepare();
+  signal?.throwIfAborted();
   await server.start();
   return server;
 }

@@ -38,7 +38,7 @@ export class ServerMachine {
   #onPrimary!: () => void;
   #onFailed!: (error: StartError) => void;
   #onRefused!: (error: CredentialError) => void;
-  /** Resolves when a database accepts writes, or when the machine is stopped. Rejects if the first machine cannot start a server. */
+  /** Resolves when a database accepts writes. Rejects if the first machine cannot start a server. */
   readonly primary = new Promise<void>((resolve, reject) => ([this.#onPrimary, this.#onFailed] = [resolve, reject]));
   /** Resolves if the other machines have no place for this one. */
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
@@ -113,7 +113,6 @@ export class ServerMachine {
   /** Stops the servers. A primary first hands its role to a standby, so that commits pause only for a moment. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#onPrimary();
     await this.#round;
     this.#cancelRound();
     await this.#handOver().catch((thrown: unknown) =>

@@ -4,7 +4,8 @@ import type { ServerRecord } from '@das/contracts';
 import type { PostgresAccount } from '../postgres/account.js';
 import { findRunningPostgres, removeStaleLock } from '../postgres/lock.js';
 import { signalProcess } from '../processes/process-identity.js';
-import { type WatchOptions, WatchedServer } from '../server-watch.js';
+import { type ByServer, getServerLog } from '../server-kinds.js';
+import { type WatchOptions, type WatchedServer, watchServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';
@@ -28,7 +29,7 @@ export async function stopOrphanedPostgres(home: string, { clock }: Pick<WatchOp
 
 /** The etcd and the Patroni of this machine. Once they are started, they are restarted whenever they exit. */
 export class ServerProcesses {
-  readonly running: Partial<Record<'etcd' | 'patroni', WatchedServer>> = {};
+  readonly running: ByServer<WatchedServer> = {};
 
   constructor(
     private readonly home: string,
@@ -61,16 +62,15 @@ export class ServerProcesses {
   async #start(name: 'etcd' | 'patroni', address: string, listArguments: () => Promise<string[]>): Promise<void> {
     if (this.running[name]) return;
     const { programs, account } = this.tools;
-    const logFile = join(this.home, 'log', `${name}.log`);
     const process = new ServerProcess({
       url: formatUrl(address, serverPorts[name]),
-      logFile,
+      logFile: getServerLog(this.home, name),
       clock: this.watch.clock,
       stopMs: stopMs[name],
       prepare: async () => account.createCommand(programs[name], await listArguments()),
     });
     await process.restart();
-    this.running[name] = new WatchedServer(name, process, this.watch, logFile);
+    this.running[name] = watchServer(this.home, name, process, this.watch);
     this.watch.onChange();
   }
 }

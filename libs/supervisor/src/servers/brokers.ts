@@ -1,11 +1,19 @@
-import { isMqttUrl, needsAuthority } from '../cluster-options.js';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { listProgramFolders } from '@das/platform/basics';
+import { isLoopbackCluster, isMqttUrl, loopback, needsAuthority } from '../cluster-options.js';
 import { Resource } from '../lifecycle.js';
 import { secureHome } from '../home/secured-home.js';
 import type { JoinedNode } from '../joined/joined-node.js';
+import { prepareNatsAccess } from '../nats/access.js';
 import { AnnouncedServers } from '../nats/announced-servers.js';
+import { type NatsServerOptions, startNatsServer } from '../nats/nats.js';
+import { findStablePort, isPortFree } from '../nats/probe.js';
 import type { ServerMachine } from '../replication/server-machine.js';
-import type { Broker, MachineContext } from './machine.js';
-import { type OwnBroker, startOwnBroker } from './own-broker.js';
+import { type WatchedServer, watchServer } from '../server-watch.js';
+import { chooseNatsPort } from './kept-ports.js';
+import type { Broker, MachineContext, OwnBroker } from './machine.js';
+import { TokenFront } from './token-front.js';
 
 /** Returns the authority of the home. The first call creates it. */
 export const loadAuthority = ({ home, options, watch }: MachineContext) =>
@@ -13,14 +21,11 @@ export const loadAuthority = ({ home, options, watch }: MachineContext) =>
 
 /** Returns the NATS server that this machine runs. On a server machine, it has routes to the other two. */
 export function createOwnBroker(context: MachineContext, getMachine?: () => ServerMachine | undefined): Broker {
-  const open = async (): Promise<OwnBroker> => {
-    const parts = { ...context, token: context.getToken(), authority: await loadAuthority(context) };
-    return startOwnBroker(context.options, context.getRecord(), parts, getMachine?.()?.natsOptions);
-  };
+  const open = (signal: AbortSignal) => startOwnBroker(context, getMachine?.()?.natsOptions, signal);
   const nats = new Resource(open, ({ front, server }) => (front?.close(), server.stop()));
   return {
     // The change also reaches the reaper, which stops the server if the supervisor is killed while it starts another one.
-    start: () => nats.start().then(context.watch.onChange),
+    start: (signal) => nats.start(signal).then(context.watch.onChange),
     stop: () => nats.stop(),
     get url() {
       return context.options.natsUrl ?? getMachine?.()?.natsUrl ?? nats.value?.server.url ?? '';
@@ -43,7 +48,7 @@ export function createOtherBroker(context: MachineContext, natsUrl: string, join
   };
   const announced = new Resource(open, (servers) => servers?.flush());
   return {
-    start: () => announced.start(),
+    start: (signal) => announced.start(signal),
     stop: () => announced.stop(),
     get url() {
       const url = joined?.brokerUrl ?? natsUrl;
@@ -57,4 +62,40 @@ export function createOtherBroker(context: MachineContext, natsUrl: string, join
       joined?.learnServers(announced.value?.addresses ?? []);
     },
   };
+}
+
+/**
+ * Starts the NATS server of a cluster. In a loopback cluster, the port that the user knows belongs to the front for the token.
+ * `ofServer` has the options of a server machine. @throws StartError; no port is open then.
+ */
+async function startOwnBroker(
+  context: MachineContext,
+  ofServer: Partial<NatsServerOptions> | undefined,
+  signal: AbortSignal,
+): Promise<OwnBroker> {
+  const { options, home, watch, address } = context;
+  const [token, record, authority] = [context.getToken(), context.getRecord(), await loadAuthority(context)];
+  signal.throwIfAborted();
+  const getHost = (): string => address.bind ?? loopback;
+  const [host, isLoopback, { clock }] = [getHost(), isLoopbackCluster(options), watch];
+  const dir = join(home, 'nats');
+  await mkdir(dir, { recursive: true, mode: 0o711 });
+  const renderAccess = async (): Promise<string> =>
+    `${await prepareNatsAccess(authority, dir, clock.now())}\nallow_non_tls: ${isLoopback}`;
+  const common = { dir, host, getHost, renderAccess, further: listProgramFolders(options.env) };
+  const start = async (own: Partial<NatsServerOptions>): Promise<WatchedServer> =>
+    watchServer(home, 'nats', await startNatsServer({ ...common, ...own }), watch);
+  const port = ofServer ? undefined : await chooseNatsPort({ ...options, bind: address.bind }, record);
+  if (!isLoopback) {
+    const server = await start(ofServer ?? { port });
+    return { server, ports: { natsPort: server.port } };
+  }
+  const last = record.brokerPort;
+  const server = await start({ port: last && last !== port && (await isPortFree(last, host)) ? last : undefined });
+  const front = new TokenFront({ host, brokerPort: server.port, token, authority, clock });
+  await front.listen(port ?? (await findStablePort(host))).catch(async (thrown: unknown) => {
+    await server.stop();
+    throw thrown;
+  });
+  return { server, front, ports: { natsPort: front.port, brokerPort: server.port } };
 }

@@ -1,7 +1,7 @@
 import type { ServerRecord } from '@das/contracts';
-import { waitsWithoutLimit } from '@das/platform/basics';
+import { unlessAborted, waitsWithoutLimit } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
-import { Resource } from '../lifecycle.js';
+import { BackgroundStart, Resource } from '../lifecycle.js';
 import type { JoinedCluster } from '../home/home-record.js';
 import { JoinedNode } from '../joined/joined-node.js';
 import { createOtherBroker, createOwnBroker, loadAuthority } from './brokers.js';
@@ -24,9 +24,18 @@ function createPrivateMachine(context: MachineContext): Machine {
   const { natsUrl, databaseUrl } = context.options;
   const broker = natsUrl === undefined ? createOwnBroker(context) : createOtherBroker(context, natsUrl);
   if (databaseUrl !== undefined) return { components: [broker], broker, database: toGivenDatabase(context.options) };
-  // The broker creates its keys while initdb runs.
   const database = new OwnPostgres(context);
-  return { components: [database, broker, { start: () => database.waitForUrl() }], broker, database };
+  // The broker creates its keys while initdb runs.
+  const background = new BackgroundStart(database);
+  const waitForUrl = () => Promise.race([database.hasUrl, background.started]);
+  return {
+    components: [background, broker, { start: waitForUrl }],
+    broker,
+    database,
+    get databaseStart() {
+      return background.started;
+    },
+  };
 }
 
 /** `das join`: the machine runs no server. In a container, only its orchestrator gives up. */
@@ -55,10 +64,11 @@ function createServerMachine(context: MachineContext, record: ServerRecord): Mac
   };
   const servers = new Resource(prepare, (machine) => machine.stop());
   const broker = createOwnBroker(context, () => servers.value);
-  const waitForPrimary = async (): Promise<void> => {
+  const waitForPrimary = async (signal: AbortSignal): Promise<void> => {
     const machine = servers.value!;
     machine.start();
-    await Promise.race([machine.primary, machine.refusal.then((error) => Promise.reject(error))]);
+    const refused = machine.refusal.then((error) => Promise.reject(error));
+    await unlessAborted(signal, Promise.race([machine.primary, refused]), () => signal.reason as Error);
   };
   return {
     components: [servers, broker, { start: waitForPrimary }],

@@ -4,8 +4,9 @@ import type { Component } from '../lifecycle.js';
 import type { AddressFollower } from '../follow-address.js';
 import type { HomeRecord } from '../home/home-record.js';
 import type { JoinedNode } from '../joined/joined-node.js';
+import type { ByServer } from '../server-kinds.js';
 import type { WatchOptions, WatchedServer } from '../server-watch.js';
-import type { OwnBroker } from './own-broker.js';
+import type { TokenFront } from './token-front.js';
 
 /** All that the components of a machine share. The token and the record are known when the first server starts. */
 export interface MachineContext {
@@ -17,6 +18,15 @@ export interface MachineContext {
   readonly getRecord: () => HomeRecord;
   /** Reports that the start waits for other machines. */
   readonly onWaiting: () => void;
+}
+
+/** The NATS server that a cluster has started. */
+export interface OwnBroker {
+  readonly server: WatchedServer;
+  /** Only a loopback cluster has one. */
+  readonly front?: TokenFront;
+  /** The ports that the next start should use. */
+  readonly ports: Pick<HomeRecord, 'natsPort' | 'brokerPort'>;
 }
 
 /** The way of the nodes to the message bus. */
@@ -34,9 +44,7 @@ export interface Broker extends Component {
 export interface Database {
   /** Undefined if the nodes use the results-stores of other machines. */
   readonly url: string | undefined;
-  /** Resolves when the database runs. The nodes load their code until then. */
-  readonly running?: Promise<void> | undefined;
-  readonly servers?: Partial<Record<'postgres' | 'etcd' | 'patroni', WatchedServer | undefined>> | undefined;
+  readonly servers?: ByServer<WatchedServer> | undefined;
 }
 
 /** The difference between a private cluster, a joined node and a server machine: the things that must run before their nodes. */
@@ -45,6 +53,8 @@ export interface Machine {
   readonly components: readonly Component[];
   readonly broker: Broker;
   readonly database: Database;
+  /** The start of the database, if it is in the background. The nodes load their code until it resolves. */
+  readonly databaseStart?: Promise<void> | undefined;
   /** Further variables of a node that starts now. */
   readonly nodeEnv?: Env | undefined;
   /** The machine keeps running while its nodes cannot start. */
