@@ -28,7 +28,7 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
     const json = own.find((word) => word === '--json' || word === '--') === '--json';
-    for (const line of chooseForm({ json }).formatError(thrown, ownFields)) io.err(line);
+    chooseForm({ json }, io).reportError(thrown, ownFields);
     return toExitCode(thrown);
   }
 }

@@ -9,37 +9,27 @@ import { type Form, chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
 
 /** The environment, options and helpers of a command. */
-export interface Context<Options extends GlobalOptions = GlobalOptions> {
+export interface Context<Options extends GlobalOptions = GlobalOptions> extends Form {
   readonly io: ProcessIo;
   readonly options: Options;
   readonly clock: Clock;
-  readonly form: Form;
   /** Returns a client of the cluster that the options and the environment specify. @throws UsageError. */
   createClient(): Promise<ClusterClient>;
-  /** Prints a note on standard error. A note is not an error. */
-  readonly note: (message: string) => void;
-  /** Prints a fact on standard error, see {@link Form.format}. */
-  readonly report: (value: unknown, ...lines: string[]) => void;
-  /** With `--json`, prints `value` as JSON. Otherwise prints `text`. */
-  print(value: unknown, text: string): Promise<void>;
 }
 
 export function createContext<Options extends GlobalOptions>(io: ProcessIo, options: Options): Context<Options> {
   const clock = new SystemClock();
-  const form = chooseForm(options);
-  const report: Context['report'] = (value, ...lines) => form.format(value, ...lines).forEach((line) => io.err(line));
-  const note = (message: string): void => report({ event: 'note', message }, `note: ${message}`);
-  return {
-    io,
-    options,
-    clock,
-    createClient: async () =>
-      new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, note),
-    form,
-    report,
-    note,
-    print: (value, text) => io.out(`${form.format(value, text).join('\n')}\n`),
-  };
+  const form = chooseForm(options, io);
+  const createClient = async (): Promise<ClusterClient> =>
+    new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, form.note);
+  return { ...form, io, options, clock, createClient };
+}
+
+/** Returns a context whose warnings, steps and errors begin with a prefix. */
+export function withPrefix<Given extends Context>(context: Given, getPrefix: () => string): Given {
+  const io = { ...context.io, err: (line: string) => context.say(`${getPrefix()}${line}`) };
+  const { warn, say, reportError } = chooseForm(context.options, io);
+  return { ...context, io, warn, say, reportError };
 }
 
 /** Returns a context whose steps share one client, so that each of them knows which nodes have failed. */

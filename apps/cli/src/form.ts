@@ -1,22 +1,117 @@
+/* Everything that a command prints passes one `Form`, except the unchanged output of a job. The options choose the form once. */
+import type { JobEvent } from '@das/contracts';
+import type { Clock } from '@das/kernel';
 import type { FieldFlag } from './core/cli-errors.js';
+import { formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
 import { formatErrorAsJson, formatErrorAsText } from './errors.js';
+import type { ProcessIo } from './process-io.js';
 
-/** How a command presents what it has to say: as text for people, or as JSON for programs. A command chooses once. */
+/** Minimum interval between two progress lines (ms). */
+const lineEveryMs = 2_000;
+
+type Streams = Pick<ProcessIo, 'out' | 'err' | 'terminal' | 'showStatus'>;
+
+/** How a command presents itself. Results go to standard output, and everything else to standard error. */
 export interface Form {
-  /** Only for commands that read other data for programs, such as all rows instead of the first ones. */
-  readonly isJson: boolean;
-  /** Returns the lines for one fact. Programs get `value`, or nothing if it is undefined. People get `lines`. */
-  format(value: unknown, ...lines: string[]): string[];
-  /** `own` names the flags for the fields of this command. Returns no line for an error that was already reported. */
-  formatError(thrown: unknown, own?: readonly FieldFlag[]): string[];
+  /** Prints a result. Programs get `value`, and people `text`. */
+  readonly print: (value: unknown, text: string) => Promise<void>;
+  /** Prints a result for which programs and people need different requests. Only one of the functions is called. */
+  readonly printEither: (ways: Readonly<Record<'text' | 'json', () => Promise<void>>>) => Promise<void>;
+  /** Prints a fact. Programs get `value`, or nothing if it is undefined. People get `lines`. */
+  readonly report: (value: unknown, ...lines: string[]) => void;
+  /** Prints a note. A note is not an error. */
+  readonly note: (message: string) => void;
+  /** Prints a warning, which is text in every form. */
+  readonly warn: (message: string) => void;
+  /** Prints a question or a step of the command, which is text in every form. */
+  readonly say: (line: string) => void;
+  /** `own` names the flags for the fields of this command. Prints nothing for an error that was already reported. */
+  readonly reportError: (thrown: unknown, own?: readonly FieldFlag[]) => void;
+  /** Shows the progress of a download on a terminal, or removes it. */
+  readonly showBar: (text: string | undefined) => void;
+  /** Begins to show the events of a job. */
+  readonly openProgress: (options: ProgressOptions) => ProgressView;
+  /** Whether long lists are shortened, and a short job is not announced. */
+  readonly isBrief: boolean;
+  /** Whether standard output may get the bytes of a command. */
+  readonly allowsBytes: boolean;
+  /** How the standard error of a job appears. */
+  readonly jobErrors: 'bytes' | 'events' | 'hidden';
 }
 
-const textForm: Form = { isJson: false, format: (_, ...lines) => lines, formatError: formatErrorAsText };
+interface ProgressOptions {
+  readonly clock: Clock;
+  /** `--bar`: the progress is a bar, also without a terminal. */
+  readonly bar?: boolean | undefined;
+  /** The results of a pipe show its progress. In a file, lines of progress would interrupt the output of a command. */
+  readonly output?: 'pipe' | 'command' | undefined;
+}
 
-const jsonForm: Form = {
-  isJson: true,
-  format: (value) => (value === undefined ? [] : [JSON.stringify(value)]),
-  formatError: formatErrorAsJson,
-};
+interface ProgressView {
+  showEvent(event: JobEvent): void;
+  /** Removes the progress bar, so that other lines can follow. */
+  close(): void;
+}
 
-export const chooseForm = ({ json }: { readonly json?: boolean | undefined }): Form => (json ? jsonForm : textForm);
+export function chooseForm({ json, quiet }: { readonly json?: boolean; readonly quiet?: boolean }, io: Streams): Form {
+  const form = json === true ? createJsonForm(io) : createHumanForm(io);
+  return quiet === true ? toQuietForm(form) : form;
+}
+
+const createHumanForm = (io: Streams): Form => ({
+  print: (_, text) => io.out(`${text}\n`),
+  printEither: ({ text }) => text(),
+  report: (_, ...lines) => lines.forEach((line) => io.err(line)),
+  note: (message) => io.err(`note: ${message}`),
+  warn: (message) => io.err(`warning: ${message}`),
+  say: (line) => io.err(line),
+  reportError: (thrown, own) => formatErrorAsText(thrown, own).forEach((line) => io.err(line)),
+  showBar: (text) => void (io.terminal && io.showStatus?.(text)),
+  openProgress: (options) => openHumanProgress(io, options),
+  isBrief: true,
+  allowsBytes: true,
+  jobErrors: 'bytes',
+});
+
+function createJsonForm(io: Streams): Form {
+  const { warn, say } = createHumanForm(io);
+  const report = (value: unknown): void => void (value !== undefined && io.err(JSON.stringify(value)));
+  return {
+    print: (value) => io.out(`${JSON.stringify(value) ?? ''}\n`),
+    printEither: ({ json }) => json(),
+    report,
+    note: (message) => report({ event: 'note', message }),
+    warn,
+    say,
+    reportError: (thrown) => formatErrorAsJson(thrown).forEach(say),
+    showBar: () => undefined,
+    openProgress: () => ({ showEvent: report, close: () => undefined }),
+    isBrief: false,
+    allowsBytes: false,
+    jobErrors: 'events',
+  };
+}
+
+const toQuietForm = (form: Form): Form => ({ ...form, jobErrors: 'hidden' });
+
+/** Shows the progress as a bar on a terminal, and otherwise as lines. */
+function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions): ProgressView {
+  const hasBar = io.terminal || bar === true;
+  const showsProgress = bar === true || output === undefined || (output === 'command' && hasBar);
+  let [lastLine, lastAt] = ['', -Infinity];
+  const showLine = (line: string): void => {
+    if (clock.monotonic() - lastAt < lineEveryMs) return;
+    if (line !== lastLine) io.err(line);
+    [lastLine, lastAt] = [line, clock.monotonic()];
+  };
+  return {
+    showEvent(event) {
+      if (event.event === 'log') io.err(formatLogLines(event));
+      if (event.event === 'note') io.err(`note: ${event.message}`);
+      if (event.event !== 'progress' || !showsProgress) return;
+      if (hasBar) io.showStatus?.(formatBar(toJobProgress(event)), bar);
+      else showLine(formatProgress(toJobProgress(event)));
+    },
+    close: () => void (hasBar && io.showStatus?.(undefined, bar)),
+  };
+}

@@ -90,7 +90,7 @@ describe('a built node', () => {
     await exited;
   }, 30_000);
 
-  it('says why it waits if its start has no time limit', async () => {
+  it('reports why it waits if its start has no time limit', async () => {
     const nats = { DAS_NATS_URL: 'nats://127.0.0.1:1', DAS_CONNECT_TIMEOUT_MS: '0', DAS_NATS_TOKEN: 'x' };
     const child = spawn(process.execPath, [program], {
       env: { ...env, ...nats, DAS_NODE: 'node-1', DAS_HOME: home, DAS_TOKEN: 'x'.repeat(20) },

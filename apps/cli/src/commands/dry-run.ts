@@ -47,7 +47,7 @@ export async function printDryRun(
   const work = await openWork(context, { ...chosen, shown: options.script }, named);
   const { program, upload: opened } = sandbox ? await withItemFiles(context, work) : work;
   const upload = opened ?? (isCommand(program) ? undefined : await openScriptPipe(context));
-  const printsAll = isCommand(program) && options.json !== true && io.isOutputTerminal !== true;
+  const printsAll = isCommand(program) && context.allowsBytes && io.isOutputTerminal !== true;
   const { commands, count } = await listCommands(context, { program, upload }, sample, printsAll).finally(
     upload?.close,
   );
@@ -58,7 +58,7 @@ export async function printDryRun(
     `nodes: ${describeNodes(nodes)}`,
     `sent: ${sent}`,
   ].map((line) => `# ${line}`);
-  if (printsAll) return io.err(summary.join('\n'));
+  if (printsAll) return context.say(summary.join('\n'));
   await context.print({ commands, items: count, nodes, sandbox, sent }, [...commands, ...summary].join('\n'));
 }
 

@@ -6,7 +6,7 @@ import pMap from 'p-map';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { sendStream } from '../client/upload-object.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import { type Context, withOneClient } from '../context.js';
+import { type Context, withOneClient, withPrefix } from '../context.js';
 import { execFields, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
@@ -58,7 +58,7 @@ export async function exec(base: Context<ExecOptions>, _: string, words: readonl
     if (code !== 0) throw new ExitError(code);
   } catch (thrown) {
     if (thrown instanceof ExitError || thrown instanceof OutputClosedError) throw thrown;
-    for (const line of context.form.formatError(thrown, ownFields)) context.io.err(line);
+    context.reportError(thrown, ownFields);
     throw new ExitError(exitCodes.notRun);
   }
 }
@@ -131,11 +131,11 @@ async function execOnNode(
 ): Promise<number> {
   const prefix = `${node}: `;
   const lines = prefixLines(prefix, context.io.write);
-  const io = { ...context.io, write: lines.write, err: (line: string) => context.io.err(`${prefix}${line}`) };
+  const prefixed = withPrefix({ ...context, io: { ...context.io, write: lines.write } }, () => prefix);
   const print: Context['print'] = (value, text) => context.print(value, `${prefix}${text}`);
   const note = (message: string): void => context.note(`${prefix}${message}`);
   try {
-    const code = await execOn({ ...context, io, print, note }, client, {
+    const code = await execOn({ ...prefixed, print, note }, client, {
       ...spec,
       placement: { name: [node] },
     });
@@ -145,7 +145,7 @@ async function execOnNode(
   } catch (thrown) {
     if (thrown instanceof ExitError) return thrown.exitCode;
     if (thrown instanceof OutputClosedError) throw thrown;
-    for (const line of context.form.formatError(thrown)) io.err(line);
+    prefixed.reportError(thrown);
     return exitCodes.notRun;
   } finally {
     await lines.end();
@@ -154,17 +154,16 @@ async function execOnNode(
 
 /** Runs the command in the cluster, and writes its output to the output of `das`. Returns its exit code. Ctrl-C stops the command. */
 async function execOn(context: Context<ExecOptions>, client: ClusterClient, given: ExecSpec): Promise<number> {
-  const { io, options } = context;
+  const { io, options, note } = context;
   const { mode, program, ...spec } = given;
-  const note = (message: string): void => context.note(message);
-  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
+  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.say });
   const removeListener = io.onInterrupt(() => interrupt.press());
   let job: JobView | undefined;
   try {
     const submitting = mode.submit(client, { spec, program, input: undefined }, interrupt);
     job = await withWaitNotes({ client, note }, interrupt.waitFor(submitting));
     interrupt.onAccepted(job.id);
-    for (const note of job.notes ?? []) context.note(note);
+    for (const text of job.notes ?? []) note(text);
     if (options.detach === true) {
       await context.print(job, job.id);
       return exitCodes.succeeded;
@@ -205,7 +204,7 @@ function reportEnd(context: Context, job: JobView): number {
   // failure has a hint, the command reached a limit, and the failure is printed.
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;
   if (code === undefined || (job.failure !== undefined && !isExplained))
-    for (const line of formatOutcome(job)) context.io.err(line);
+    for (const line of formatOutcome(job)) context.say(line);
   return code ?? (job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.notRun);
 }
 

@@ -11,12 +11,13 @@ import { formatFailures } from '../output/failures.js';
 export async function printFailures(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: given });
-  if (!context.form.isJson)
-    return context.print(undefined, formatFailures(job, await client.call(api.listFailures, { job: job.id })));
-  await client.learn();
-  const copy = async (): Promise<void> => {
+  const copyAll = async (): Promise<void> => {
     for await (const bytes of readWithFailover(client, api.listFailures, { job: job.id, items: true }))
       await context.io.out(bytes);
   };
-  await withJobHint(job.id, copy());
+  await context.printEither({
+    text: async () =>
+      context.print(undefined, formatFailures(job, await client.call(api.listFailures, { job: job.id }))),
+    json: () => client.learn().then(() => withJobHint(job.id, copyAll())),
+  });
 }

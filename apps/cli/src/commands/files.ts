@@ -16,24 +16,29 @@ interface FilesOptions extends GlobalOptions {
 
 /** `das files ID`: lists the files that the script of a job wrote, or downloads them. */
 export async function fetchFiles(context: Context<FilesOptions>, id: string): Promise<void> {
-  const { options, io, form } = context;
+  const { options, io } = context;
   await checkOutputFolder(options, io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
   if (!isJobEnded(job.state))
     context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
   if (options.outputDir !== undefined) return saveFiles(context, job, options.outputDir);
+  const files = listFiles(client, job.id);
+  const printEach = async (): Promise<void> => {
+    for await (const file of files) await context.print(file, file.path);
+  };
+  await context.printEither({ text: () => printTable(context, job, files), json: printEach });
+}
+
+async function printTable(context: Context, job: JobView, files: AsyncIterable<OutputFile>): Promise<void> {
   const found: OutputFile[] = [];
-  for await (const file of listFiles(client, job.id))
-    if (form.isJson) await context.print(file, '');
-    else found.push(file);
-  if (form.isJson) return;
+  for await (const file of files) found.push(file);
   if (getMode(job) === 'inPlace')
     return context.note(`job ${job.id} ran in place, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
   if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);
   const rows = found.map((file) => [formatOrigin(file), file.path, file.bytes]);
-  await io.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
+  await context.print(found, formatTable(['item', 'path', 'bytes'], rows));
 }
 
 /** Downloads the files of a job to `folder`. Without a folder, tells the user if the job keeps files. */
@@ -50,7 +55,7 @@ export async function deliverFiles(
 /** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */
 export async function saveFiles(context: Context<FilesOptions>, view: JobView, folder: string): Promise<void> {
   const job = view.id;
-  const { cwd, err, onInterrupt } = context.io;
+  const { cwd, onInterrupt } = context.io;
   const client = await context.createClient();
   const stop = new AbortController();
   const next = formatShellWords(['das', 'files', job, '--output-dir', folder]);
@@ -58,7 +63,7 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
   // The first interrupt stops the download and removes this listener. So the next interrupt terminates the process.
   const removeListener = onInterrupt(() => {
     removeListener();
-    err(`stopped the download; ${continues}`);
+    context.say(`stopped the download; ${continues}`);
     stop.abort(new ExitError(exitCodes.cancelled));
   });
   const overwrite = context.options.overwrite === true;
@@ -68,7 +73,7 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
     folder,
     cwd,
     overwrite,
-    writeErr: err,
+    writeErr: context.say,
     signal: stop.signal,
   })
     .catch((thrown: unknown) => {
@@ -80,7 +85,7 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
   const text = `${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`;
   context.report({ event: 'files', folder, ...saved }, text);
   if (refused === 0) return;
-  err(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
-  err(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);
+  context.say(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
+  context.say(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);
   throw new ExitError(exitCodes.failed);
 }

@@ -23,7 +23,7 @@ export async function rotateGossipKey(
 ): Promise<void> {
   const isListing = context.options.list === true;
   if (isListing && given) throw new UsageError('--list takes no key', { field: 'KEY' });
-  if (given && given !== '-') warnOfSecretArgument(context.io, 'key', 'das cluster rotate-keys gossip -');
+  if (given && given !== '-') warnOfSecretArgument(context, 'key', 'das cluster rotate-keys gossip -');
   const key = given === '-' ? await readKey(context) : given;
   const client = await context.createClient();
   if (isListing) return printKeys(context, await client.call(api.listGossipKeys, {}));
@@ -63,6 +63,6 @@ async function printKeys(context: Context, view: KeysView): Promise<void> {
   await context.print(view, formatTable(['NODE', 'OUTCOME', 'KEYS (* encrypts)', 'REASON'], rows));
   if (view.complete) return;
   const missing = view.nodes.filter(({ outcome }) => outcome !== 'done' && outcome !== 'unchanged');
-  context.io.err(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
+  context.say(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
   throw new ExitError(exitCodes.failed);
 }

@@ -55,9 +55,10 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
     ...(isAnyWaiting ? [job.waiting?.text ?? ''] : []),
   ]);
   const added = [...(owner === undefined ? [] : ['OWNER']), ...(isAnyWaiting ? ['WAITING'] : [])];
-  await context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
-  if (owner === undefined && state === undefined && list.next === undefined && !context.form.isJson)
-    await noteOtherJobs(context, client, list.jobs);
+  const print = () =>
+    context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
+  if (owner !== undefined || state !== undefined || list.next !== undefined) return print();
+  await context.printEither({ text: () => print().then(() => noteOtherJobs(context, client, list.jobs)), json: print });
 }
 
 /** Without this note, a busy cluster would seem idle. `own` contains all jobs of the user. */
@@ -83,13 +84,16 @@ export async function printJob(
   const found = await client.call(api.getJob, { job: id });
   const repeats = await readRepeatNotes(client, found);
   const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readFolderReads(found, context.io)) };
-  const isCommand = (view.command ?? view.outputFormat) !== undefined;
-  const submission =
-    isCommand && !context.form.isJson ? await client.call(api.getSubmission, { job: view.id }) : undefined;
   const list = view.running && (await client.call(api.listRunning, { job: view.id }));
-  if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view, submission));
-  const text = `${formatJob({ ...view, running: [] }, submission)}\n\n${formatRunningItems(view.id, list)}`;
-  await context.print({ ...view, running: list.items }, text);
+  const running = list !== undefined && list.items.length > 0 ? list : undefined;
+  const value = running ? { ...view, running: running.items } : view;
+  const printText = async (): Promise<void> => {
+    const isCommand = (view.command ?? view.outputFormat) !== undefined;
+    const submission = isCommand ? await client.call(api.getSubmission, { job: view.id }) : undefined;
+    const text = formatJob(running ? { ...view, running: [] } : view, submission);
+    await context.print(value, running ? `${text}\n\n${formatRunningItems(view.id, running)}` : text);
+  };
+  await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
 
 /** Returns the folders outside the work and the software that each copy has read. Only the submitter's machine knows them. */
@@ -168,16 +172,18 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, io.write);
   const text = readWithFailover(client, api.getLogs, { job: view.id, follow: options.follow });
-  if (context.form.isJson) {
+  const printLines = async (): Promise<void> => {
     for await (const line of splitLines(text)) await context.print(parseLogLine(line), line);
-    return;
-  }
-  let isEmpty = true;
-  for await (const bytes of text) {
-    isEmpty = false;
-    await io.out(bytes);
-  }
-  if (isEmpty) context.note(`the script of job ${view.id} has printed nothing`);
+  };
+  const copyText = async (): Promise<void> => {
+    let isEmpty = true;
+    for await (const bytes of text) {
+      isEmpty = false;
+      await io.out(bytes);
+    }
+    if (isEmpty) context.note(`the script of job ${view.id} has printed nothing`);
+  };
+  await context.printEither({ text: copyText, json: printLines });
 }
 
 /** `das job events [-f] ID`: prints each event as a line, or as JSON with `--json`. Without `-f`, prints past events only. */

@@ -10,11 +10,12 @@ type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean; readon
 
 /** Lists nodes with `read`. Of a long list, a table gets only the first nodes, and the nodes with problems come first. */
 async function readList<List extends { readonly next?: string | undefined }>(
-  { state, role, label, release, name, problems, all, json }: ListOptions,
+  { options, isBrief }: Context<ListOptions>,
   read: (query: NodeQuery) => Promise<List>,
 ): Promise<List> {
+  const { state, role, label, release, name, problems, all } = options;
   const filter = { state, role, label, release, name, problems };
-  if (all === true || json === true) return read(filter);
+  if (all === true || !isBrief) return read(filter);
   const limit = limits.listedNodesMax;
   const list = await read({ ...filter, limit });
   return list.next === undefined ? list : read({ ...filter, limit, sort: 'problems' });
@@ -24,10 +25,10 @@ async function readList<List extends { readonly next?: string | undefined }>(
 export async function printNodes(context: Context<ListOptions>): Promise<void> {
   const client = await context.createClient();
   if (context.options.wide === true) {
-    const view = await readList(context.options, (query) => client.call(api.listMembers, query));
+    const view = await readList(context, (query) => client.call(api.listMembers, query));
     return context.print(view, addSummary(formatMembers(view), view.members.length, view.summary, 'das nodes --wide'));
   }
-  const list = await readList(context.options, (query) => client.call(api.listNodes, query));
+  const list = await readList(context, (query) => client.call(api.listNodes, query));
   const { nodes, summary } = list;
   const table = [formatNodes(nodes), ...listWarnings(nodes)].join('\n');
   await context.print(list, addSummary(table, nodes.length, summary, 'das nodes'));

@@ -25,7 +25,6 @@ export interface ResultsOptions extends GlobalOptions, Downloads {
   readonly follow?: boolean;
   readonly unordered?: boolean;
   readonly partial?: boolean;
-  readonly quiet?: boolean;
 }
 
 type Reader = Context<Pick<ResultsOptions, 'withItems' | 'unordered' | keyof GlobalOptions>>;
@@ -81,7 +80,11 @@ async function printCommand(context: Context<ResultsOptions>, client: ClusterCli
   if (output !== undefined) await copyResults({ ...context, options: { ...options, ...pending } }, client, job, output);
   if (pending.output !== undefined) context.note(`the result is in ${pending.output}`);
   if (job.state === 'succeeded') return deliverFiles(context, job, options.outputDir ?? pending.outputDir);
-  context.report(job, ...formatOutcome(job), ...formatNextSteps(job, options.outputDir));
+  failWithOutcome(context, job);
+}
+
+function failWithOutcome({ report, options }: Context<ResultsOptions>, job: JobView): never {
+  report(job, ...formatOutcome(job), ...formatNextSteps(job, options.outputDir));
   throw new ExitError(exitCodes.failed);
 }
 
@@ -93,13 +96,15 @@ async function downloadAfterEnd(
 ): Promise<void> {
   const { io, options } = context;
   const job = await waitForEnd(context, client, given);
-  if (job.state !== 'succeeded') await printExisting(context, client, job);
-  if (job.state !== 'succeeded' && !context.form.isJson) {
-    context.report(job, ...formatOutcome(job), ...formatNextSteps(job, options.outputDir));
-    throw new ExitError(exitCodes.failed);
+  if (job.state !== 'succeeded') {
+    await printExisting(context, client, job);
+    // A program gets the error with which the cluster refuses the result.
+    const request = () =>
+      copyResults(context, client, job, options.output).then(() => deliverFiles(context, job, options.outputDir));
+    return context.printEither({ text: async () => failWithOutcome(context, job), json: request });
   }
   const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;
-  const pending = hasFlags || job.state !== 'succeeded' ? {} : await findPendingDownloads(context, client, job);
+  const pending = hasFlags ? {} : await findPendingDownloads(context, client, job);
   if (pending.output !== undefined) {
     await copyResults({ ...context, options: { ...options, ...pending } }, client, job, pending.output);
     context.note(`the result is in ${pending.output}`);
@@ -108,7 +113,7 @@ async function downloadAfterEnd(
   const isReplaced = hasFlags
     ? (options.output ?? options.withItems) === undefined
     : io.screen !== undefined && (pending.output ?? pending.outputDir) !== undefined;
-  if (!isReplaced || job.state !== 'succeeded') await copyResults(context, client, job, options.output);
+  if (!isReplaced) await copyResults(context, client, job, options.output);
   await deliverFiles(context, job, options.outputDir ?? pending.outputDir);
 }
 

@@ -35,7 +35,6 @@ export interface RunOptions
   readonly overwrite?: boolean;
   readonly withItems?: boolean;
   readonly unordered?: boolean;
-  readonly quiet?: boolean;
   readonly watch?: boolean;
 }
 
@@ -79,7 +78,7 @@ class JobRun {
     private readonly client: ClusterClient,
     private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
   ) {
-    this.interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.io.err });
+    this.interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.say });
     this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
   }
 

@@ -39,7 +39,7 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
     await client.learn(stop.signal);
     const served = { client, job, proof, proofs, note, isTrusted: await isTrusted(context, client, proof.cluster) };
     if (!(await serveJob(served, stop.signal, lockWaitMs))) return;
-    // A token without the scopes for a copy ends the service before the job.
+    // The service stops before the job if the token lacks the scopes for a copy.
     while (!stop.signal.aborted) {
       await succeeds(tidyJobs(client, proofs, proof));
       if (await isWanted()) await sleep(clock, tidyEveryMs, stop.signal);

@@ -7,12 +7,10 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
-import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { StderrGroups } from '../output/stderr-groups.js';
 
 interface WatchOptions extends GlobalOptions {
-  readonly quiet?: boolean;
   readonly bar?: boolean;
 }
 
@@ -41,17 +39,16 @@ async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<v
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
-  { io, options, clock, form }: Context<WatchOptions>,
+  { options, clock, openProgress, jobErrors }: Context<WatchOptions>,
   client: ClusterClient,
   job: JobView,
   { signal, opening, results, ...wait }: Watch,
 ): Promise<JobView> {
-  const json = form.isJson;
-  const hasBar = io.terminal || options.bar === true;
-  const showBar = hasBar ? (text: string | undefined) => io.showStatus?.(text, options.bar) : undefined;
-  const view = createProgressView({ showBar, json, writeErr: io.err, clock });
-  // The results of a pipe show its progress. In a file, lines of progress would interrupt the output of a command.
-  const showsProgress = json || options.bar === true || (job.open === undefined && (hasBar || results === undefined));
+  const view = openProgress({
+    clock,
+    bar: options.bar,
+    output: job.open === undefined ? results && 'command' : 'pipe',
+  });
   let lastNote = '';
   const show = (event: JobEvent): void => {
     if (event.event === 'note') lastNote = event.message;
@@ -64,16 +61,15 @@ export async function watchJob(
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {
     stalls.handleEvent(event);
-    if (event.event === 'log') {
-      if (event.inResults !== true || results?.printsErrors !== true) stderr.add(event);
-    } else if (event.event !== 'progress' || showsProgress) show(event);
+    if (event.event !== 'log') show(event);
+    else if (event.inResults !== true || results?.printsErrors !== true) stderr.add(event);
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const over = new AbortController();
   const follow = async (): Promise<JobView> => {
     await learnNodes(client, AbortSignal.any([signal, over.signal]));
     return followJob(client, job.id, onEvent, signal, {
-      stderrUntil: options.quiet === true ? undefined : stderr.full,
+      stderrUntil: jobErrors === 'hidden' ? undefined : stderr.full,
     });
   };
   try {

@@ -19,38 +19,4 @@ export function formatTable(head: readonly string[], rows: readonly (readonly (s
   return cells.map((row) => formatRow(row).trimEnd()).join('\n');
 }
 
-/** The progress of a job, from its latest progress event. */
-export interface JobProgress {
-  readonly done: number;
-  readonly failed: number;
-  readonly total: number;
-  /** True if no more items can be added, because `split` or the upload has finished. */
-  readonly final: boolean;
-  readonly running: number;
-  /** Why the job does not use more slots. */
-  readonly waiting?: string | undefined;
-  /** True if the reason is that a node fetches files. */
-  readonly isFetching?: boolean;
-  readonly etaMs: number | undefined;
-}
-
-/**
- * Formats the progress of a job: `1,200/5,000 items (24 %), 3 failed, 8 running, ETA 12 s`. The first number includes the failed items. If the job has no items, their number is
- * omitted. If no part is running, or if a node fetches files, the text ends with the reason.
- */
-export function formatProgress(progress: JobProgress): string {
-  const { done, failed, total, final, running, waiting, isFetching = false, etaMs } = progress;
-  const share = final && total > 0 ? ` (${Math.floor((100 * (done + failed)) / total)} %)` : '';
-  const parts = final && total === 0 ? [] : [`${formatNumber(done + failed)}/${formatTotal(total, final)}${share}`];
-  if (failed > 0) parts.push(`${formatNumber(failed)} failed`);
-  parts.push(`${formatNumber(running)} running`);
-  if (etaMs !== undefined) parts.push(`ETA ${formatDuration(etaMs)}`);
-  const line = parts.join(', ');
-  return (running === 0 || isFetching) && waiting !== undefined ? `${line}. ${waiting}` : line;
-}
-
-/** Formats the total number of items: `1 item`, `5,000 items`, or `5,000+ items` if more items can be added. */
-const formatTotal = (total: number, final: boolean): string =>
-  final ? formatCount(total, 'item') : `${formatNumber(total)}+ items`;
-
 export { formatShellWords } from '@das/kernel';

@@ -1,23 +1,6 @@
 import type { JobEvent } from '@das/contracts';
 import { assertNever, toIsoString } from '@das/kernel';
-import { type JobProgress, formatProgress } from '../core/format.js';
-
-type Progress = Extract<JobEvent, { event: 'progress' }>;
-
-/** Converts a progress event into the form that the command line shows. */
-export function toJobProgress({ committed, failed, items, sealed, running, waiting, etaMs }: Progress): JobProgress {
-  return {
-    done: committed,
-    failed,
-    total: items,
-    final: sealed,
-    running,
-    // A job that has slots does not wait, although no item runs while its workers start.
-    waiting: waiting?.code === 'slots' && waiting.used ? undefined : waiting?.text,
-    isFetching: waiting?.code === 'fetch',
-    etaMs,
-  };
-}
+import { formatProgress, toJobProgress } from '../core/progress.js';
 
 /** Formats an event as a line, for example `2026-01-01T00:00:00.000Z j-… state   running`. */
 export const formatEvent = (event: JobEvent): string =>

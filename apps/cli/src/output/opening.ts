@@ -46,7 +46,7 @@ export class JobAnnouncer {
 
   /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
   constructor(
-    private readonly context: Pick<Context, 'clock' | 'form' | 'report'>,
+    private readonly context: Pick<Context, 'clock' | 'isBrief' | 'report'>,
     private readonly accepted: JobView,
   ) {
     const { id, input, items, open } = accepted;
@@ -56,7 +56,7 @@ export class JobAnnouncer {
       if (input !== undefined)
         context.report({ event: 'input', items: items.total, input }, `${formatCount(items.total, 'item')}: ${input}`);
     });
-    if (context.form.isJson || open !== undefined) this.opening.show();
+    if (!context.isBrief || open !== undefined) this.opening.show();
   }
 
   /** After a short job, the only line also says how the input was read. */

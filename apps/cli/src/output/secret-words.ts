@@ -1,5 +1,5 @@
-import type { ProcessIo } from '../process-io.js';
 import { formatShellWords } from '../core/format.js';
+import type { Form } from '../form.js';
 
 /* All users of a machine can read the arguments of a process, so secrets belong on its standard input. */
 
@@ -8,7 +8,7 @@ export const formatWithSecret = (secret: string, command: string): string =>
   `echo ${formatShellWords([secret])} | ${command}`;
 
 /** Tells the user that a secret was an argument. A refusal would come too late to protect it. */
-export function warnOfSecretArgument(io: Pick<ProcessIo, 'err'>, what: string, command: string): void {
+export function warnOfSecretArgument({ warn }: Form, what: string, command: string): void {
   const better = formatWithSecret(what.toUpperCase(), command);
-  io.err(`warning: other users of this machine can read the ${what} in the list of processes; use \`${better}\``);
+  warn(`other users of this machine can read the ${what} in the list of processes; use \`${better}\``);
 }

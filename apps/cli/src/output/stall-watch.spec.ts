@@ -1,7 +1,7 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import { FakeClock } from '@das/testing';
+import { chooseForm } from '../form.js';
 import { progress, view } from '../testing/stub-cluster.js';
-import { createProgressView } from './progress.js';
 import { StallWatch } from './stall-watch.js';
 
 const running = { step: 'map', item: 7, part: 'map:4-9', node: 'node-2', ms: 61_000 };
@@ -9,13 +9,12 @@ const text = 'item 8 has been running on node-2 for 1 min 01 s';
 
 function startWatch(mode: { terminal?: boolean; json?: boolean } = {}, job: object = { running: [running] }) {
   const [clock, lines] = [new FakeClock(), [] as string[]];
-  const writeErr = (line: string): void => void lines.push(line);
-  const shown = createProgressView({
-    showBar: mode.terminal ? () => undefined : undefined,
-    json: mode.json === true,
-    clock,
-    writeErr,
-  });
+  const io = {
+    out: async () => undefined,
+    err: (line: string) => void lines.push(line),
+    terminal: mode.terminal === true,
+  };
+  const shown = chooseForm(mode, io).openProgress({ clock });
   const readJob = async () => view('running', job) as JobView;
   return { clock, lines, watch: new StallWatch(clock, readJob, (note) => shown.showEvent(note)) };
 }

@@ -1,12 +1,13 @@
 import { FakeClock } from '@das/testing';
-import { createProgressView } from './progress.js';
-import { type LogEvent, StderrGroups, stderrLimits } from './stderr-groups.js';
+import type { LogEvent } from '../core/progress.js';
+import { chooseForm } from '../form.js';
+import { StderrGroups, stderrLimits } from './stderr-groups.js';
 
 describe('the standard error of a running job', () => {
   function start() {
     const [clock, shown] = [new FakeClock(), [] as string[]];
-    const writeErr = (text: string): void => void shown.push(...text.split('\n'));
-    const view = createProgressView({ json: false, writeErr, clock });
+    const err = (text: string): void => void shown.push(...text.split('\n'));
+    const view = chooseForm({}, { out: async () => undefined, err, terminal: false }).openProgress({ clock });
     const groups = new StderrGroups(clock, (event) => view.showEvent(event));
     const source = { event: 'log', job: 'j-1', at: 1, node: 'n', part: 'map:0-9', stream: 'stderr' };
     const add = (lines: string[], attempt = 1): void => groups.add({ ...source, attempt, lines } as LogEvent);

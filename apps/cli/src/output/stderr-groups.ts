@@ -1,9 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { type JobEvent, describePart } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
+import { type LogEvent, findItem } from '../core/progress.js';
 import { toTerminalText } from '../core/terminal-text.js';
-
-export type LogEvent = Extract<JobEvent, { event: 'log' }>;
 
 /** Limits for the standard error that a command shows. The log of the job has the rest. */
 export const stderrLimits = {
@@ -23,13 +22,6 @@ interface Group {
   count: number;
   cancel?: Cancel | undefined;
 }
-
-/** Returns the label with which a worker begins the lines of a command that runs for one item, such as `item 4`. */
-const findItem = (line: string): string | undefined => /^item \d+(?=: | \()/.exec(line)?.[0];
-
-/** Returns the lines of an event. Each begins with its item or its source, so that none looks like a message of `das`. */
-export const formatLogLines = ({ node, part, lines }: LogEvent): string =>
-  lines.map((line) => (findItem(line) === undefined ? `[${node} ${describePart(part)}] ${line}` : line)).join('\n');
 
 /** Groups the standard error of a job by item, limits it, and makes it safe for a terminal. */
 export class StderrGroups {

@@ -39,7 +39,7 @@ export async function logIn(context: LoginContext, _: string, [url, token]: read
 /** Checks the token, and stores it with the addresses and the CA. Without a token, it keeps the stored one. */
 async function storeLogin(context: Context, url: string, given: string | undefined): Promise<CliClient> {
   const { io, options, clock } = context;
-  if (given !== undefined) warnOfSecretArgument(io, 'token', 'das login URL');
+  if (given !== undefined) warnOfSecretArgument(context, 'token', 'das login URL');
   const old = await readLogin(io.env).catch(() => undefined);
   // With the pin, the stored token goes only to its own cluster.
   const stored = old?.token && old.ca && `${old.token}.${computePin(old.ca)}`;
@@ -67,10 +67,10 @@ async function storeLogin(context: Context, url: string, given: string | undefin
 }
 
 /** Reads one line. A terminal does not show it. */
-async function askForToken({ io }: Context, hasStored: boolean): Promise<string> {
+async function askForToken({ io, say }: Context, hasStored: boolean): Promise<string> {
   const terminal = !io.piped && io.terminal;
   if (terminal)
-    io.err(`Paste the token, and press Enter. It is not shown.${hasStored ? ' Enter alone keeps your token.' : ''}`);
+    say(`Paste the token, and press Enter. It is not shown.${hasStored ? ' Enter alone keeps your token.' : ''}`);
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: io.stdin, output, terminal });
   try {

@@ -8,21 +8,23 @@ import { promisify } from 'node:util';
 import { tryOr } from '@das/kernel';
 import type { Caller, Listeners, Prompt } from '@das/ssh';
 import { toTerminalText } from '../../core/terminal-text.js';
+import type { Context } from '../../context.js';
 import type { ProcessIo } from '../../process-io.js';
 
 /** Standard input may carry items, so prompts use the terminal of the process. */
 const openTerminal = (): number | undefined => tryOr(() => openSync('/dev/tty', 'r+'), undefined);
 
 /** Returns the command as the supervisor must know it, and the function that asks its person. */
-export function describeCaller(io: ProcessIo, mayAsk = true): { caller: Caller; ask: Listeners['ask'] } {
-  const ask = mayAsk ? chooseWay(io) : undefined;
+export function describeCaller(context: Context, mayAsk = true): { caller: Caller; ask: Listeners['ask'] } {
+  const { io } = context;
+  const ask = mayAsk ? chooseWay(context) : undefined;
   const env = Object.fromEntries(
     Object.entries(io.env).flatMap(([name, is]) => (is === undefined ? [] : [[name, is]])),
   );
   return { caller: { env, cwd: io.cwd, canAsk: ask !== undefined }, ask };
 }
 
-function chooseWay(io: ProcessIo): Listeners['ask'] {
+function chooseWay({ io, say }: Context): Listeners['ask'] {
   const { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: rule, DISPLAY, WAYLAND_DISPLAY } = io.env;
   const terminal = openTerminal();
   if (terminal !== undefined) closeSync(terminal);
@@ -31,7 +33,7 @@ function chooseWay(io: ProcessIo): Listeners['ask'] {
     return (prompt, signal) => runAskpass(program, prompt, io, signal);
   if (terminal === undefined) return undefined;
   return async (prompt, signal) => {
-    if (prompt.style === 'none') return void io.err(`${prompt.host}: ${prompt.text}`);
+    if (prompt.style === 'none') return void say(`${prompt.host}: ${prompt.text}`);
     const resume = io.holdOutput?.();
     return askOnTerminal(prompt, signal).finally(resume);
   };

@@ -60,7 +60,7 @@ export class JobHosts {
     const { hosts: known } = await readHostRecords(home);
     const isUsed = known.some(({ name, saved }) => saved !== undefined || names.includes(name));
     if (named.targets.length === 0 && named.ownSlots === undefined && !isUsed) return undefined;
-    const { caller, ask } = describeCaller(io, mayAsk);
+    const { caller, ask } = describeCaller(context, mayAsk);
     const { onHosts, readyAfterMs } = followHosts(context, named.ownSlots !== 0);
     const request = { kind: 'connect', caller, targets: named.targets, names, saves: false } as const;
     const ownNodes = await listOwnNodes((client as CliClient).endpoint, options, io);

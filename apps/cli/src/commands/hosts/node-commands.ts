@@ -22,7 +22,7 @@ export async function addHosts(context: Context, _: string, all: readonly string
       hint: '`das up --slots N` sets the slots of this one',
     });
   const home = requireSupervisedHome(await context.createClient());
-  const { caller, ask } = describeCaller(io);
+  const { caller, ask } = describeCaller(context);
   const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
     for (const [at, host] of hosts.entries()) if (host.step && host.step !== before[at]?.step) note(describeHost(host));
   };
@@ -45,10 +45,10 @@ export async function removeHost(context: Context, client: ClusterClient, given:
   const login = given.replace(/^\d+\//, '');
   const name = (hosts.find((host) => host.login === login) ?? hosts.find((host) => host.name === given))?.name;
   if (name === undefined) return false;
-  const { caller, ask } = describeCaller(io);
+  const { caller, ask } = describeCaller(context);
   const link = await HostClient.open(home, { kind: 'remove', caller, name }, { ask }, clock);
   const { warnings, hasFiles } = await link.waitFor((one) => one.removal).finally(() => link.close());
-  for (const warning of warnings) io.err(`warning: ${warning}`);
+  for (const warning of warnings) context.warn(warning);
   await context.print({ name, warnings, hasFiles }, `removed ${name}${hasFiles ? '' : ', and its files on the host'}`);
   if (hasFiles) throw new ExitError(exitCodes.failed);
   return true;

@@ -62,15 +62,13 @@ export async function planStay(context: Context<StartOptions>): Promise<Stay> {
 }
 
 /** Slurm exports the end of a job only since version 23.02. */
-async function readTimeLeft({ io, clock }: Context, job: string): Promise<number | undefined> {
+async function readTimeLeft({ io, clock, warn }: Context, job: string): Promise<number | undefined> {
   const endMs = 1_000 * Number(io.env['SLURM_JOB_END_TIME']);
   if (endMs > clock.now()) return endMs - clock.now();
   try {
     return (await readQueue([`--jobs=${job}`], io.env)).find((one) => one.job === job)?.leftMs;
   } catch (thrown) {
-    io.err(
-      `warning: the end of the allocation is unknown, so the node cannot drain before it: ${getErrorMessage(thrown)}`,
-    );
+    warn(`the end of the allocation is unknown, so the node cannot drain before it: ${getErrorMessage(thrown)}`);
     return undefined;
   }
 }

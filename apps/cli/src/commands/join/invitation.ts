@@ -27,7 +27,7 @@ export async function readInvitation(
 ): Promise<Invitation> {
   const url = parseJoinUrl(address);
   const [, token, id, pin] = /^(das_([a-z2-7]{10})_[\w-]{43})\.([\w-]{43})$/.exec(await readText(context, word)) ?? [];
-  if (token && word?.startsWith(token)) warnOfSecretArgument(context.io, 'invitation', 'das join URL -');
+  if (token && word?.startsWith(token)) warnOfSecretArgument(context, 'invitation', 'das join URL -');
   if (token && id && pin) return { url, id, token, pin };
   // The message omits the text, which can be a secret.
   throw new UsageError('the invitation is incomplete or damaged', {

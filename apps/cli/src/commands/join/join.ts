@@ -65,16 +65,15 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   await run((own) => serveJoinedNode(own, home, mustWork ? { ...joined, role: 'worker' } : joined, stay));
 }
 
-async function warnOfMissingView({ io, clock }: Context<StartOptions>): Promise<void> {
+async function warnOfMissingView({ io, clock, warn }: Context<StartOptions>): Promise<void> {
   const warning = hasSlots(io.env) ? await findCopyWarning(io.env, clock) : undefined;
-  if (warning !== undefined) io.err(`warning: ${warning}`);
+  if (warning !== undefined) warn(warning);
 }
 
-function warnOfUnusedSettings({ io, options }: Context<StartOptions>, { role }: JoinedCluster): void {
+function warnOfUnusedSettings({ io, options, warn }: Context<StartOptions>, { role }: JoinedCluster): void {
   if (readSecretSetting(io.env, 'DAS_DATABASE_URL'))
-    io.err('warning: DAS_DATABASE_URL has no effect, because a node that joins has no store');
-  if (role === 'worker' && options.port !== undefined)
-    io.err('warning: --port has no effect, because a worker has no API');
+    warn('DAS_DATABASE_URL has no effect, because a node that joins has no store');
+  if (role === 'worker' && options.port !== undefined) warn('--port has no effect, because a worker has no API');
 }
 
 async function serveJoinedNode(

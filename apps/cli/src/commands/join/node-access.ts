@@ -66,7 +66,7 @@ export async function removeNode(context: Context, node: string): Promise<void> 
     if (await removeHost(context, client, node)) return;
   }
   const removed = await client.call(api.removeNode, { node });
-  for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
+  for (const warning of removed.warnings) context.warn(warning);
   context.note('its home may still have input files of jobs');
   await context.print(removed, removed.wasRemoved ? `${removed.name} was already removed` : `removed ${removed.name}`);
 }

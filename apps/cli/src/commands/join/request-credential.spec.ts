@@ -8,9 +8,9 @@ const keys = { name: 'w', natsKey: '', certificateRequest: '' };
 
 /** Returns the error of a request to a closed port, or else the first line that it prints. */
 const join = (env: object): Promise<unknown> =>
-  new Promise((err) => {
-    const context = { options: {}, io: { env, err }, clock: new FakeClock() } as unknown as Context<StartOptions>;
-    requestCredential(context, invitation, keys, { labels: {}, slots: 1 }).catch(err);
+  new Promise((say) => {
+    const context = { options: {}, io: { env }, say, clock: new FakeClock() } as unknown as Context<StartOptions>;
+    requestCredential(context, invitation, keys, { labels: {}, slots: 1 }).catch(say);
   });
 
 describe('das join without a cluster', () => {

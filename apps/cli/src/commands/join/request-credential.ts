@@ -24,7 +24,7 @@ const joinAgainMs = 1_000;
  * @throws PinMismatchError; ProblemError; StartError if the cluster cannot be reached.
  */
 export async function requestCredential(
-  { options, io, clock }: Context<StartOptions>,
+  { options, io, clock, say }: Context<StartOptions>,
   invitation: Invitation,
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
   permit: NodePermit,
@@ -38,7 +38,7 @@ export async function requestCredential(
     });
   };
   const { via } = parseRelayOptions(options);
-  const wait = createStartWait(clock, { timeoutMs: 0, pauseMs: joinAgainMs }, io.err);
+  const wait = createStartWait(clock, { timeoutMs: 0, pauseMs: joinAgainMs }, say);
   for (;;) {
     try {
       return await (via ? withApiTunnel({ name, via, clock, env: io.env }, send) : send(invitation.url));

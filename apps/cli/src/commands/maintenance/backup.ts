@@ -70,11 +70,10 @@ export async function backUp(
 }
 
 /** A machine that uses or has joined a cluster elsewhere often has the home of an earlier trial. Its backup would look like the wanted one. */
-async function noteOtherCluster({ options, io }: Context, home: string): Promise<void> {
+async function noteOtherCluster({ options, io, warn }: Context, home: string): Promise<void> {
   const { joined } = await readHomeRecord(resolveHomes(options, io).join);
   const urls = io.env['DAS_URL'] || ((await findUsedLogin(options, io))?.urls.join() ?? joined?.url);
-  if (urls)
-    io.err(`warning: this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
+  if (urls) warn(`this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
 }
 
 /** `das cluster restore FILE`: fills an empty home and an empty database. It checks the whole file first. */

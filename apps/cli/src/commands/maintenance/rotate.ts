@@ -42,7 +42,7 @@ export async function rotateSecrets(given: Context<ConfirmOptions>): Promise<voi
   if (unreadable > 0)
     context.note(`jobs whose --env is damaged or has another key than the token's, and is unchanged: ${unreadable}`);
   for (const [name, step] of Object.entries(remainingSteps))
-    if (env[name] || env[`${name}_FILE`]) context.io.err(`warning: ${name} is set, so also ${step}`);
+    if (env[name] || env[`${name}_FILE`]) context.warn(`${name} is set, so also ${step}`);
 }
 
 async function checkRotation({ io }: Context, home: string): Promise<void> {

@@ -24,10 +24,10 @@ export async function confirmLoss(context: Context<ConfirmOptions>, loss: string
 }
 
 /** Returns undefined after Ctrl-C, and at the end of the input. */
-export async function askUser({ io }: Context, question: string): Promise<string | undefined> {
+export async function askUser({ io, say }: Context, question: string): Promise<string | undefined> {
   const lines = (await import('node:readline')).createInterface({ input: io.stdin });
   const stopListening = io.onInterrupt(() => lines.close());
-  io.err(question);
+  say(question);
   try {
     for await (const line of lines) return line;
     return undefined;

@@ -44,15 +44,15 @@ async function findLastStart(homes: Homes): Promise<{ command: keyof Homes; save
   });
 }
 
-function warnOfLostVariables({ io }: Context, command: keyof Homes, { settings }: SavedStart): void {
+function warnOfLostVariables({ io, warn }: Context, command: keyof Homes, { settings }: SavedStart): void {
   for (const [name, value] of Object.entries(selectSettings(io.env)))
     if (settings[name] !== value)
-      io.err(
-        `warning: the service does not get ${name} from this shell; to save it, run \`das down\` and \`das ${command} --detach\``,
+      warn(
+        `the service does not get ${name} from this shell; to save it, run \`das down\` and \`das ${command} --detach\``,
       );
   const passed = settings['DAS_SCRIPT_ENV'];
   if (passed !== undefined)
-    io.err(
-      `warning: the values of --env ${passed} are not saved; docs/guides/cluster/run-as-a-service.md shows how to give them to the service`,
+    warn(
+      `the values of --env ${passed} are not saved; docs/guides/cluster/run-as-a-service.md shows how to give them to the service`,
     );
 }

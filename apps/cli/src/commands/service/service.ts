@@ -49,8 +49,8 @@ export async function installService(context: Context<ServiceOptions>): Promise<
   await service.control('restart', unit);
   const { username } = userInfo();
   if (!isSystem && !(await service.enableLingering(username)))
-    io.err(
-      `warning: the service runs only while you are logged in; to change this, run \`sudo loginctl enable-linger ${username}\``,
+    context.warn(
+      `the service runs only while you are logged in; to change this, run \`sudo loginctl enable-linger ${username}\``,
     );
   await waitForService(context, service, home);
   const lines = [`unit    ${file}`, `status  ${service.formatControl('status')}`, `logs    ${service.journalCommand}`];

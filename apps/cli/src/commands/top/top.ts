@@ -12,8 +12,11 @@ export async function showTop(context: Context): Promise<void> {
   const first = (await watchCluster(await context.createClient(), ended.signal).next()).value;
   ended.abort();
   if (first === undefined) return;
-  if (screen === undefined || context.form.isJson) await context.print(first, formatTop(first));
-  else await showUntilQuit(context, screen, first);
+  const printOnce = () => context.print(first, formatTop(first));
+  await context.printEither({
+    text: screen ? () => showUntilQuit(context, screen, first) : printOnce,
+    json: printOnce,
+  });
 }
 
 async function showUntilQuit({ io, options }: Context, terminal: Terminal, first: TopView): Promise<void> {

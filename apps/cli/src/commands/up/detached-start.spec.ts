@@ -40,8 +40,8 @@ describe('a start in the background', () => {
       interrupt = listener;
       return () => (interrupt = undefined);
     };
-    const io = { err: (line: string) => void messages.push(line), onInterrupt };
-    return waitForStart(child, home, { io, clock: new JumpingClock(aheadMs) });
+    const say = (line: string) => void messages.push(line);
+    return waitForStart(child, home, { io: { onInterrupt }, say, clock: new JumpingClock(aheadMs) });
   };
 
   it('is stopped by an interrupt', async () => {

@@ -18,7 +18,8 @@ const stopWithinMs = 60_000;
 export type StartOutcome = 'ready' | 'exited' | 'interrupted' | 'late';
 
 interface Context {
-  readonly io: Pick<ProcessIo, 'err' | 'onInterrupt'>;
+  readonly io: Pick<ProcessIo, 'onInterrupt'>;
+  readonly say: (line: string) => void;
   readonly clock: Clock;
 }
 
@@ -36,7 +37,7 @@ export async function waitForStart(child: ChildProcess, home: string, context: C
   const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
   if (exited) return 'exited';
   if (isInTime && !interrupted) return 'ready';
-  io.err('stopping …');
+  context.say('stopping …');
   if (child.pid !== undefined) signalProcess(child.pid, 'SIGTERM');
   if (await waitUntil(async () => exited, { clock, withinMs: stopWithinMs }))
     return interrupted ? 'interrupted' : 'late';

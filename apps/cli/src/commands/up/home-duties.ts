@@ -18,7 +18,7 @@ export async function serveHome(context: Context<StartOptions>, cluster: Cluster
     program: [process.execPath, resolve(io.cwd, io.program ?? '')],
     connect: () => connectToOwnCluster(cluster, clock),
     formatJoinCommand: (url) => formatJoinCommand({ ...options, settings: io.env }, url),
-    warn: (text) => io.err(text),
+    warn: context.say,
   };
   const tidying = connectToOwnCluster(cluster, clock).then((client) =>
     keepJobsTidy(client, new ProofFolder(io.env), stop),

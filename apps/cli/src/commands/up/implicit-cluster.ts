@@ -72,7 +72,7 @@ async function ensureCluster(context: Context, home: string): Promise<void> {
   // The background process writes its warnings only to its log.
   for (const warning of describeUnknownSettings(saved.io.env)) context.note(warning);
   const bindWarning = await findBindWarning((await readHomeRecord(home)).up?.options.bind);
-  if (bindWarning !== undefined) context.io.err(bindWarning);
+  if (bindWarning !== undefined) context.warn(bindWarning);
   await prepareMachine(saved, 'up', home);
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;

@@ -4,7 +4,7 @@ import { StartError, getInstallFolder, installCommand } from '@das/platform/basi
 import { type Pin, findPin, installPrograms, listArchives, sumBytes } from '@das/programs';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { drawBar } from '../../output/progress.js';
+import { drawBar } from '../../core/progress.js';
 import { askUser } from '../safety/confirm-loss.js';
 
 /** Returns names of libs/programs/lock.json as a list for a sentence. */
@@ -51,20 +51,19 @@ async function agrees(context: Context, question: string): Promise<boolean> {
   return answer !== undefined && /^(?:y|yes)?$/i.test(answer.trim());
 }
 
-async function downloadWithBar({ io, options }: Context, pins: readonly Pin[]): Promise<void> {
+async function downloadWithBar({ io, showBar }: Context, pins: readonly Pin[]): Promise<void> {
   const abort = new AbortController();
   const stopListening = io.onInterrupt(() => abort.abort(new ExitError(exitCodes.cancelled)));
-  const show = io.terminal && options.json !== true ? io.showStatus : undefined;
   let shownPercent = -1;
   const onProgress = (done: number, total: number): void => {
     const percent = Math.floor((100 * done) / total);
-    if (percent !== shownPercent) show?.(` ${drawBar(done / total)}  ${formatBytes(done)} of ${formatBytes(total)}`);
+    if (percent !== shownPercent) showBar(` ${drawBar(done / total)}  ${formatBytes(done)} of ${formatBytes(total)}`);
     shownPercent = percent;
   };
   try {
     await installPrograms(pins, { env: io.env, signal: abort.signal, onProgress });
   } finally {
-    show?.(undefined);
+    showBar(undefined);
     stopListening();
   }
 }

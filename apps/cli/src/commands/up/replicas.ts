@@ -53,7 +53,7 @@ export async function withServerOptions(
       });
   const objects = io.env['DAS_OBJECTS'];
   if (objects && objects !== record.settings.DAS_OBJECTS)
-    io.err(`warning: DAS_OBJECTS has no effect; all server machines use ${record.settings.DAS_OBJECTS}`);
+    context.warn(`DAS_OBJECTS has no effect; all server machines use ${record.settings.DAS_OBJECTS}`);
   return { ...context, options: { ...options, bind: checkServerOptions(context, record.address) } };
 }
 

@@ -37,7 +37,7 @@ export async function recallStart<Options extends StartOptions>(
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
   const ignored = describeIgnoredBind(io.env, options.bind ?? saved?.options.bind);
   for (const warning of [...describeUnknownSettings({ ...saved?.settings, ...io.env }), ...ignored])
-    io.err(`warning: ${warning}`);
+    context.warn(warning);
   if (saved === undefined) return context;
   const recalled = listRecalled(saved, { options, settings: io.env });
   if (recalled.length > 0)

@@ -12,18 +12,18 @@ export async function superviseHosts(context: Context, cluster: Cluster, stop: A
   const [{ home }, client] = [cluster, await connectToOwnCluster(cluster, clock)];
   const connectsSaved = !('stopWhenIdle' in options);
   const openTunnel: Cluster['openTunnel'] = (target) => cluster.openTunnel(target);
-  await serveHosts({ home, env: io.env, client, clock, openTunnel, connectsSaved, log: io.err }, stop);
+  await serveHosts({ home, env: io.env, client, clock, openTunnel, connectsSaved, log: context.say }, stop);
 }
 
 /** `das serve-ssh`: runs the node of a host. Its output goes to a log. */
 export const serveHostNode = (given: Context): Promise<void> =>
-  runSupervised(given, async ({ io, clock }) => {
+  runSupervised(given, async ({ io, clock, say }) => {
     const stop = new AbortController();
     const close = io.onInterrupt(() => stop.abort());
     const listWarnings = async (): Promise<string[]> => {
       const warning = await findCopyWarning(io.env, clock);
       return warning === undefined ? [] : [warning.replace(/^this machine/, 'it')];
     };
-    const options = { runFolder: io.cwd, env: io.env, clock, planPermit, listWarnings, log: io.err, stop };
+    const options = { runFolder: io.cwd, env: io.env, clock, planPermit, listWarnings, log: say, stop };
     await serveNode(options).finally(close);
   });

@@ -88,7 +88,7 @@ export async function checkSavedBind(bind: string | undefined): Promise<void> {
 /** Returns a warning if the machine no longer has the address of the last `das up`. The cluster then starts on loopback. */
 export async function findBindWarning(bind: string | undefined): Promise<string | undefined> {
   if (bind === undefined || (await isOwnAddress(bind))) return undefined;
-  return `warning: ${describeMissing(bind)}, so other machines cannot reach the cluster until the address returns. To move the cluster, run \`das down\` and \`das up --bind ADDR\`, best with a host name; then give the URL that it prints to \`das join NEW_URL\` and \`das login NEW_URL\` on the other machines`;
+  return `${describeMissing(bind)}, so other machines cannot reach the cluster until the address returns. To move the cluster, run \`das down\` and \`das up --bind ADDR\`, best with a host name; then give the URL that it prints to \`das join NEW_URL\` and \`das login NEW_URL\` on the other machines`;
 }
 
 async function checkBind(bind: string | undefined): Promise<void> {

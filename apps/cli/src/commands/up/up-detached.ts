@@ -6,7 +6,7 @@ import { toIsoString } from '@das/kernel';
 import { CredentialError, formatProcessTitle } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
+import { type Context, withPrefix } from '../../context.js';
 import { ExitError, formatErrorAsText, toExitCode, exitCodes } from '../../errors.js';
 import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
@@ -54,7 +54,7 @@ export async function startSupervisor(context: Context, home: string, args: read
   child.unref();
   const outcome = await waitForStart(child, home, context);
   if (outcome === 'interrupted') {
-    io.err('stopped before the cluster was ready');
+    context.say('stopped before the cluster was ready');
     throw new ExitError(exitCodes.cancelled);
   }
   if (outcome === 'late')
@@ -111,11 +111,11 @@ export async function runSupervised<Options extends StartOptions, T>(
   context: Context<Options>,
   work: (context: Context<Options>) => Promise<T>,
 ): Promise<T> {
-  const err = (line: string): void => context.io.err(`${toIsoString(context.clock.now())}  ${line}`);
+  const stamped = withPrefix(context, () => `${toIsoString(context.clock.now())}  `);
   try {
-    return await work({ ...context, io: { ...context.io, err } });
+    return await work(stamped);
   } catch (thrown) {
-    for (const line of formatErrorAsText(thrown)) err(line);
+    formatErrorAsText(thrown).forEach(stamped.say);
     throw new ExitError(thrown instanceof CredentialError ? exitCodes.refused : toExitCode(thrown));
   }
 }

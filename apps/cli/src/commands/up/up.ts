@@ -47,7 +47,7 @@ export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   const context = known ? await withServerOptions(recalled, home, known) : recalled;
   const { options } = context;
   const warning = known ? undefined : await findBindWarning(options.bind);
-  if (warning !== undefined) given.io.err(warning);
+  if (warning !== undefined) given.warn(warning);
   checkMqttChoice(context);
   const count = parseNodeCount(options);
   await checkStart(home, warning === undefined ? options.bind : undefined, listWantedPorts(context));
@@ -85,10 +85,10 @@ export const listWantedPorts = ({ options, io }: Context<StartOptions>): WantedP
 type NodeOptions = Pick<ClusterOptions, 'bind' | 'port' | 'via' | 'relayPort' | 'split' | 'note'>;
 
 /** Returns the part of a start that is the same for `das up` and `das join`. */
-export function toNodeOptions({ options, io }: Context<StartOptions>): NodeOptions {
+export function toNodeOptions({ options, io, say }: Context<StartOptions>): NodeOptions {
   const { text, option } = selectRestPorts(options.port, io.env, 1);
   const split = io.env['DAS_NODE_PROCESSES'] === 'split';
-  return { bind: options.bind, port: parsePort(text, option), ...parseRelayOptions(options), split, note: io.err };
+  return { bind: options.bind, port: parsePort(text, option), ...parseRelayOptions(options), split, note: say };
 }
 
 /** The nodes of a machine that has joined as a server are named after it. */
@@ -132,18 +132,18 @@ export async function serve(
   const interrupted = once(abort.signal, 'abort');
   const close = io.onInterrupt(() => abort.abort());
   const retire = (reason: string): void => {
-    if (!abort.signal.aborted) io.err(`the node leaves, because ${reason}`);
+    if (!abort.signal.aborted) context.say(`the node leaves, because ${reason}`);
     abort.abort();
   };
   const cancelLimit = clock.callEvery(1_000, () => clock.now() >= (stopAt ?? Infinity) && retire('its time is over'));
   try {
-    io.err('starting …');
+    context.say('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes } = cluster;
     const loading = command === 'up' ? import('./serve-ssh.js') : undefined;
     const hosting = loading
       ?.then(({ superviseHosts }) => superviseHosts(context, cluster, abort.signal))
-      .catch((thrown: unknown) => io.err(`warning: the cluster cannot connect to hosts: ${getErrorMessage(thrown)}`));
+      .catch((thrown: unknown) => context.warn(`the cluster cannot connect to hosts: ${getErrorMessage(thrown)}`));
     // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
     else await saveStart(context, command, home);
@@ -152,7 +152,7 @@ export async function serve(
     for (const node of nodes) void node.retirement.then(retire);
     const serving = command === 'up' ? serveHome(context, cluster, abort.signal) : undefined;
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
-    io.err('stopping …');
+    context.say('stopping …');
     abort.abort();
     if (serving) await withTimeout(clock, cancelAllocationsMs, serving, () => undefined);
     await hosting;

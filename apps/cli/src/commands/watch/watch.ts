@@ -30,7 +30,7 @@ async function watch(context: Context<RunOptions>, typed: readonly string[]): Pr
     waitForChange: (signal) => changes.waitForChange(signal),
     reportError: (thrown) => {
       if (thrown instanceof OutputClosedError) throw thrown;
-      for (const line of context.form.formatError(thrown)) io.err(line);
+      context.reportError(thrown);
     },
     say: (message) => context.report({ event: 'watch', message }, message),
   });

@@ -68,7 +68,7 @@ describe('a sandbox job that the person has not chosen', () => {
     [() => (write('../b.txt'), '../b.txt'), 'is not a relative path'],
     [() => (write('in/b.txt'), 'in'), 'add --include in'],
     [() => (write('e\u0301'), 'e\u0301'), 'would change the name'],
-  ])('says why it does not get an existing path (%#)', async (create, reason) => {
+  ])('reports why it does not get an existing path (%#)', async (create, reason) => {
     expect(await open([create()])).toEqual({ notes: [expect.stringContaining(reason)] });
   });
 

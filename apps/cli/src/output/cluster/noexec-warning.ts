@@ -21,9 +21,9 @@ export async function findNoexecWarning(home: string, env: Env): Promise<string 
 }
 
 /** Prints the warning of {@link findNoexecWarning}, if there is one. */
-export async function warnOfNoexec({ io }: Context, home: string): Promise<void> {
+export async function warnOfNoexec({ io, warn }: Context, home: string): Promise<void> {
   const warning = await findNoexecWarning(home, io.env);
-  if (warning !== undefined) io.err(`warning: ${warning}`);
+  if (warning !== undefined) warn(warning);
 }
 
 function isNoexec(path: string, mounts: string): boolean {

@@ -15,7 +15,7 @@ export const hasSlots = (env: Env): boolean => env['DAS_SLOTS'] !== '0';
 
 /** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */
 export async function warnOfWeakSandboxes(
-  { io, clock }: Context,
+  { clock, warn }: Context,
   home: string,
   started: readonly { readonly name: string; readonly rest?: string | undefined }[],
 ): Promise<void> {
@@ -34,13 +34,13 @@ export async function warnOfWeakSandboxes(
     ? []
     : ['not every node has reported its sandbox; `das doctor` shows it later'];
   for (const warning of new Set([...known.flatMap(({ sandboxWarning }) => sandboxWarning ?? []), ...warnings]))
-    io.err(`warning: ${warning}`);
+    warn(warning);
 }
 
 /** Prints the warning that the executor of a joined node has logged at its start. This machine has no token to ask the API. */
-export async function repeatSandboxWarning({ io }: Context, home: string, node: string): Promise<void> {
+export async function repeatSandboxWarning({ warn }: Context, home: string, node: string): Promise<void> {
   const log = await readFile(join(home, 'log', `${node}.log`), 'utf8').catch(() => '');
   const [line] = log.match(/^\{.*"sandbox":"\w+","refused":.*\}$/gm)?.slice(-1) ?? [];
-  const { level, message } = JSON.parse(line ?? '{}') as { level?: string; message?: string };
-  if (level === 'warn') io.err(`warning: ${message}`);
+  const { level, message = '' } = JSON.parse(line ?? '{}') as { level?: string; message?: string };
+  if (level === 'warn') warn(message);
 }

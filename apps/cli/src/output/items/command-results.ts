@@ -15,7 +15,6 @@ export interface PrintOptions extends GlobalOptions, HabitOptions {
   readonly withItems?: boolean;
   readonly follow?: boolean;
   readonly unordered?: boolean;
-  readonly quiet?: boolean;
 }
 
 /** What the options of GNU parallel add. `json` and `readItem` give the JSON text of an item. */
@@ -56,11 +55,9 @@ export class CommandResults {
 
   /** Whether {@link follow} prints the standard error of the items. */
   get printsErrors(): boolean {
-    const { io, options } = this.context;
+    const { io, options, jobErrors } = this.context;
     return (
-      options.quiet !== true &&
-      options.json !== true &&
-      (!this.isWatched || !io.terminal || (options.lineBuffer ?? options.traces) === true)
+      jobErrors === 'bytes' && (!this.isWatched || !io.terminal || (options.lineBuffer ?? options.traces) === true)
     );
   }
 
@@ -81,13 +78,9 @@ export class CommandResults {
 
   /** Writes the files of `--joblog` and `--results`. They have their own reader, so they are complete even if the output fails. */
   async writeFiles(signal: AbortSignal): Promise<void> {
-    const {
-      context: { habits },
-      client,
-      job,
-    } = this;
-    if (habits?.writesFiles === true)
-      await habits.writeFiles(
+    const { context, client, job } = this;
+    if (context.habits?.writesFiles === true)
+      await context.habits.writeFiles(
         job,
         this.#readOutcomes(signal),
         createItemReader(client, job.id, signal),
@@ -168,12 +161,12 @@ export class CommandResults {
   /** Returns the results as JSON lines, or undefined if the options request their bytes. */
   #readJson(signal: AbortSignal): AsyncIterable<Uint8Array> | undefined {
     const { client, job } = this;
-    const { withItems, unordered, json } = this.context.options;
+    const { withItems, unordered } = this.context.options;
     if (unordered === true)
       return toBytes(followCompletedLines(client, job.id, signal), (line) => (isOutcome(line) ? `${line}\n` : ''));
     if (withItems === true)
       return readWithFailover(client, api.getRows, { job: job.id, follow: true, partial: true }, { signal });
-    if (json !== true) return undefined;
+    if (this.context.allowsBytes) return undefined;
     return toBytes(this.#readOutcomes(signal), ({ output, error }) => `${JSON.stringify({ ...output, error })}\n`);
   }
 
