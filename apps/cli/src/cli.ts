@@ -1,34 +1,59 @@
 import { softwareVersion } from '@das/contracts';
 import { CommanderError } from 'commander';
+import type { GlobalOptions } from './client/endpoint.js';
+import { addImplicitCluster } from './commands/up/implicit-cluster.js';
+import { createContext } from './context.js';
 import { changeNames } from './core/changes.js';
-import type { FieldFlag } from './core/cli-errors.js';
+import { UsageError } from './core/parse.js';
 import { toExitCode, exitCodes } from './errors.js';
-import { buildProgram } from './program.js';
 import { chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
+import { type ChosenCommand, buildProgram } from './program.js';
 import { formatOverview, getPath } from './tree/command-tree.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
-  let ownFields: readonly FieldFlag[] = [];
+  let chosen: ChosenCommand | undefined;
   let own = args;
   try {
-    const program = buildProgram(io, softwareVersion, args[0]);
+    const program = buildProgram(io, softwareVersion, args[0], (found) => (chosen = found));
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
     // Only `das run` and `das retry` need this module, which would delay every other command.
     if (args.includes('run') || args.includes('retry'))
       own = (await import('./input/run-line/first-word.js')).prepareArguments(program, args, io);
-    await program
-      .hook('preAction', (_, command) => {
-        if (getPath(command) === 'job set') ownFields = changeNames;
-      })
-      .parseAsync(own, { from: 'user' });
+    await program.parseAsync(own, { from: 'user' });
+    if (chosen !== undefined) await runCommand(chosen, io);
     return exitCodes.succeeded;
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
     const json = own.find((word) => word === '--json' || word === '--') === '--json';
+    const ownFields = chosen && getPath(chosen.command) === 'job set' ? changeNames : [];
     chooseForm({ json }, io).reportError(thrown, ownFields);
     return toExitCode(thrown);
   }
+}
+
+async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Promise<void> {
+  const [path, options] = [getPath(command), command.optsWithGlobals<GlobalOptions>()];
+  checkUrlApplies(path, options);
+  const action = await load();
+  const { context, release } = addImplicitCluster(createContext(io, options), path);
+  try {
+    await action(context, command.args[0] ?? '', command.args);
+  } finally {
+    release();
+  }
+}
+
+/** The commands and groups of commands that work on the files and processes of this machine. */
+const homeCommands = /^(up|down|alloc|service|node replace|cluster (restart|backup|restore|rotate-keys all))( |$)/;
+
+/** @throws UsageError if the command `path` would change the local cluster, although the user has named another one. */
+function checkUrlApplies(path: string, { url }: GlobalOptions): void {
+  if (url === undefined || !homeCommands.test(path)) return;
+  throw new UsageError(`das ${path} works on a home, not on a URL`, {
+    field: '--url',
+    hint: 'run it without --url, on the machine of that cluster',
+  });
 }

@@ -46,6 +46,4 @@ export type Action<Options extends GlobalOptions> = (
 ) => Promise<void>;
 
 /** Turns an action into a handler for Commander. Only the command that runs is loaded, so that `das` starts fast. */
-export type Bind = <Options extends GlobalOptions>(
-  load: () => Promise<Action<Options>>,
-) => (this: Command) => Promise<void>;
+export type Bind = <Options extends GlobalOptions>(load: () => Promise<Action<Options>>) => (this: Command) => void;

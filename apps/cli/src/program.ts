@@ -6,9 +6,7 @@ import { addNodeCommands, addStartCommands, addStatusCommands } from './cluster-
 import { addAllocCommands } from './commands/alloc/alloc-commands.js';
 import { addConfigCommands } from './commands/config/config-commands.js';
 import { addMaintenanceCommands } from './commands/maintenance/maintenance-commands.js';
-import { checkUrlApplies } from './commands/safety/home-commands.js';
-import { runWithCluster } from './commands/up/implicit-cluster.js';
-import { type Action, createContext } from './context.js';
+import type { Action, Bind } from './context.js';
 import { addJobCommands } from './job-commands.js';
 import type { ProcessIo } from './process-io.js';
 import { addCompletionCommand, addServiceCommands } from './setup-commands.js';
@@ -27,11 +25,22 @@ const groups = {
   Other: [addConfigCommands, addMaintenanceCommands, addCompletionCommand],
 };
 
+/** The command that a command line names. Its module is not loaded yet. */
+export interface ChosenCommand {
+  readonly command: Command;
+  readonly load: () => Promise<Action<GlobalOptions>>;
+}
+
 /**
  * Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. If `firstWord` is `run`,
- * the other groups are omitted, because their options would delay each job.
+ * the other groups are omitted, because their options would delay each job. The parser runs no command, but passes it to `onChosen`.
  */
-export function buildProgram(io: ProcessIo, version: string, firstWord?: string): Command {
+export function buildProgram(
+  io: ProcessIo,
+  version: string,
+  firstWord?: string,
+  onChosen?: (chosen: ChosenCommand) => void,
+): Command {
   const program = new Command('das')
     .description('Run a script on all your machines.')
     .version(version)
@@ -48,12 +57,9 @@ export function buildProgram(io: ProcessIo, version: string, firstWord?: string)
       writeOut: (text) => void io.out(text).catch(() => undefined),
     })
     .showHelpAfterError(formatHelpHint('das'));
-  const bindAction = <Options extends GlobalOptions>(load: () => Promise<Action<Options>>) =>
-    async function (this: Command): Promise<void> {
-      checkUrlApplies(getPath(this), this.optsWithGlobals());
-      const action = await load();
-      const given = createContext(io, this.optsWithGlobals<Options>());
-      await runWithCluster(given, getPath(this), (context) => action(context, this.args[0] ?? '', this.args));
+  const bindAction: Bind = (load) =>
+    function (this: Command): void {
+      onChosen?.({ command: this, load: load as ChosenCommand['load'] });
     };
   for (const [heading, definitions] of Object.entries(firstWord === 'run' ? { Run: groups.Run } : groups))
     for (const define of definitions) define(program.commandsGroup(`${heading}:`), bindAction);

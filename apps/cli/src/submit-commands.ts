@@ -48,8 +48,10 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
         'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
         'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
-    .addHelpText('after', exitCodesHelp)
-    .action(bound(async () => (await import('./commands/watch/watch.js')).runOrWatch));
+    .addHelpText('after', exitCodesHelp);
+  const loadWatch = async () => (await import('./commands/watch/watch.js')).watch;
+  const loadRun = async () => (await import('./commands/run.js')).run;
+  run.action(bound(() => (run.getOptionValue('watch') === true ? loadWatch() : loadRun())));
   addShortHelp(run);
   addRetryCommand(program, bound);
   addExecCommand(program, bound);

@@ -16,7 +16,7 @@ import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { namesHosts } from './hosts/host-options.js';
 import { openHabits, prepareRetry, withCommandFields } from './open-habits.js';
-import { type RunOptions, runJob } from './run-job.js';
+import { JobRun, type RunOptions } from './run-job.js';
 import { createSpec } from './run.js';
 
 export interface RetryOptions extends RunOptions {
@@ -65,11 +65,10 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const draft = { retryOf: job.id, program: sent, input: undefined };
   const hostNames = namesHosts(options) ? [] : Object.keys(job.hosts ?? {});
-  await runJob({ ...context, habits, hostNames }, (client, interrupt, ofHosts) =>
-    interrupt.waitFor(mode.submit(client, { ...draft, spec: { ...spec, ...ofHosts } }, interrupt)),
-  );
+  const jobRun = await JobRun.open({ ...context, habits }, hostNames);
+  const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
+  await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }
 
 /** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */

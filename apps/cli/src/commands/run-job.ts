@@ -7,10 +7,12 @@ import { formatShellWords } from '../core/format.js';
 import type { HabitOptions } from '../core/habits/habit.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, exitCodes } from '../errors.js';
+import type { Upload } from '../input/input.js';
 import type { FolderOptions } from '../input/node-paths.js';
 import type { VariableOptions } from '../input/variables.js';
-import type { JobMode, ModeOptions } from '../modes/mode.js';
-import { CommandResults, type PrintContext, printsBytes } from '../output/items/command-results.js';
+import type { Draft, JobMode, ModeOptions } from '../modes/mode.js';
+import { CommandResults, printsBytes } from '../output/items/command-results.js';
+import type { OutputHabits } from '../output/items/output-habits.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../output/items/output-failure.js';
 import { formatMixedResults, formatNextSteps } from '../output/job.js';
 import { JobAnnouncer } from '../output/opening.js';
@@ -21,7 +23,7 @@ import { checkUnordered, copyResults, listRowNotes, printFollowed } from './resu
 import type { InputOptions } from './open-input.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
-import { type UploadSource, runPipe } from './run-pipe.js';
+import { runPipe } from './run-pipe.js';
 import { watchJob } from './watch-job.js';
 
 export interface RunOptions
@@ -38,43 +40,27 @@ export interface RunOptions
   readonly watch?: boolean;
 }
 
-interface RunParts {
-  readonly mode: JobMode;
-  /** The hosts of the job that a retry continues. */
-  readonly hostNames?: readonly string[];
+type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly habits?: OutputHabits | undefined };
+
+/** A job that the cluster has accepted, and the input that this process has opened for it. */
+export interface Submitted {
+  readonly job: JobView;
+  readonly upload?: Upload | undefined;
 }
 
-type RunContext = Context<RunOptions> & UploadSource & Pick<PrintContext, 'habits'> & RunParts;
-type Submit = (client: ClusterClient, interrupt: RunInterrupt, ofHosts: { hosts?: Hosts }) => Promise<JobView>;
-
-/** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
-export async function runJob(given: RunContext, submit: Submit): Promise<void> {
-  const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
-  const client = await context.createClient();
-  const run = new JobRun(context, client, await openJobHosts(context, client, { names: given.hostNames }));
-  try {
-    const job = await run.submit(submit);
-    if (context.options.detach === true && (await run.mayDetach())) await context.print(job, job.id);
-    else await run.follow(job);
-  } catch (thrown) {
-    throw run.interrupt.explain(thrown);
-  } finally {
-    await run.close();
-  }
-}
-
-/** The steps of {@link runJob}, and all that must be closed after any of them. */
-class JobRun {
+/** One job, from its submission to its result. Ctrl-C cancels it. Call {@link open}, {@link submit} and {@link complete}. */
+export class JobRun {
   readonly interrupt: RunInterrupt;
   /** The newest state of the job. Undefined until the cluster has accepted it. */
   #job: JobView | undefined;
+  #hostOption: Hosts | undefined;
   #announcer: JobAnnouncer | undefined;
   /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
   readonly #stop = new AbortController();
   readonly #removeListener: () => void;
 
-  constructor(
-    private readonly context: RunContext,
+  private constructor(
+    readonly context: RunContext,
     private readonly client: ClusterClient,
     private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
   ) {
@@ -82,55 +68,64 @@ class JobRun {
     this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
   }
 
-  async submit(submit: Submit): Promise<JobView> {
-    const { context, client, hosts, interrupt } = this;
-    const chosen = hosts && (await interrupt.waitFor(hosts.toOption()));
-    const job = (this.#job = await withWaitNotes(
-      { client },
-      submit(client, interrupt, chosen ? { hosts: chosen } : {}),
-    ));
-    interrupt.onAccepted(job.id);
-    for (const note of listNotes(job, context.options)) context.note(note);
-    return job;
+  /** Connects to the cluster and to the hosts. `hostNames` are the hosts of the job that a retry continues. */
+  static async open(given: RunContext, hostNames?: readonly string[]): Promise<JobRun> {
+    const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
+    const client = await context.createClient();
+    const hosts = await openJobHosts(context, client, { names: hostNames });
+    const run = new JobRun(context, client, hosts);
+    try {
+      run.#hostOption = hosts && (await run.interrupt.waitFor(hosts.toOption()));
+      return run;
+    } catch (thrown) {
+      await run.#close();
+      throw thrown;
+    }
+  }
+
+  /** Sends the job to the cluster. After a refusal, it can be called again. */
+  submit(draft: Draft): Promise<JobView> {
+    const { context, client, interrupt } = this;
+    const spec = { ...draft.spec, ...(this.#hostOption && { hosts: this.#hostOption }) };
+    return interrupt.waitFor(context.mode.submit(client, { ...draft, spec }, interrupt));
+  }
+
+  /** Waits for the submission, prints the progress and the result, and closes everything. @throws ExitError unless the job succeeds. */
+  async complete(submitting: Promise<Submitted>): Promise<void> {
+    const { context, client, interrupt } = this;
+    try {
+      const { job, upload } = await withWaitNotes({ client }, submitting);
+      this.#job = job;
+      interrupt.onAccepted(job.id);
+      for (const note of listNotes(job, context.options)) context.note(note);
+      if (context.options.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
+      else await withJobHint(job.id, this.#follow(job, upload), formatResumeCommand(job.id, context.options));
+    } catch (thrown) {
+      throw interrupt.explain(thrown);
+    } finally {
+      await this.#close();
+    }
   }
 
   /** Waits for the logins, whose prompts need this terminal. Returns false if the person has cancelled the job. */
-  async mayDetach(): Promise<boolean> {
+  async #mayDetach(): Promise<boolean> {
     await this.hosts?.waitForLogins(this.interrupt.pressed);
     return !this.interrupt.cancelled;
   }
 
-  /** Prints the progress, the results and the outcome. @throws ExitError unless the job succeeds. */
-  async follow(job: JobView): Promise<void> {
-    const { context, client, hosts, interrupt } = this;
+  /** Prints the progress and the results while the job runs, and then the rest. */
+  async #follow(job: JobView, upload: Upload | undefined): Promise<void> {
+    const { context, client, interrupt } = this;
     // The cluster has not seen what the person gave, if this process has cut it into items.
-    const input = context.getUpload?.()?.isCut === true ? undefined : job.input;
-    const announcer = (this.#announcer = new JobAnnouncer(context, { ...job, input }));
-    const withHint = <T>(work: Promise<T>) => withJobHint(job.id, work, formatResumeCommand(job.id, context.options));
+    this.#announcer = new JobAnnouncer(context, upload?.isCut === true ? { ...job, input: undefined } : job);
     const signal = AbortSignal.any([interrupt.signal, this.#stop.signal]);
     const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;
-    const printing = startPrinting(context, client, job, signal, results);
-    const watch = { signal, opening: announcer.opening, results, interrupted: interrupt.pressed };
+    const printing = startPrinting({ ...context, upload }, client, job, signal, results);
+    const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
     const watching = watchJob(context, client, job, watch);
-    const ended = await withHint(interrupt.waitFor(Promise.race([watching, printing.then(() => watching)])));
+    const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
     await this.#recordEnd(ended);
-    const rest = await withHint(printing);
-    if (rest instanceof Error) throw explainOutputFailure(ended, rest);
-    if (ended.state === 'succeeded') await rest?.(ended);
-    await hosts?.noteIdleHosts(client, ended);
-    announcer.printOutcome(ended);
-    await withHint(finish(context, client, ended, interrupt.cancelled, results));
-    // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
-    if (ended.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
-  }
-
-  async close(): Promise<void> {
-    this.#removeListener();
-    this.interrupt.close();
-    this.#announcer?.opening.close();
-    this.#stop.abort();
-    await this.hosts?.close();
-    if (this.#job !== undefined) await this.context.mode.leave(this.#job);
+    await this.#printEnd(ended, await printing, results);
   }
 
   async #recordEnd(ended: JobView): Promise<void> {
@@ -139,6 +134,26 @@ class JobRun {
     this.#job = ended;
     await this.hosts?.finishPrompts(this.interrupt.pressed);
     await this.context.mode.recordEnd(ended, this.context.clock.now());
+  }
+
+  async #printEnd(ended: JobView, rest: PrintedRest, results: CommandResults | undefined): Promise<void> {
+    const { context, client, interrupt } = this;
+    if (rest instanceof Error) throw explainOutputFailure(ended, rest);
+    if (ended.state === 'succeeded') await rest?.(ended);
+    await this.hosts?.noteIdleHosts(client, ended);
+    this.#announcer?.printOutcome(ended);
+    await finish(context, client, ended, interrupt.cancelled, results);
+    // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
+    if (ended.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+  }
+
+  async #close(): Promise<void> {
+    this.#removeListener();
+    this.interrupt.close();
+    this.#announcer?.opening.close();
+    this.#stop.abort();
+    await this.hosts?.close();
+    if (this.#job !== undefined) await this.context.mode.leave(this.#job);
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {
@@ -150,17 +165,17 @@ class JobRun {
   }
 }
 
-/**
- * Prints the results that appear while the job runs. Resolves with what remains to be printed if the job succeeds, or with the reason why
- * the output of a command has failed.
- */
+/** The function that prints the rest if the job succeeds, or the reason why the output of a command has failed. */
+type PrintedRest = ((ended: JobView) => Promise<void>) | Error | void;
+
+/** Prints the results that appear while the job runs. */
 async function startPrinting(
-  context: Context<RunOptions> & { readonly mode: JobMode },
+  context: RunContext & Pick<Submitted, 'upload'>,
   client: ClusterClient,
   job: JobView,
   signal: AbortSignal,
   results: CommandResults | undefined,
-): Promise<((ended: JobView) => Promise<void>) | Error | void> {
+): Promise<PrintedRest> {
   const piping = job.open && runPipe(context, client, job, signal, results);
   if (results === undefined)
     return piping ?? (context.options.follow === true ? printFollowed(context, client, job, signal) : undefined);

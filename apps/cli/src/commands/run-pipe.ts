@@ -9,13 +9,10 @@ import type { CommandResults } from '../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../output/result-window.js';
 import { type ResultsOptions, printFollowed } from './results.js';
 
-export interface UploadSource {
-  /** Returns the input of a new job, as soon as it is open. */
-  readonly getUpload?: () => Upload | undefined;
-}
-
-type PipeContext = Context<FormatFlags & ResultsOptions> &
-  UploadSource & { readonly mode: Pick<JobMode, 'headers' | 'grantItem'> };
+type PipeContext = Context<FormatFlags & ResultsOptions> & {
+  readonly mode: Pick<JobMode, 'headers' | 'grantItem'>;
+  readonly upload?: Upload | undefined;
+};
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -73,7 +70,7 @@ class Pipe {
   ) {
     this.hasItemResults = getResultKind(job.functions) === 'map';
     this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, context.mode.headers);
-    this.#window = new ResultWindow(chooseForm(context.options));
+    this.#window = new ResultWindow(chooseResultForm(context.options));
     this.#changes = new Condition(signal);
   }
 
@@ -135,7 +132,7 @@ class Pipe {
   async *#readItems(): AsyncGenerator<string, void> {
     const { io, options } = this.context;
     try {
-      const own = this.context.getUpload?.()?.liveItems?.();
+      const own = this.context.upload?.liveItems?.();
       const format = own ? ({ format: 'ndjson' } as const) : parseFormat(options);
       yield* readLiveItems(own ?? (io.stdin as Readable), format ?? { format: 'lines' });
     } catch (thrown) {
@@ -154,7 +151,7 @@ class Pipe {
   }
 }
 
-function chooseForm({ unordered, withItems }: ResultsOptions): ResultForm {
+function chooseResultForm({ unordered, withItems }: ResultsOptions): ResultForm {
   if (unordered === true) return 'labelled';
   return withItems === true ? 'rows' : 'json';
 }

@@ -5,7 +5,7 @@ import { UsageError, parseInteger, parseParams, parseParamsFile, parseRange } fr
 import { readLists } from '../input/run-line/open-lists.js';
 import { readRunLine } from '../input/run-line/run-line.js';
 import { createOrigin } from '../input/origin.js';
-import { type Upload, parseFormat } from '../input/input.js';
+import { parseFormat } from '../input/input.js';
 import { resolveFolders } from '../input/node-paths.js';
 import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
@@ -18,41 +18,55 @@ import { namesHosts } from './hosts/host-options.js';
 import { checkUnordered } from './results.js';
 import { countGroupedLists, openHabits, requireCommand } from './open-habits.js';
 import { checkFormatFlags, openNamedInput } from './open-input.js';
+import type { NamedInput } from './open-work.js';
 import { submitRun } from './submit-run.js';
-import { type RunOptions, runJob } from './run-job.js';
+import { JobRun, type RunOptions } from './run-job.js';
 
 /** `das run`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
+  const { context, words } = await readCommandLine(given, typed);
+  const { options, io } = context;
+  await checkProgram(context, words, options.script);
+  const spec = await createNewSpec(context);
+  const named = await openNamed(context);
+  await checkOutput(options.output, io);
+  await checkOutputFolder(options, io);
+  const habits = await openHabits(context);
+  if (options.dryRun === true)
+    return (await import('./dry-run.js')).printDryRun({ ...context, habits }, words, named, spec.sample);
+  const mode = await chooseMode(context, options.script);
+  const found = await mode.resolveProgram(words, options);
+  const program = habits ? requireCommand(found) : found;
+  const jobRun = await JobRun.open({ ...context, mode, habits });
+  await jobRun.complete(submitRun(jobRun, spec, program, named));
+}
+
+/** Returns the script with its arguments, and a context with all options that the command line implies. @throws UsageError. */
+async function readCommandLine(given: Context<RunOptions>, typed: readonly string[]) {
   for (const note of given.options.habitNotes ?? []) given.note(note);
   const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
   const hosts =
     namesHosts(given.options) && (await (await import('./hosts/read-targets.js')).resolveHostOptions(given));
   const all = { ...given.options, ...implied, ...hosts };
   const options = { ...all, ...checkUnordered(all), ...countGroupedLists(all) };
-  const { script } = options;
-  const context = { ...withOneClient(given), options };
-  await checkProgram(context, words, script);
+  return { context: { ...withOneClient(given), options }, words };
+}
+
+/** Adds the fields that a retry does not have to {@link createSpec}. */
+async function createNewSpec(context: Context<RunOptions>) {
+  const { options } = context;
   const sample = options.sample === undefined ? undefined : parseInteger(options.sample, '--sample', 1);
   // With a joblog, that file alone says what has ended.
   const ownResume = options.joblog !== undefined && { resume: undefined };
-  const spec = { ...(await createSpec(context)), ...ownResume, sample, origin: createOrigin(context, script) };
-  const { lists, itemOptions = {} } = options;
-  const named = {
+  return { ...(await createSpec(context)), ...ownResume, sample, origin: createOrigin(context, options.script) };
+}
+
+async function openNamed(context: Context<RunOptions>): Promise<NamedInput> {
+  const { lists, itemOptions = {} } = context.options;
+  return {
     upload: await openNamedInput(context),
     lists: lists && itemOptions.blocks === undefined ? await readLists(lists, itemOptions, context.io) : undefined,
   };
-  await checkOutput(options.output, context.io);
-  await checkOutputFolder(options, context.io);
-  const habits = await openHabits(context);
-  if (options.dryRun === true)
-    return (await import('./dry-run.js')).printDryRun({ ...context, habits }, words, named, sample);
-  const mode = await chooseMode(context, script);
-  const program = await mode.resolveProgram(words, options).then((found) => (habits ? requireCommand(found) : found));
-  let opened: Upload | undefined;
-  const onInput = (upload: Upload | undefined): void => void (opened = upload);
-  return runJob({ ...context, mode, habits, getUpload: () => opened }, (client, interrupt, ofHosts) =>
-    submitRun({ context, mode, client, interrupt, spec: { ...spec, ...ofHosts }, onInput, habits }, program, named),
-  );
 }
 
 /** Returns the fields of the submission that the options specify. @throws UsageError. */

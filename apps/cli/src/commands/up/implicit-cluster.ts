@@ -9,7 +9,7 @@ import {
   readState,
   waitUntil,
 } from '@das/supervisor';
-import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
+import { type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
@@ -29,19 +29,20 @@ const submitting = ['run', 'exec', 'open', 'node add'];
 const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel', 'node remove'];
 
 /**
- * Runs a command. If the command needs a client and there is neither a cluster in the home nor a login, starts one in the background first. That cluster stops
- * when it is idle, but not while the command runs.
+ * Returns a context whose first client starts a cluster in the background, if there is neither a cluster in the home nor a login. That
+ * cluster stops when it is idle, but not before the command has called `release`.
  */
-export async function runWithCluster<Options extends GlobalOptions>(
-  context: Context<Options>,
+export function addImplicitCluster(
+  context: Context,
   path: string,
-  action: (context: Context<Options>) => Promise<void>,
-): Promise<void> {
+): { readonly context: Context; readonly release: Cancel } {
   const { options, io, clock } = context;
   const command = path.startsWith('node ') ? path : path.split(' ')[0]!;
   const isRemote = Boolean(options.url ?? io.env['DAS_URL']);
-  if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command)) return action(context);
   let stopReports: Cancel | undefined;
+  const release = (): void => stopReports?.();
+  if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command))
+    return { context, release };
   const createClient: Context['createClient'] = async () => {
     if ((await findUsedLogin(options, io)) !== undefined) return context.createClient();
     const homes = resolveHomes(options, io);
@@ -50,7 +51,7 @@ export async function runWithCluster<Options extends GlobalOptions>(
     if (await mayStart(context, homes, command)) await ensureCluster(context, homes.up);
     return context.createClient();
   };
-  return action({ ...context, createClient }).finally(() => stopReports?.());
+  return { context: { ...context, createClient }, release };
 }
 
 /** A cluster that reaches other machines is started only by a person. It reaches none while its address is missing. */

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import type { Action, Context } from '../../context.js';
+import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { Changes } from '../../input/changes.js';
 import { findCodeFiles } from '../../input/code.js';
@@ -9,12 +9,8 @@ import type { RunOptions } from '../run-job.js';
 import { run } from '../run.js';
 import { type Round, WatchLoop } from './watch-loop.js';
 
-/** `das run`: runs the job once, or with `--watch` until Ctrl-C. */
-export const runOrWatch: Action<RunOptions> = (context, first, typed) =>
-  context.options.watch === true ? watch(context, typed) : run(context, first, typed);
-
-/** Repeats `das run` whenever the files of its script or folder change. */
-async function watch(context: Context<RunOptions>, typed: readonly string[]): Promise<void> {
+/** `das run --watch`: repeats `das run` whenever the files of its script or folder change, until Ctrl-C. */
+export async function watch(context: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
   const path = readRunLine(typed, options, io, () => undefined).options.script;
   if (options.detach === true) throw new UsageError('--detach cannot be used with --watch', { field: '--detach' });
