@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 import pytest
 from helpers import TIMEOUT, create_name, hold, is_held, wait_until
 
-from das_node import Cluster, DasWarning, connection, launcher, patience, worker
+from das_node import Cluster, DasWarning, connection, launcher, worker
 
 
 class Link(ThreadingTCPServer):
@@ -50,7 +50,7 @@ def copy(source, target):
 @pytest.fixture
 def link(cluster, monkeypatch):
     monkeypatch.setattr(launcher, 'LEASE_MS', 3_000)
-    monkeypatch.setattr(patience, 'PATIENCE', 0)
+    monkeypatch.setattr(connection, 'PATIENCE', 0)
     monkeypatch.setattr(connection, 'WARN_AFTER', 0)
     monkeypatch.setattr(connection, 'select_addresses', lambda *args, **kwargs: [])
     with Link(urlsplit(os.environ['DAS_URL'].split(',')[0])) as link:

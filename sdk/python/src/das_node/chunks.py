@@ -20,7 +20,8 @@ from .calls import Call, Moment
 from .definitions import Encoded
 from .errors import WorkerCrashed
 from .grants import list_row_texts
-from .pickling import PLAIN_TYPES, ChunkOutcome
+from .outcomes import ChunkOutcome
+from .pickling import PLAIN_TYPES
 from .tally import Tally
 
 if TYPE_CHECKING:

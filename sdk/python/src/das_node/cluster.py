@@ -14,29 +14,26 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 from urllib.parse import quote
 
 from . import worker
-from .connection import Connection
+from .connection import Connection, retry_until
 from .discovery import find_cluster
 from .durable import DurableMap
 from .durable_results import DurableResults
 from .errors import DasError, publish
 from .feeder import Feeder, count_calls
-from .forks import reset_now_and_after_fork
 from .in_place import InPlace
 from .keywords import Options
 from .launcher import Launcher
+from .lifetime import reset_now_and_after_fork, shut_down
 from .modes import Mode, select_mode
 from .objects import Objects
 from .options import check_keywords, count_slots
-from .patience import retry_until
 from .picklers import Ref
 from .pickling import encode
 from .pool import Pool
-from .progress import create_bar, format_table
-from .results import Results
-from .script_files import is_archive
+from .results import Results, format_table
 from .scripts import Job, run_script
-from .shutdown import shut_down
-from .tally import Tally
+from .submission import is_archive
+from .tally import Tally, create_bar
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

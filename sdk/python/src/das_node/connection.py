@@ -10,7 +10,8 @@ import threading
 import time
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
+from contextvars import ContextVar
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -18,9 +19,8 @@ from weakref import WeakSet, finalize
 
 from .discovery import Endpoint, select_addresses, start_cluster
 from .errors import DasWarning, NotReachable, Refused
-from .forks import reset_now_and_after_fork
+from .lifetime import reset_now_and_after_fork
 from .models import Node
-from .patience import should_retry
 from .trust import create_context, explain_certificate
 
 T = TypeVar('T')
@@ -35,6 +35,9 @@ ROUND_PAUSE_MAX = 3.0
 NODES_MAX_AGE = 5.0
 RETRYABLE_STATUSES = (408, 502, 503, 504)
 NETWORK_ERRORS = (OSError, HTTPException)
+# Time for which a request is repeated if no caller waits for calls (s). A failover of the database takes up to 35 s.
+PATIENCE = 60.0
+_is_wanted: ContextVar[Callable[[], bool] | None] = ContextVar('das_is_wanted', default=None)
 
 
 class Connection:
@@ -103,7 +106,7 @@ class Connection:
     def repeat(self, attempt: Callable[[str], T], *, patience: float | None = None, may_start: bool = True) -> T:
         """Calls `attempt` with one node after the other, until it succeeds or has failed for `patience` seconds.
 
-        Without `patience`, the module `patience` decides, and a long break causes a warning.
+        Without `patience`, `retry_while` decides, and a long break causes a warning.
         With `may_start`, starts the cluster of this machine if it does not run, for example because it was idle.
         """
         failed_at, has_asked = None, False
@@ -133,7 +136,7 @@ class Connection:
     ) -> bool:
         """Waits before the next round of a request. Returns false instead if the request must fail."""
         is_stopped = self.endpoint.home is not None and isinstance(reason, ConnectionRefusedError)
-        retries = should_retry(failed_for, is_stopped=is_stopped) if patience is None else failed_for < patience
+        retries = _should_retry(failed_for, is_stopped=is_stopped) if patience is None else failed_for < patience
         if not (retries and self._has_responded):
             return False
         if patience is None and failed_for >= WARN_AFTER and unwarned.acquire(blocking=False):
@@ -237,3 +240,28 @@ def _parse_problem(status: int, body: bytes) -> Refused:
     except (ValueError, TypeError, KeyError):
         text = body[:300].decode(errors='replace')
         return Refused(f'the node responded with status {status} {text}'.strip(), problem={'status': status})
+
+
+@contextmanager
+def retry_while(is_wanted: Callable[[], bool]) -> Iterator[None]:
+    """Repeats the failed requests of the block for as long as `is_wanted` returns true."""
+    token = _is_wanted.set(is_wanted)
+    try:
+        yield
+    finally:
+        _is_wanted.reset(token)
+
+
+def retry_until(deadline: float | None) -> AbstractContextManager[None]:
+    """Repeats the failed requests of the block until a time of `time.monotonic`, or without an end."""
+    return retry_while(lambda: deadline is None or time.monotonic() < deadline)
+
+
+def _should_retry(failed_for: float, *, is_stopped: bool) -> bool:
+    """Returns whether to repeat a request that has failed for this time (s).
+
+    `is_stopped`: the cluster of this machine does not run. Unlike a network, it does not come back by itself.
+    """
+    is_wanted = _is_wanted.get()
+    has_time = failed_for < PATIENCE
+    return has_time if is_wanted is None else is_wanted() and (has_time or not is_stopped)

@@ -25,7 +25,7 @@ from .feeder import are_plain
 from .fingerprints import Fingerprints
 from .launcher import Launcher
 from .models import ENDED, JobView
-from .outcome_lines import follow_outcomes, is_result
+from .outcomes import follow_outcomes, is_result
 from .pickling import encode_call, encode_map_function, name_unsent
 from .scripts import Job
 from .settings import read_settings

@@ -9,13 +9,13 @@ from concurrent.futures import CancelledError, TimeoutError
 from contextlib import closing
 from typing import Any, TypeVar, cast
 
+from .connection import retry_until
 from .durable import DurableMap, Source
 from .errors import NotReachable, SessionLost, publish
-from .outcome_lines import follow_outcomes, is_result
+from .models import to_error
+from .outcomes import decode_outcome, follow_outcomes, is_result
 from .output import find_cell
-from .patience import retry_until
-from .pickling import decode_outcome, to_error
-from .progress import create_bar
+from .tally import create_bar
 from .watcher import Watcher
 
 T = TypeVar('T')

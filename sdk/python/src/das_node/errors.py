@@ -109,3 +109,15 @@ class RemoteTraceback(Exception):
 
     def __str__(self) -> str:
         return f'\n"""\n{self.args[0]}"""'
+
+
+class LockError(DasError):
+    """The lock cannot be acquired."""
+
+
+class LockTimeout(LockError):
+    """Another holder kept the lock for longer than `wait`."""
+
+
+class LockLost(LockError):
+    """The lock has expired."""

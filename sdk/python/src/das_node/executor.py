@@ -11,11 +11,11 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .cluster import Cluster
+from .connection import retry_until
 from .errors import publish
 from .feeder import Feeder, count_calls
 from .keywords import Options
 from .options import check_keywords
-from .patience import retry_until
 from .results import Results
 from .tally import Tally
 

@@ -1,6 +1,7 @@
-"""Runs in a worker in place. Imports the modules of the project with the text that the client has sent.
+"""Makes the imports of a worker agree with those of its client.
 
-Each module has its real path in `__file__` and `__path__`, so it finds the files next to it.
+In place, the modules of the project have the text that the client has sent, and their real paths in `__file__` and
+`__path__`. In a sandbox, the versions of the packages are compared.
 """
 
 from __future__ import annotations
@@ -14,14 +15,11 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import decode_source, spec_from_file_location
 from types import CodeType
 
-# The file of a bundle that maps the usual name of a module's file, such as `package/module.py`, to its real path.
-ORIGINS = 'das_origins.json'
-BUNDLE_FOLDER = os.path.dirname(os.path.dirname(__file__))
+from . import worker
+from .bundle import BUNDLE_FOLDER, ORIGINS, VERSIONS, list_versions, to_frozen_name
+from .errors import VersionMismatch
 
-
-def to_frozen_name(name: str) -> str:
-    """Returns the path of a module's text in a bundle. The cluster would parse `*.py` with the Python of a node."""
-    return f'das-frozen/{name}.txt'
+IMPORT_HINT = "a sandbox has only the node's packages: use Cluster(venv=…) or Cluster(modules=[…]), or sandbox=False"
 
 
 class FrozenLoader(SourceFileLoader):
@@ -68,3 +66,36 @@ def install_finder(folder: str = BUNDLE_FOLDER) -> None:
         finder = FrozenFinder(folder, json.load(file))
     # Built-in modules keep their precedence.
     sys.meta_path.insert(sys.meta_path.index(PathFinder), finder)
+
+
+class SandboxGuard:
+    """Surrounds each step of a call. Raises `VersionMismatch` after a step, and adds a hint to a failed import."""
+
+    def __init__(self, expected: Mapping[str, str]) -> None:
+        self._expected = expected
+        self._module_count = 0
+        self._differences: list[str] = []
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
+        if self._module_count != len(sys.modules):
+            self._module_count = len(sys.modules)
+            self._differences = [
+                f'{name} is {self._expected[name]} here, but {version} on {worker.node}'
+                for name, version in list_versions().items()
+                if self._expected.get(name, version) != version
+            ]
+        if self._differences:
+            hint = 'install the same versions, choose an environment with Cluster(venv=…), or use sandbox=False'
+            raise VersionMismatch('; '.join(self._differences), hint=hint)
+        if isinstance(error, ModuleNotFoundError) and IMPORT_HINT not in str(error):
+            error.msg = f'{error.msg} in {sys.executable} on {worker.node}; {IMPORT_HINT}'
+            error.args = (error.msg,)
+
+
+def create_guard() -> SandboxGuard:
+    """Returns the guard for the bundle that contains this module."""
+    with open(os.path.join(BUNDLE_FOLDER, VERSIONS), 'rb') as file:
+        return SandboxGuard(json.load(file))

@@ -13,18 +13,15 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
-from .bundle import Bundle
+from .bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
 from .connection import Connection
 from .errors import DasError, Refused
 from .file_service import FileService
-from .frozen import ORIGINS, to_frozen_name
 from .handles import describe_key
-from .models import ENDED, Node
-from .modules import ENTRY, Project
+from .models import ENDED, Node, to_error
+from .modules import Project
 from .options import merge_options
-from .pickling import to_error
-from .script_files import read_script
-from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
 from .surroundings import Surroundings, describe_surroundings, read_surroundings
 from .workspace import Proof, end_proof, find_proof_folder, list_proofs, read_note, remove_workspace
 

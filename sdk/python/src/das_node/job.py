@@ -3,25 +3,24 @@
 from __future__ import annotations
 
 import pickle
-import sys
+import reprlib
 import threading
 import traceback
 import warnings
+from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
-from functools import cache, lru_cache, partial
+from functools import cache, partial
 from time import monotonic
 from typing import Any
 
 from . import namespace, wire, worker
 from .errors import DasWarning, WorkerCrashed
 from .handles import take_key
-from .inherited import run_filtered
 from .lost_state import watch
-from .namespace import create_main, install, keep, kept, map_object
-from .reports import pending, start_reporting, take_report
+from .namespace import create_main, keep, kept, map_object
+from .reports import pending, run_filtered, start_reporting, take_report
 from .settings import apply_settings
 from .shared_arrays import NotShared, map_shared
-from .tracebacks import format_call
 
 RESULT_INLINE_MAX = 1024 * 1024
 # A chunk should take the first time, and ends after the second (s), or when its outcomes have this length.
@@ -29,12 +28,12 @@ CHUNK_TIME = 0.01
 CHUNK_TIME_MAX = 0.05
 CHUNK_CHARS = 256 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
-PYTHON = '%d.%d' % sys.version_info[:2]
 NO_GUARD = nullcontext()
 SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables of a later one. Pass them as arguments'
 
 # With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
 _preparing = threading.Lock()
+CALL_CHARS_MAX = 300
 
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
@@ -99,20 +98,6 @@ def has_retry(error: BaseException) -> bool:
     """Returns whether the cluster shall run a call again. It then applies the pause and the rate of the job."""
     retries = worker.params.get('retries', 0)
     return retries > 0 and worker.attempt <= retries and not isinstance(error, worker.Fail)
-
-
-@lru_cache(maxsize=8)
-def load_ref(text: str) -> Any:
-    """Returns the value of a `Ref`."""
-    return wire.decode(text, map_object)
-
-
-def load_current_ref(text: str, manifest: str) -> Any:
-    """Returns the value of a `Ref`, whose methods see the global variables of this call."""
-    value = load_ref(text)
-    if manifest:
-        install(manifest)
-    return value
 
 
 def load_function(text: str) -> Any:
@@ -201,3 +186,17 @@ class WithoutInit:
 
 def create_error(kind: type[BaseException], args: tuple[Any, ...]) -> BaseException:
     return kind.__new__(kind, *args)
+
+
+def format_call(function: object, args: Sequence[object], kwargs: Mapping[str, object]) -> str:
+    """Returns a short text such as `fit('a.csv', depth=3)`."""
+    while isinstance(function, partial):
+        function = function.args[1] if function.func is run_filtered else function.func
+    try:
+        short = reprlib.Repr()
+        short.maxstring = short.maxother = CALL_CHARS_MAX // 3
+        texts = [*map(short.repr, args[:20]), *(f'{name}={short.repr(value)}' for name, value in kwargs.items())]
+        name, arguments = getattr(function, '__name__', type(function).__name__), ' '.join(', '.join(texts).split('\n'))
+    except BaseException:
+        name, arguments = type(function).__name__, '...'
+    return f'{name}({arguments[:CALL_CHARS_MAX]}{"..." * (len(arguments) > CALL_CHARS_MAX)})'

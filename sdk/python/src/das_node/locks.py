@@ -10,8 +10,7 @@ from urllib.parse import quote
 
 from .connection import Connection
 from .discovery import find_cluster
-from .errors import Refused
-from .lock_errors import LockLost, LockTimeout
+from .errors import LockLost, LockTimeout, Refused
 from .models import LockView
 
 # Time for which one request waits for a lock (s). It is shorter than the deadline of a request.

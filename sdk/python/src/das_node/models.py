@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from typing import TypedDict
+
+from .errors import CallTimeout, DasError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
 
 # The states of a job that are final.
 ENDED = ('succeeded', 'failed', 'cancelled')
@@ -45,3 +48,18 @@ class JobView(_JobView, total=False):
 
 class LockView(TypedDict):
     fence: int
+
+
+def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: str = '') -> DasError:
+    """Returns the exception for a failure that the cluster reported."""
+    if failure['code'] == 'WORKSPACE_UNAVAILABLE':
+        hint = "Cluster(sandbox=True) uses the nodes' own Python and packages"
+        return WorkspaceUnavailable(failure['message'], hint=hint, problem=failure)
+    # The job of a session numbers its items across all calls, so the number would mislead.
+    message = re.sub(r'^item \d+: ', '', failure['message']) if kind is WorkerCrashed else failure['message']
+    if kind is WorkerCrashed and failure['code'] == 'ITEM_TIMEOUT':
+        kind = CallTimeout
+    error = kind(subject + message, problem=failure)
+    if failure.get('traceback'):
+        error.__cause__ = RemoteTraceback(failure['traceback'])
+    return error

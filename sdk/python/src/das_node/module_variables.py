@@ -14,8 +14,8 @@ from pickle import PickleBuffer
 from types import SimpleNamespace
 from typing import Any
 
+from .bundle import BUNDLE_FOLDER, ORIGINS
 from .errors import warn
-from .frozen import BUNDLE_FOLDER, ORIGINS
 from .wire import PROTOCOL
 
 IS_IN_PLACE = os.path.exists(os.path.join(BUNDLE_FOLDER, ORIGINS))

@@ -16,13 +16,12 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, Literal, NamedTuple, Union
 
-from .bundle import Bundle
+from .bundle import ENTRY, Bundle
 
 Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
 # Gets the files of a project by their names. Returns the text of the entry, and the other files of the bundle.
 Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 
-ENTRY = 'das_session.py'
 OWN_PACKAGE = 'das_node'
 # Each `submit` asks for the bundle. After a check of its files, the next one waits this time per file (s).
 CHECK_PAUSE = 20e-6

@@ -11,7 +11,7 @@ import mmap
 import pickle
 import sys
 import threading
-from functools import reduce
+from functools import lru_cache, reduce
 from importlib import import_module
 from types import ModuleType
 from typing import Any
@@ -173,3 +173,17 @@ class _Unpickler(pickle.Unpickler):
 
 def _decode(text: str) -> Any:
     return wire.decode(text, map_object, lambda body, **options: _Unpickler(io.BytesIO(body), **options).load())
+
+
+@lru_cache(maxsize=8)
+def load_ref(text: str) -> Any:
+    """Returns the value of a `Ref`."""
+    return wire.decode(text, map_object)
+
+
+def load_current_ref(text: str, manifest: str) -> Any:
+    """Returns the value of a `Ref`, whose methods see the global variables of this call."""
+    value = load_ref(text)
+    if manifest:
+        install(manifest)
+    return value

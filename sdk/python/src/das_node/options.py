@@ -1,4 +1,4 @@
-"""Translates keyword arguments into the options of a job, and compares the interpreters of the nodes."""
+"""Translates keyword arguments into the options of a job."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from collections.abc import Container, Mapping, Sequence
 from difflib import get_close_matches
 from typing import Any
 
-from .errors import NoPython
 from .keywords import FIELDS, Options
 from .models import Node
 
@@ -68,19 +67,6 @@ def parse_size(size: int | str, name: str = 'the size') -> int:
     if match is None:
         raise ValueError(f"{name} must be a number of bytes or a size such as '2G', not {size!r}")
     return int(float(match[1]) * 1024 ** ' KMGT'.index(match[2] or ' '))
-
-
-def list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
-    """Returns the nodes whose own interpreter has a version such as `3.11`."""
-    return [node for node in nodes if f'{node.get("python")}.'.startswith(f'{version}.')]
-
-
-def explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:
-    """Returns the error for a cluster in which no node has this version."""
-    versions = sorted({'.'.join(node['python'].split('.')[:2]) for node in nodes if 'python' in node})
-    theirs = ' or '.join(versions)
-    hint = f'use venv=… or run this with {theirs}' if versions else 'run `das doctor` on a node'
-    return NoPython(f'this is Python {version}, the nodes have {theirs or "none"}', hint=hint)
 
 
 def count_slots(nodes: Sequence[Node], named: Container[str] = ()) -> int:

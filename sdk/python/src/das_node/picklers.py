@@ -9,7 +9,7 @@ from random import SystemRandom
 from types import CodeType, FunctionType
 from typing import IO, Any, Generic, TypeVar
 
-from . import job, namespace, wire
+from . import namespace, wire
 from .definitions import Encoded, Snapshot, to_variable
 from .errors import publish
 from .handles import reduce_handle
@@ -75,7 +75,7 @@ class CallPickler(Pickler):
         if kind is Ref:
             self._include(value._encoded)
             # The stored value has the variables as they were at `put`.
-            return job.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
+            return namespace.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
         return (
             self._refer(value) or reduce_handle(value, self._is_in_place) or _reduce_array(value) or self._copy(value)
         )

@@ -1,12 +1,10 @@
-"""Turns functions and arguments into the text of items, and outcomes into values and exceptions."""
+"""Turns functions and arguments into the text of items."""
 
 from __future__ import annotations
 
 import io
 import pickle
-import re
 import reprlib
-import sys
 from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any, NamedTuple
@@ -14,21 +12,16 @@ from weakref import WeakKeyDictionary
 
 from . import wire
 from .definitions import Encoded, Snapshot, Watched
-from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
+from .errors import DasError
 from .grants import list_texts
-from .inherited import describe_filters
-from .logs import deliver_records
-from .lost_state import read_news
-from .models import Failure
 from .namespace import Key
 from .objects import Objects
-from .output import Cell, warn_again
 from .picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
 from .reducers import adopt_registered_modules
+from .reports import describe_filters
 from .settings import read_settings
 from .shared_arrays import Shared
 from .stamps import is_same, is_stateless
-from .tracebacks import add_source_lines
 
 # The URL of a request names the objects of its calls.
 OBJECTS_MAX = 100
@@ -46,14 +39,6 @@ class Remembered(NamedTuple):
     watched: Watched
     stamp: list[Any]
     settings: object
-
-
-class ChunkOutcome(NamedTuple):
-    """The first calls of a chunk. `errors` has the exceptions by position, and `size` suits further such calls."""
-
-    size: int
-    values: list[Any]
-    errors: dict[int, BaseException]
 
 
 _remembered: WeakKeyDictionary[Objects, dict[int, Remembered]] = WeakKeyDictionary()
@@ -187,76 +172,4 @@ def name_unsent(error: BaseException, subject: str, args: tuple[Any, ...]) -> Ba
         cause = pickle.PicklingError(f'{subject} cannot be sent: {", ".join(map(reprlib.repr, args))}')
         cause.__cause__ = error.__cause__
         BaseException.__setattr__(error, '__cause__', cause)
-    return error
-
-
-def decode_outcome(
-    text: str, store: Objects, cell: Cell = None, *, logs: bool = True
-) -> tuple[Any, BaseException | None]:
-    """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
-
-    Raises the warnings of the call again. In a notebook, they appear under `cell`. With `logs`, its log records
-    reach the handlers.
-    """
-    if text[0] == wire.REPORT_MARK:
-        return _decode_reported(text, store, cell, logs)
-    try:
-        if text[0] != wire.ERROR_MARK:
-            return wire.decode(text, store.load), None
-        pickled, type_name, message, trace = wire.decode(text[1:], store.load)
-    except BaseException as error:
-        return None, error
-    try:
-        raised = pickled and wire.decode(pickled, store.load)
-    except BaseException:
-        raised = None
-    trace = add_source_lines(trace)
-    if not isinstance(raised, BaseException):
-        raised = RemoteError(f'{type_name}: {message}', type_name=type_name, traceback=trace)
-    BaseException.__setattr__(raised, '__cause__', RemoteTraceback(trace))
-    return None, raised
-
-
-def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
-    """Returns the outcomes of a chunk. `decode` gets those that are text."""
-    size, values = wire.decode(text[1:], str.encode)
-    errors = {}
-    for position, outcome in enumerate(values) if str in map(type, values) else ():
-        if isinstance(outcome, str):
-            values[position], error = decode(outcome)
-            errors.update({} if error is None else {position: error})
-    return ChunkOutcome(size, values, errors)
-
-
-def _decode_reported(text: str, store: Objects, cell: Cell, logs: bool) -> tuple[Any, BaseException | None]:
-    _, report, outcome = text.split(wire.REPORT_MARK)
-    value, error = decode_outcome(outcome, store)
-    try:
-        warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
-        if records and logs:
-            deliver_records(records)
-        read_news(news)
-        for pickled, base, message, file, line, times, module, imported in warned:
-            # A module that this process has imported has warned here already.
-            if imported not in sys.modules:
-                warning = decode_outcome(pickled, store)[0] if pickled else None
-                warn_again(warning if isinstance(warning, Warning) else base(message), file, line, module, times, cell)
-    except Exception as raised:
-        # The caller has added a filter with the action `error` after it made the call.
-        return None, error or raised
-    return value, error
-
-
-def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: str = '') -> DasError:
-    """Returns the exception for a failure that the cluster reported."""
-    if failure['code'] == 'WORKSPACE_UNAVAILABLE':
-        hint = "Cluster(sandbox=True) uses the nodes' own Python and packages"
-        return WorkspaceUnavailable(failure['message'], hint=hint, problem=failure)
-    # The job of a session numbers its items across all calls, so the number would mislead.
-    message = re.sub(r'^item \d+: ', '', failure['message']) if kind is WorkerCrashed else failure['message']
-    if kind is WorkerCrashed and failure['code'] == 'ITEM_TIMEOUT':
-        kind = CallTimeout
-    error = kind(subject + message, problem=failure)
-    if failure.get('traceback'):
-        error.__cause__ = RemoteTraceback(failure['traceback'])
     return error

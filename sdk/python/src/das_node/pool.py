@@ -12,14 +12,14 @@ from contextlib import suppress
 from queue import Empty, SimpleQueue
 from typing import Any
 
-from . import shutdown
+from . import lifetime
 from .calls import Call, Future, Submitted, fail_all
 from .chunks import PROBE_PATIENCE, is_block
+from .connection import retry_until, retry_while
 from .definitions import Encoded
 from .errors import NotReachable, warn
-from .forks import reset_now_and_after_fork
 from .launcher import Launcher
-from .patience import retry_until, retry_while
+from .lifetime import reset_now_and_after_fork
 from .pickling import OBJECTS_MAX, encode_call, encode_function, name_unsent
 from .sessions import Sessions
 
@@ -39,7 +39,7 @@ class Pool:
         self.in_flight_max: int | None = None
         self._is_closed = False
         reset_now_and_after_fork(self)
-        shutdown.all_pools.add(self)
+        lifetime.all_pools.add(self)
 
     def _reset(self) -> None:
         self._lock = threading.RLock()
@@ -75,8 +75,8 @@ class Pool:
         """Queues calls. Raises `RuntimeError` if the pool is closed."""
         self.launcher.note_trace()
         with self._lock:
-            if self._is_closed or shutdown.is_exiting:
-                raise RuntimeError(f'cannot schedule new futures after {"interpreter " * shutdown.is_exiting}shutdown')
+            if self._is_closed or lifetime.is_exiting:
+                raise RuntimeError(f'cannot schedule new futures after {"interpreter " * lifetime.is_exiting}shutdown')
             self._queue += calls
             self._has_blocks |= any(map(is_block, calls[:1]))
             self._start_thread()

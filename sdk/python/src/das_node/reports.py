@@ -1,20 +1,21 @@
-"""Runs in a worker. Collects what the caller must see before the outcome of a call: its warnings, its log records, and
-whether it printed.
+"""Collects what the caller must see before the outcome of a call: its warnings, its log records, and whether it printed.
 
+The caller applies its own filters to the warnings. Only those that raise an exception must act inside the call.
 The printed text itself travels in the log of the job. A call that neither prints nor warns runs no code of this module.
 """
 
 from __future__ import annotations
 
+import builtins
 import os
 import sys
 import threading
 import traceback
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from functools import partial
-from typing import Any, TextIO
+from functools import cache, partial
+from typing import Any, TextIO, cast
 
 from . import wire
 from .errors import DasWarning
@@ -123,3 +124,40 @@ def _write_first(stream: TextIO, text: str) -> int:
     pending[None] = []
     vars(stream).pop('write', None)
     return type(stream).write(stream, text)
+
+
+def describe_filters() -> list[Any]:
+    """Runs in the caller. Returns the filters with which a call raises the warnings that this process would raise now."""
+    filters: list[Any] = list(warnings.filters)
+    while filters and filters[-1][0] != 'error':
+        filters.pop()
+    # The caller applies the other actions itself. A worker may be unable to import a category, so it gets the name.
+    return [
+        (action if action in ('error', 'ignore') else 'always', message, (kind.__module__, kind.__qualname__), *place)
+        for action, message, kind, *place in filters
+    ]
+
+
+def run_filtered(named: Sequence[Any], function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Runs in a worker. The filters that the worker has added itself take precedence, as after a fork."""
+    added = [(action, message, _find_category(*name), *place) for action, message, name, *place in named]
+    filters = cast('list[Any]', warnings.filters)
+    filters[-1:-1] = added
+    try:
+        return function(*args, **kwargs)
+    finally:
+        filters[:] = [entry for entry in filters if not any(entry is ours for ours in added)]
+
+
+class _ByName(type):
+    """A class of this type stands for all classes with its name."""
+
+    def __subclasscheck__(cls, other: type) -> bool:
+        return any((kind.__module__, kind.__qualname__) == (cls.__module__, cls.__qualname__) for kind in other.__mro__)
+
+
+@cache
+def _find_category(module: str, name: str) -> Any:
+    if module == 'builtins':
+        return getattr(builtins, name)
+    return _ByName(name, (Warning,), {'__module__': module, '__qualname__': name})

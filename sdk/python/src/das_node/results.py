@@ -7,15 +7,15 @@ import threading
 import time
 import warnings
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import CancelledError, TimeoutError
+from html import escape
 from queue import Empty
 from typing import TypeVar
 
+from .connection import retry_until
 from .errors import Refused, publish
 from .feeder import Feeder
-from .patience import retry_until
-from .progress import format_table
 from .tally import Outcome
 
 T = TypeVar('T')
@@ -186,3 +186,9 @@ class Results(Iterator[T]):
             'nodes': ', '.join(node['name'] for node in self._feeder.pool.launcher.connection.list_nodes()),
         }
         return format_table(' '.join(['Results', *self._tally.items]), rows)
+
+
+def format_table(title: str, rows: Mapping[str, object]) -> str:
+    """Returns an HTML table in which all text is escaped."""
+    cells = ''.join(f'<tr><th>{escape(name)}</th><td>{escape(str(value))}</td></tr>' for name, value in rows.items())
+    return f'<table><caption>{escape(title)}</caption>{cells}</table>'

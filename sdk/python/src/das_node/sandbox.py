@@ -4,25 +4,24 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 from collections.abc import Container, Iterable, Mapping, Sequence
 from pathlib import Path
 from types import CodeType
 from typing import Any
 
-from .bundle import Bundle
+from .bundle import VERSIONS, Bundle, list_versions
 from .connection import Connection
 from .errors import NoPython, Refused
-from .job import PYTHON
 from .models import Node
 from .modules import Modules, Project, list_files, list_included
-from .options import explain_no_python, list_fitting, merge_options
-from .script_files import is_archive
-from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
+from .options import merge_options
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
 from .surroundings import Surroundings
-from .versions import VERSIONS, list_versions
 
+PYTHON = '%d.%d' % sys.version_info[:2]
 ENTRY_TEXT = b"""from das_node.job import run_call
-from das_node.versions import create_guard
+from das_node.frozen import create_guard
 
 guard = create_guard()
 
@@ -52,11 +51,11 @@ class Sandbox:
         return None
 
     def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
-        return nodes if 'venv' in self._options else list_fitting(nodes, PYTHON)
+        return nodes if 'venv' in self._options else _list_fitting(nodes, PYTHON)
 
     def check_nodes(self, nodes: Sequence[Node]) -> None:
-        if 'venv' not in self._options and not list_fitting(nodes, PYTHON):
-            raise explain_no_python(nodes, PYTHON)
+        if 'venv' not in self._options and not _list_fitting(nodes, PYTHON):
+            raise _explain_no_python(nodes, PYTHON)
 
     def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
         return self._project.get_bundle(code, _describe_versions)
@@ -116,3 +115,16 @@ def _list_folder(folder: Path) -> dict[str, Path]:
         if not path.resolve().is_relative_to(folder.resolve()):
             raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
     return files
+
+
+def _list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
+    """Returns the nodes whose own interpreter has a version such as `3.11`."""
+    return [node for node in nodes if f'{node.get("python")}.'.startswith(f'{version}.')]
+
+
+def _explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:
+    """Returns the error for a cluster in which no node has this version."""
+    versions = sorted({'.'.join(node['python'].split('.')[:2]) for node in nodes if 'python' in node})
+    theirs = ' or '.join(versions)
+    hint = f'use venv=… or run this with {theirs}' if versions else 'run `das doctor` on a node'
+    return NoPython(f'this is Python {version}, the nodes have {theirs or "none"}', hint=hint)

@@ -12,15 +12,13 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from .connection import NETWORK_ERRORS, Connection, read_lines
+from .connection import NETWORK_ERRORS, Connection, read_lines, retry_until
 from .errors import DasError, publish
 from .file_service import FileService
 from .grants import list_texts
-from .models import ENDED, JobView
+from .models import ENDED, JobView, to_error
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
-from .patience import retry_until
-from .pickling import to_error
 from .submission import Part
 from .workspace import end_proof, find_proof_folder
 

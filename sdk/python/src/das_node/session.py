@@ -12,12 +12,12 @@ from typing import Any
 from urllib.parse import quote
 
 from .calls import Call
-from .connection import NETWORK_ERRORS, Connection, read_lines
+from .connection import NETWORK_ERRORS, Connection, read_lines, retry_while
 from .errors import DasError, Refused, SessionLost
-from .models import Failure, JobView
+from .models import Failure, JobView, to_error
 from .objects import Objects
-from .patience import retry_while
-from .pickling import ChunkOutcome, decode_chunk, decode_outcome, store_shared, to_error
+from .outcomes import ChunkOutcome, decode_chunk, decode_outcome
+from .pickling import store_shared
 from .submission import Accepted
 from .watcher import Watcher
 from .wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import CancelledError
+from importlib.util import find_spec
 from queue import SimpleQueue
 from typing import Any, Optional
 
 from .calls import Call
+from .outcomes import name_item
 from .output import find_cell
-from .tracebacks import name_item
 
 # The position of a call, with the results from there on, or with its exception, which then also is its only result.
 Outcome = tuple[int, Sequence[Any], Optional[BaseException]]
@@ -82,3 +84,22 @@ class Tally:
         self.is_placed.set()
         if self._bar is not None:
             self._bar.close()
+
+
+def create_bar(wanted: bool | None, name: str, total: int | None) -> Any:
+    """Returns a progress bar or None. By default, there is one if tqdm is installed and a person can see it."""
+    is_notebook = 'ipykernel' in sys.modules
+    if wanted is None:
+        wanted = (is_notebook or (sys.stderr is not None and sys.stderr.isatty())) and find_spec('tqdm') is not None
+    if not wanted:
+        return None
+    if find_spec('tqdm') is None:
+        raise ModuleNotFoundError('progress=True needs tqdm: pip install "das-node[progress]"', name='tqdm')
+    # Without ipywidgets, the automatic choice prints a warning.
+    if is_notebook and find_spec('ipywidgets'):
+        from tqdm.auto import tqdm as widget
+
+        return widget(desc=name, total=total, unit=' calls')
+    from tqdm import tqdm
+
+    return tqdm(desc=name, total=total, unit=' calls')

@@ -10,9 +10,9 @@ from contextlib import AbstractContextManager
 from typing import Any, Protocol
 
 from .errors import DasError
-from .lock_errors import LockError as LockError
-from .lock_errors import LockLost as LockLost
-from .lock_errors import LockTimeout as LockTimeout
+from .errors import LockError as LockError
+from .errors import LockLost as LockLost
+from .errors import LockTimeout as LockTimeout
 
 # An unrelated package on PyPI is also called `das`, so the name alone proves nothing.
 _das: Any = sys.modules['das'] if hasattr(sys.modules.get('das'), 'output_dir') else None

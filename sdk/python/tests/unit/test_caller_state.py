@@ -11,14 +11,14 @@ from unittest import mock
 from support import ClientTest
 
 import das_node
-from das_node import DasWarning, durable, job, reports
+from das_node import DasWarning, durable, job, outcomes, reports
 from das_node.durable_results import DurableResults
 
 PREAMBLE = """
 import sys, types, warnings
 sys.path[:0] = [{source!r}, '.', 'site-packages']
 warnings.showwarning = lambda message, *_: print(message)
-from das_node import job, pickling
+from das_node import job, outcomes, pickling
 class Store:
     is_in_place = True
 def send(function):
@@ -29,7 +29,7 @@ def send(function):
 WORKER = """
 from das_node import module_variables
 module_variables.IS_IN_PLACE = {is_in_place}
-print(*pickling.decode_outcome(job.run_call(open('item').read()), types.SimpleNamespace(load=None)))
+print(*outcomes.decode_outcome(job.run_call(open('item').read()), types.SimpleNamespace(load=None)))
 """
 PACKAGE = """
 import types
@@ -103,7 +103,7 @@ class RecordsTest(unittest.TestCase):
 
     def test_the_records_of_a_call_are_bounded(self):
         with mock.patch.object(reports, 'RECORDS_MAX', 2), self.assertWarnsRegex(DasWarning, '3 were dropped'):
-            das_node.pickling.decode_outcome(self.create_outcome(5), mock.Mock())
+            outcomes.decode_outcome(self.create_outcome(5), mock.Mock())
         self.assertEqual(self.handler.handle.call_count, 2)
 
     def test_a_stored_outcome_delivers_no_records(self):

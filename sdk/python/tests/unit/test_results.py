@@ -9,7 +9,7 @@ from queue import SimpleQueue
 from support import ClientTest, Handler
 
 from das_node import Cluster, SessionLost, WorkerCrashed, wire
-from das_node.job import PYTHON
+from das_node.sandbox import PYTHON
 
 TIMEOUT = 30
 

@@ -8,7 +8,8 @@ from unittest import mock
 from support import ClientTest
 
 from das_node import VersionMismatch
-from das_node.versions import SandboxGuard, list_versions
+from das_node.bundle import list_versions
+from das_node.frozen import SandboxGuard
 
 
 class Versions(ClientTest):

@@ -1,14 +1,40 @@
-"""Ends pools: when their cluster is closed, and when the interpreter exits."""
+"""Resets objects after a `fork`. Shuts pools down when their cluster is closed, and when the interpreter exits."""
 
 from __future__ import annotations
 
 import atexit
+import os
 import sys
 from collections.abc import Sequence
 from typing import Protocol
 from weakref import WeakSet
 
 from .workspace import remove_session_proofs
+
+
+class Resettable(Protocol):
+    def _reset(self) -> None: ...
+
+
+_resettables: WeakSet[Resettable] = WeakSet()
+
+
+def reset_now_and_after_fork(target: Resettable) -> None:
+    """Calls `target._reset()` now, and in every child process for as long as the object exists.
+
+    The child of a `fork` has the sockets and locks of its parent, but none of its threads.
+    """
+    target._reset()
+    _resettables.add(target)
+
+
+def _reset_all() -> None:
+    for target in list(_resettables):
+        target._reset()
+
+
+if hasattr(os, 'register_at_fork'):
+    os.register_at_fork(after_in_child=_reset_all)
 
 
 class Stoppable(Protocol):
