@@ -28,7 +28,7 @@ for (const [path, generate] of [
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateHabits(readFileSync(join(root, parallelPage), 'utf8'))],
   ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
-  ['sdk/python/src/das_node/keywords.py', () => formatPythonKeywords()],
+  ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.
   ['docs/reference/python.md', () => addNotice(formatPython())],
 ]) {

@@ -13,7 +13,7 @@ LINE_CHARS = 90
 
 
 def parse(module: str) -> ast.Module:
-    return ast.parse((PACKAGE / f'{module}.py').read_bytes())
+    return ast.parse((PACKAGE / f'{module.replace(".", "/")}.py').read_bytes())
 
 
 def format_signature(name: str, function: ast.FunctionDef) -> str:

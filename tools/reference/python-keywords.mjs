@@ -79,7 +79,7 @@ const formatEntry = ({ name, text }) =>
     .map((line, index) => ' '.repeat(index === 0 ? 8 : 12) + line)
     .join('\n');
 
-/** Returns the text of the module `das_node.keywords`. */
+/** Returns the text of the module `das_node._client.jobs.keywords`. */
 export function formatPythonKeywords() {
   const fields = optionFields.filter(({ path, needs }) => !withoutKeyword.has(path) && !needsOfOthers.has(needs));
   const ofJobs = fields.map(toKeyword);
@@ -92,8 +92,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TypedDict
 
-from .errors import publish
-from .modules import Modules
+from das_node._transfer.modules import Modules
+from das_node.errors import publish
 
 
 @publish

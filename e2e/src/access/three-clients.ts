@@ -13,8 +13,8 @@ await connect().then((das) => das.close(), (error) => {
   process.exitCode = 1;
 });`;
 const python = `
-from das_node.connection import Connection
-from das_node.discovery import find_cluster
+from das_node._client.api.connection import Connection
+from das_node._client.api.discovery import find_cluster
 Connection(find_cluster()).list_nodes()`;
 
 /** Each command lists the nodes. */

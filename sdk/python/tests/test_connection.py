@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 import das_node
-from das_node import Cluster, NoPython, NotReachable, Refused, models, sandbox
+from das_node import Cluster, NoPython, NotReachable, Refused
+from das_node._client.api import models
+from das_node._client.jobs import sandbox
 
 NOWHERE = 'http://127.0.0.1:1'
 
@@ -63,7 +65,7 @@ def test_the_models_agree_with_the_openapi_document(openapi):
 
 
 def test_the_paths_are_in_the_openapi_document(openapi):
-    source = ''.join(path.read_text() for path in Path(das_node.__file__).parent.glob('*.py'))
+    source = ''.join(path.read_text() for path in Path(das_node.__file__).parent.rglob('*.py'))
     used = set(re.findall(r"'(/v1/[^'?]*)", source))
     known = {re.sub(r'{.*?}', '{}', path) for path in openapi['paths']}
     assert len(used) > 8 and {re.sub(r'{.*?}', '{}', path) for path in used} <= known

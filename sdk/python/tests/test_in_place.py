@@ -10,7 +10,7 @@ import pytest
 from helpers import TIMEOUT
 
 from das_node import Cluster, worker
-from das_node.workspace import find_proof_folder, list_proofs
+from das_node._client.jobs.workspace import find_proof_folder, list_proofs
 
 # Each task runs with these three pools. `Serial` runs a call at once.
 POOLS = """

@@ -8,11 +8,13 @@ from pathlib import Path
 import pytest
 from helpers import TIMEOUT, create_name, is_held, wait_until
 
-from das_node import Executor, launcher, session, worker
+from das_node import Executor, worker
+from das_node._client.pools import launcher, session
 
 HOLD = """
 import concurrent.futures, signal, time
-from das_node import Cluster, launcher, worker
+from das_node import Cluster, worker
+from das_node._client.pools import launcher
 signal.signal(signal.SIGINT, signal.default_int_handler)
 launcher.LEASE_MS = {lease}
 def hold(name):
@@ -120,7 +122,7 @@ def test_max_workers_holds_for_an_old_and_a_new_session_together(cluster):
 def test_the_import_is_light(run_python):
     assert run_python("""
         import sys, threading, das_node
-        print('das_node.vendor' in sys.modules, 'http.client' in sys.modules, threading.active_count())
+        print('das_node._vendor' in sys.modules, 'http.client' in sys.modules, threading.active_count())
         print({getattr(das_node, name).__module__ for name in das_node.__all__}, threading.active_count())
     """) == ['False False 1', "{'das_node'} 1"]
     assert [path.name for path in Path(worker.__file__).parents[1].glob('das*') if '.egg' not in path.name] == [

@@ -66,7 +66,7 @@ def test_links_out_of_the_project_and_special_files_are_not_sent(run_python, tmp
     os.mkfifo(package / 'pipe.py')
     assert run_python("""
         import package
-        from das_node.sandbox import Sandbox
+        from das_node._client.jobs.sandbox import Sandbox
         print(*(name for name in Sandbox(None, {}, [], 'auto').get_bundle([]).files if name.startswith('package')))
     """) == ['package/__init__.py package/inside.py']
 

@@ -12,7 +12,9 @@ from urllib.parse import urlsplit
 import pytest
 from helpers import TIMEOUT, create_name, hold, is_held, wait_until
 
-from das_node import Cluster, DasWarning, connection, launcher, worker
+from das_node import Cluster, DasWarning, worker
+from das_node._client.api import connection
+from das_node._client.pools import launcher
 
 
 class Link(ThreadingTCPServer):
@@ -101,7 +103,8 @@ def test_ctrl_c_ends_the_program_during_a_break(cluster, link, start_python, is_
     name = create_name()
     program = start_python(f"""
         import signal, time
-        from das_node import Cluster, connection, worker
+        from das_node import Cluster, worker
+        from das_node._client.api import connection
         signal.signal(signal.SIGINT, signal.default_int_handler)
         connection.WARN_AFTER, connection.select_addresses = 0, lambda *args, **kwargs: []
         def hold(name):

@@ -8,8 +8,9 @@ from concurrent.futures import ProcessPoolExecutor
 import pytest
 from helpers import wait_until
 
-from das_node import Executor, WorkerCrashed, chunks
-from das_node.shared_arrays import SharedArrays
+from das_node import Executor, WorkerCrashed
+from das_node._client.pools import chunks
+from das_node._transfer.shared_arrays import SharedArrays
 
 COUNT = 6_000
 
@@ -109,7 +110,8 @@ def test_an_array_keeps_its_content_from_the_submission(cluster, numpy):
 def test_a_worker_that_cannot_open_the_memory_gets_the_array_from_the_cluster(run_python):
     program = """
         import os, numpy
-        from das_node import Cluster, shared_arrays
+        from das_node import Cluster
+        from das_node._transfer import shared_arrays
 
         class Elsewhere:
             getpid = staticmethod(lambda: 1)

@@ -11,8 +11,9 @@ import time
 import pytest
 from helpers import TIMEOUT, create_name
 
-from das_node import Cluster, Executor, WorkerCrashed, objects, worker
-from das_node.objects import Objects
+from das_node import Cluster, Executor, WorkerCrashed, worker
+from das_node._client.api import objects
+from das_node._client.api.objects import Objects
 
 
 @pytest.fixture

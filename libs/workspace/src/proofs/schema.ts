@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
 
-/* The Python client writes the same files: sdk/python/src/das_node/workspace.py. */
+/* The Python client writes the same files: sdk/python/src/das_node/_client/jobs/workspace.py. */
 
 const path = z.string().startsWith('/');
 const inode = z.object({ device: z.string(), inode: z.string() });

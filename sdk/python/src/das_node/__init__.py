@@ -33,8 +33,12 @@ __all__ = [
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from ._client.jobs.keywords import Options
+    from ._client.jobs.scripts import Job
+    from ._client.pools.durable_results import DurableResults
+    from ._client.pools.results import Results
+    from ._transfer.picklers import Ref
     from .cluster import Cluster
-    from .durable_results import DurableResults
     from .errors import (
         CallTimeout,
         DasError,
@@ -49,20 +53,16 @@ if TYPE_CHECKING:
         WorkspaceUnavailable,
     )
     from .executor import Executor
-    from .keywords import Options
-    from .picklers import Ref
-    from .results import Results
-    from .scripts import Job
 else:
     # Every worker imports this package. Its names are loaded on first use, so that workers do not load the client.
     _MODULES = {
         'Cluster': 'cluster',
-        'DurableResults': 'durable_results',
+        'DurableResults': '_client.pools.durable_results',
         'Executor': 'executor',
-        'Job': 'scripts',
-        'Options': 'keywords',
-        'Ref': 'picklers',
-        'Results': 'results',
+        'Job': '_client.jobs.scripts',
+        'Options': '_client.jobs.keywords',
+        'Ref': '_transfer.picklers',
+        'Results': '_client.pools.results',
     }
 
     def __getattr__(name: str) -> object:

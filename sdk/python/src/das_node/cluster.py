@@ -14,26 +14,26 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 from urllib.parse import quote
 
 from . import worker
-from .connection import Connection, retry_until
-from .discovery import find_cluster
-from .durable import DurableMap
-from .durable_results import DurableResults
+from ._client.api.connection import Connection, retry_until
+from ._client.api.discovery import find_cluster
+from ._client.api.objects import Objects
+from ._client.jobs.in_place import InPlace
+from ._client.jobs.keywords import Options
+from ._client.jobs.modes import Mode, select_mode
+from ._client.jobs.options import check_keywords, count_slots
+from ._client.jobs.scripts import Job, run_script
+from ._client.jobs.submission import is_archive
+from ._client.lifetime import reset_now_and_after_fork, shut_down
+from ._client.pools.durable import DurableMap
+from ._client.pools.durable_results import DurableResults
+from ._client.pools.feeder import Feeder, count_calls
+from ._client.pools.launcher import Launcher
+from ._client.pools.pickling import encode
+from ._client.pools.pool import Pool
+from ._client.pools.results import Results, format_table
+from ._client.pools.tally import Tally, create_bar
+from ._transfer.picklers import Ref
 from .errors import DasError, publish
-from .feeder import Feeder, count_calls
-from .in_place import InPlace
-from .keywords import Options
-from .launcher import Launcher
-from .lifetime import reset_now_and_after_fork, shut_down
-from .modes import Mode, select_mode
-from .objects import Objects
-from .options import check_keywords, count_slots
-from .picklers import Ref
-from .pickling import encode
-from .pool import Pool
-from .results import Results, format_table
-from .scripts import Job, run_script
-from .submission import is_archive
-from .tally import Tally, create_bar
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

@@ -96,10 +96,15 @@ class DasWarning(UserWarning):
     """A note of the cluster about a job, for example that a node cannot take part."""
 
 
+def is_own_module(name: object) -> bool:
+    """Returns whether a module belongs to this package."""
+    return isinstance(name, str) and name.partition('.')[0] == __package__
+
+
 def warn(message: str) -> None:
     """Warns of a difference from a local pool. The position is the nearest line outside this package."""
     frame, level = sys._getframe(), 1
-    while frame.f_back and frame.f_globals.get('__package__', '') in (__package__, f'{__package__}.vendor'):
+    while frame.f_back and is_own_module(frame.f_globals.get('__package__')):
         frame, level = frame.f_back, level + 1
     warnings.warn(message, DasWarning, stacklevel=level)
 

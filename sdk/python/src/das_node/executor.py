@@ -10,14 +10,14 @@ from concurrent import futures
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from ._client.api.connection import retry_until
+from ._client.jobs.keywords import Options
+from ._client.jobs.options import check_keywords
+from ._client.pools.feeder import Feeder, count_calls
+from ._client.pools.results import Results
+from ._client.pools.tally import Tally
 from .cluster import Cluster
-from .connection import retry_until
 from .errors import publish
-from .feeder import Feeder, count_calls
-from .keywords import Options
-from .options import check_keywords
-from .results import Results
-from .tally import Tally
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

@@ -20,8 +20,8 @@ from joblib import register_parallel_backend
 from joblib.parallel import AutoBatchingMixin, FallbackToBackend, ParallelBackendBase, SequentialBackend
 
 from . import worker
+from ._client.pools.pool import Pool
 from .cluster import Cluster
-from .pool import Pool
 
 # Pools that no loop uses, by cluster and number of threads. Their workers have imported the libraries already.
 _spare_pools: weakref.WeakKeyDictionary[Cluster, dict[int | None, list[Pool]]] = weakref.WeakKeyDictionary()

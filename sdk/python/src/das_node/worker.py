@@ -59,7 +59,7 @@ def lock(name: str, ttl: float = 30, wait: float = 60) -> AbstractContextManager
     if _das:
         held: AbstractContextManager[Lock] = _das.lock(name, ttl, wait)
         return held
-    from .locks import hold_lock
+    from ._client.api.locks import hold_lock
 
     return hold_lock(name, ttl, wait)
 

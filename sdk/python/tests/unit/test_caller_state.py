@@ -11,14 +11,18 @@ from unittest import mock
 from support import ClientTest
 
 import das_node
-from das_node import DasWarning, durable, job, outcomes, reports
-from das_node.durable_results import DurableResults
+from das_node import DasWarning
+from das_node._client.pools import durable, outcomes
+from das_node._client.pools.durable_results import DurableResults
+from das_node._transfer import reports
+from das_node._worker import job
 
 PREAMBLE = """
 import sys, types, warnings
 sys.path[:0] = [{source!r}, '.', 'site-packages']
 warnings.showwarning = lambda message, *_: print(message)
-from das_node import job, outcomes, pickling
+from das_node._client.pools import outcomes, pickling
+from das_node._worker import job
 class Store:
     is_in_place = True
 def send(function):
@@ -27,7 +31,7 @@ def send(function):
     open('item', 'w').write(pickling.encode_call(pickling.encode_function(function, store, 0), (), {{}}, store, 0).text)
 """
 WORKER = """
-from das_node import module_variables
+from das_node._transfer import module_variables
 module_variables.IS_IN_PLACE = {is_in_place}
 print(*outcomes.decode_outcome(job.run_call(open('item').read()), types.SimpleNamespace(load=None)))
 """

@@ -12,8 +12,8 @@ from unittest import mock
 from support import ClientTest, Handler
 
 from das_node import Cluster, NotReachable
-from das_node.connection import Connection
-from das_node.discovery import find_cluster, select_addresses
+from das_node._client.api.connection import Connection
+from das_node._client.api.discovery import find_cluster, select_addresses
 
 NOWHERE = 'http://127.0.0.1:1'
 

@@ -12,11 +12,11 @@ from unittest import mock
 
 from support import ClientTest, Handler
 
-from das_node import file_service
-from das_node.connection import Connection
-from das_node.discovery import Endpoint
-from das_node.file_service import FileService
-from das_node.workspace import Proof, find_proof_folder
+from das_node._client.api.connection import Connection
+from das_node._client.api.discovery import Endpoint
+from das_node._client.jobs import file_service
+from das_node._client.jobs.file_service import FileService
+from das_node._client.jobs.workspace import Proof, find_proof_folder
 
 PATIENCE = 30
 # Reports what it has got in a note, and then waits for its end.

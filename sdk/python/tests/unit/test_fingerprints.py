@@ -12,7 +12,7 @@ import das_node
 PROGRAM = """
 import collections, enum, functools, random, re, typing
 from dataclasses import dataclass, field
-from das_node.fingerprints import Fingerprints
+from das_node._transfer.fingerprints import Fingerprints
 
 @dataclass
 class Point:

@@ -13,8 +13,9 @@ from unittest import mock
 
 from support import ClientTest, Handler
 
-from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable, scripts
-from das_node.surroundings import read_surroundings
+from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable
+from das_node._client.jobs import scripts
+from das_node._client.jobs.surroundings import read_surroundings
 
 SECRET = os.urandom(8).hex()
 

@@ -5,7 +5,7 @@ import unittest
 import warnings
 from unittest.mock import Mock
 
-from das_node.notes import name_keywords, show_notes
+from das_node._client.jobs.notes import name_keywords, show_notes
 
 
 class NoteTextsTest(unittest.TestCase):

@@ -4,8 +4,8 @@
 import unittest
 from unittest import mock
 
+from das_node._client.jobs.notes import show_notes
 from das_node.errors import DasWarning
-from das_node.notes import show_notes
 
 
 class NotesTest(unittest.TestCase):

@@ -6,8 +6,8 @@ import io
 import linecache
 import unittest
 
-from das_node.outcomes import add_source_lines
-from das_node.output import Printer
+from das_node._client.jobs.output import Printer
+from das_node._client.pools.outcomes import add_source_lines
 
 
 def show(*events):

@@ -8,8 +8,9 @@ from queue import SimpleQueue
 
 from support import ClientTest, Handler
 
-from das_node import Cluster, SessionLost, WorkerCrashed, wire
-from das_node.sandbox import PYTHON
+from das_node import Cluster, SessionLost, WorkerCrashed
+from das_node._client.jobs.sandbox import PYTHON
+from das_node._transfer import wire
 
 TIMEOUT = 30
 

@@ -8,9 +8,9 @@ from unittest import mock
 from support import ClientTest
 
 from das_node import Cluster, Executor
-from das_node.options import parse_size, to_job_options
-from das_node.sandbox import Sandbox
-from das_node.submission import get_trace_headers
+from das_node._client.jobs.options import parse_size, to_job_options
+from das_node._client.jobs.sandbox import Sandbox
+from das_node._client.jobs.submission import get_trace_headers
 
 
 class Submission(ClientTest):

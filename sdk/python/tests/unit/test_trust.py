@@ -11,8 +11,8 @@ from typing import NamedTuple
 from support import ClientTest, Handler
 
 from das_node import NotReachable
-from das_node.connection import Connection
-from das_node.discovery import find_cluster
+from das_node._client.api.connection import Connection
+from das_node._client.api.discovery import find_cluster
 
 TOKEN = 'das_abcdefghij_secret'
 

@@ -8,8 +8,8 @@ from unittest import mock
 from support import ClientTest
 
 from das_node import VersionMismatch
-from das_node.bundle import list_versions
-from das_node.frozen import SandboxGuard
+from das_node._transfer.bundle import list_versions
+from das_node._worker.imports import SandboxGuard
 
 
 class Versions(ClientTest):

@@ -1,0 +1,1 @@
+"""The part that runs only in the caller. `pools` uses `jobs`, and both use `api`."""

@@ -1,0 +1,162 @@
+"""Jobs in place. They run with the folder, the interpreter, the variables and the rights of this process."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import time
+from collections.abc import Container, Iterable, Mapping, Sequence
+from contextlib import suppress
+from hashlib import sha256
+from pathlib import Path
+from types import CodeType
+from typing import Any
+
+from das_node._client.api.connection import Connection
+from das_node._client.api.models import ENDED, Node, to_error
+from das_node._transfer.bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
+from das_node._transfer.handles import describe_key
+from das_node._transfer.modules import Project
+from das_node.errors import DasError, Refused
+
+from .file_service import FileService
+from .options import merge_options
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
+from .surroundings import Surroundings, describe_surroundings, read_surroundings
+from .workspace import Proof, end_proof, find_proof_folder, list_proofs, read_note, remove_workspace
+
+ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
+from das_node._worker.job import run_call
+
+install_finder()
+
+
+def map(item):
+    return run_call(item)
+"""
+# Each submission asks for the jobs of at most this many proofs, if no client has done so for this time (s).
+CHECKED_PROOFS_MAX = 8
+CHECK_PAUSE = 60.0
+
+
+class InPlace:
+    """The `Mode` for jobs in place. The variables go only into the proof, and never into a request."""
+
+    def __init__(self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path]) -> None:
+        self._connection = connection
+        self._options = dict(options)
+        self.hosts: Container[str] = options.get('hosts') or ()
+        self._variables: dict[str, str] = dict(self._options.pop('env', {}))
+        if not all(isinstance(text, str) for pair in self._variables.items() for text in pair):
+            raise TypeError('the names and values of env= must be strings')
+        self._grants = {'include': list(map(str, include)), 'variables': list(self._variables)}
+        self._project = Project('auto', _arrange)
+        self._known: Surroundings | None = None
+
+    def capture(self) -> Surroundings:
+        known = self._known = read_surroundings(self._known)
+        return known
+
+    def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
+        return nodes
+
+    def check_nodes(self, nodes: Sequence[Node]) -> None:
+        """Only a node itself can find out whether it sees the files of this process."""
+
+    def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
+        return self._project.get_bundle(code)
+
+    def submit_session(
+        self,
+        spec: Mapping[str, Any],
+        bundle: Bundle,
+        surroundings: Surroundings | None,
+        trace: Mapping[str, str],
+        items: Sequence[Part] = (),
+        texts: Iterable[str] = (),
+    ) -> Accepted:
+        fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
+        fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
+        code, parts = attach_bundle(self._connection, bundle)
+        return self._submit(
+            {**merge_options(spec, self._options), 'code': code},
+            [*parts, *items],
+            fields,
+            trace,
+            texts,
+            is_session=not items,
+        )
+
+    def submit_script(
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
+    ) -> Accepted:
+        folder, filename, language, text = read_script(script, entry)
+        fields = describe_surroundings(self.capture(), self._variables)
+        fields['code'] = {'language': language, 'filename': filename, 'digest': sha256(text.encode()).hexdigest()}
+        fields['codeFolder'] = str(folder)
+        if language == 'python':
+            fields['modulePath'].insert(0, str(folder))
+        else:
+            fields['interpreter'] = _find_node(fields['variables'].get('PATH'))
+            del fields['modulePath']
+        whole = {**self._options, **spec, 'code': {'language': language, 'filename': filename, 'text': text}}
+        return self._submit(whole, parts, fields, get_trace_headers(), texts, is_session=False)
+
+    def _submit(
+        self,
+        spec: dict[str, Any],
+        parts: Sequence[Part],
+        fields: Mapping[str, Any],
+        trace: Mapping[str, str],
+        texts: Iterable[str],
+        *,
+        is_session: bool,
+    ) -> Accepted:
+        connection, folder = self._connection, find_proof_folder()
+        defaults = connection.call('GET', '/v1/job-defaults')
+        owner = {name: defaults[name] for name in ('cluster', 'user')}
+        _end_missed_proofs(connection, folder, owner)
+        if own_nodes := list(connection.endpoint.own_nodes[:64]):
+            spec = {**spec, 'ownNodes': own_nodes}
+        content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
+        proof = Proof(folder, content, is_session=is_session)
+        try:
+            proof.grant(texts)
+            view = submit_job(connection, spec, parts, {**trace, **proof.headers})
+            proof.bind(view['id'])
+        except BaseException as error:
+            proof.remove()
+            if isinstance(error, Refused) and error.code == 'WORKSPACE_UNAVAILABLE':
+                raise to_error({'code': error.code, 'message': error.args[0]}) from None
+            raise
+        return Accepted(view, proof, FileService(connection, view['id'], proof))
+
+
+def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
+    sources = {name: path for name, path in files.items() if name.endswith('.py')}
+    origins = json.dumps({name: os.path.abspath(path) for name, path in sorted(sources.items())}).encode()
+    return ENTRY_TEXT, {ORIGINS: origins, **{to_frozen_name(name): path.read_bytes() for name, path in sources.items()}}
+
+
+def _find_node(search_path: str | None) -> str:
+    program = shutil.which('node', path=search_path)
+    if program is None:
+        raise DasError('the script needs `node`, which is not on the PATH', hint='install it, or use sandbox=True')
+    return os.path.abspath(program)
+
+
+def _end_missed_proofs(connection: Connection, folder: Path, owner: Mapping[str, str]) -> None:
+    """Erases the variables of the jobs that have ended after their client had exited, or was killed. Asks only for the
+    jobs of `owner`, because the cluster reports those of other users as missing."""
+    old = (path for checked_at, path in list_proofs(folder) if checked_at < time.time() - CHECK_PAUSE)
+    notes = [(path, note) for path in old if (note := read_note(path)) and owner.items() <= note.items()]
+    for path, job in [(path, note['job']) for path, note in notes if 'job' in note][:CHECKED_PROOFS_MAX]:
+        with suppress(FileNotFoundError):
+            os.utime(path)
+        try:
+            if connection.call('GET', f'/v1/jobs/{job}')['state'] in ENDED:
+                end_proof(folder, path.name, job)
+        except Refused as error:
+            if error.code == 'JOB_NOT_FOUND':
+                remove_workspace(path)

@@ -1,0 +1,131 @@
+"""Jobs in a sandbox. They have only what the client sends, and the packages of the nodes."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Container, Iterable, Mapping, Sequence
+from pathlib import Path
+from types import CodeType
+from typing import Any
+
+from das_node._client.api.connection import Connection
+from das_node._client.api.models import Node
+from das_node._transfer.bundle import VERSIONS, Bundle, list_versions
+from das_node._transfer.modules import Modules, Project, list_files, list_included
+from das_node.errors import NoPython, Refused
+
+from .options import merge_options
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
+from .surroundings import Surroundings
+
+PYTHON = '%d.%d' % sys.version_info[:2]
+ENTRY_TEXT = b"""from das_node._worker.imports import create_guard
+from das_node._worker.job import run_call
+
+guard = create_guard()
+
+
+def map(item):
+    return run_call(item, guard)
+"""
+
+
+class Sandbox:
+    """The `Mode` for a sandbox."""
+
+    def __init__(
+        self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path], modules: Modules
+    ) -> None:
+        self._connection = connection
+        self._options = options
+        self.hosts: Container[str] = options.get('hosts') or ()
+        self._include = include
+        self._folder = Path.cwd()
+        self._project = Project(modules, _arrange, self._list_included)
+
+    def _list_included(self) -> dict[str, Path]:
+        return list_included(self._include, self._folder)
+
+    def capture(self) -> None:
+        return None
+
+    def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
+        return nodes if 'venv' in self._options else _list_fitting(nodes, PYTHON)
+
+    def check_nodes(self, nodes: Sequence[Node]) -> None:
+        if 'venv' not in self._options and not _list_fitting(nodes, PYTHON):
+            raise _explain_no_python(nodes, PYTHON)
+
+    def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
+        return self._project.get_bundle(code, _describe_versions)
+
+    def submit_session(
+        self,
+        spec: Mapping[str, Any],
+        bundle: Bundle,
+        surroundings: Surroundings | None,
+        trace: Mapping[str, str],
+        items: Sequence[Part] = (),
+        texts: Iterable[str] = (),
+    ) -> Accepted:
+        code, parts = attach_bundle(self._connection, bundle)
+        whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
+        try:
+            return Accepted(submit_job(self._connection, whole, [*parts, *items], trace))
+        except Refused as error:
+            if error.code != 'PYTHON_UNAVAILABLE':
+                raise
+            hint = f'use venv=… with an environment of Python {PYTHON}'
+            raise NoPython(error.args[0], hint=hint, problem=error.problem) from None
+
+    def submit_script(
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
+    ) -> Accepted:
+        code, code_parts = self._attach_script(script, entry)
+        whole = {**self._options, **spec, 'code': code}
+        return Accepted(submit_job(self._connection, whole, [*code_parts, *parts], get_trace_headers()))
+
+    def _attach_script(self, script: Path, entry: str | None) -> tuple[dict[str, str], list[Part]]:
+        if script.is_dir():
+            files = {**_list_folder(script), **list_included(self._include, script)}
+        elif not self._include:
+            return {'entry': entry} if entry else {}, [('code', script.name, [script.read_bytes()])]
+        elif is_archive(script):
+            raise ValueError(f'include= cannot add files to the archive {script}. Put them into the archive')
+        else:
+            files, entry = {script.name: script, **list_included(self._include, script.parent)}, script.name
+        return attach_bundle(self._connection, Bundle({name: path.read_bytes() for name, path in files.items()}, entry))
+
+
+def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
+    return ENTRY_TEXT, {name: path.read_bytes() for name, path in files.items()}
+
+
+def _describe_versions() -> dict[str, bytes]:
+    return {VERSIONS: json.dumps(list_versions()).encode()}
+
+
+def _list_folder(folder: Path) -> dict[str, Path]:
+    """Raises `ValueError` instead of listing a file that `das run` would not send."""
+    if os.path.exists(folder / '.dasignore'):
+        raise ValueError(f'{folder} has a .dasignore, which only `das run` applies; use that, or pass an archive')
+    files = {name.partition('/')[2]: path for name, path in list_files(folder, with_data=True)}
+    for path in files.values():
+        if not path.resolve().is_relative_to(folder.resolve()):
+            raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
+    return files
+
+
+def _list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
+    """Returns the nodes whose own interpreter has a version such as `3.11`."""
+    return [node for node in nodes if f'{node.get("python")}.'.startswith(f'{version}.')]
+
+
+def _explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:
+    """Returns the error for a cluster in which no node has this version."""
+    versions = sorted({'.'.join(node['python'].split('.')[:2]) for node in nodes if 'python' in node})
+    theirs = ' or '.join(versions)
+    hint = f'use venv=… or run this with {theirs}' if versions else 'run `das doctor` on a node'
+    return NoPython(f'this is Python {version}, the nodes have {theirs or "none"}', hint=hint)

@@ -1,0 +1,154 @@
+"""Jobs that run a script, as with `das run`. Their items and results are JSON, so the client unpickles nothing."""
+
+from __future__ import annotations
+
+import atexit
+import json
+import time
+from collections.abc import Iterable, Iterator
+from concurrent.futures import TimeoutError
+from contextlib import ExitStack, suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lines, retry_until
+from das_node._client.api.models import ENDED, JobView, to_error
+from das_node.errors import DasError, publish
+
+from .file_service import FileService
+from .grants import list_texts
+from .modes import Mode
+from .notes import NOTES_PAUSE, Notes
+from .submission import Part
+from .workspace import end_proof, find_proof_folder
+
+POLL_PAUSE_MAX = 0.5
+
+# The jobs in place that this process has submitted, until it sees their end.
+_open_jobs: set[Job] = set()
+
+
+@publish
+class Job:
+    """A job of the cluster. It continues if this process exits, and `Cluster.job(id)` finds it again."""
+
+    def __init__(
+        self, connection: Connection, view: JobView, *, is_own: bool, service: FileService | None = None
+    ) -> None:
+        self.id = view['id']
+        self._connection = connection
+        self._is_own = is_own
+        self._service = service
+        self._notes = Notes(connection, view)
+        self._proof_folder = find_proof_folder() if 'workspace' in view else None
+        if is_own and self._proof_folder:
+            _open_jobs.add(self)
+        self._update(view)
+        if is_own:
+            self._notes.show_submitted()
+
+    def _update(self, view: JobView) -> None:
+        self._view = view
+        if view['state'] in ENDED and self._proof_folder and 'workspace' in view:
+            _open_jobs.discard(self)
+            if self._service:
+                self._service.stop()
+            end_proof(self._proof_folder, view['workspace'], self.id)
+
+    @property
+    def state(self) -> str:
+        """The current state, such as `running`, `succeeded`, `failed` or `cancelled`."""
+        if self._view['state'] not in ENDED:
+            self._update(self._connection.call('GET', f'/v1/jobs/{self.id}'))
+        return self._view['state']
+
+    def wait(self, timeout: float | None = None) -> Job:
+        """Waits until the job has ended, or raises `TimeoutError`. Ctrl-C cancels a job that `run` has returned."""
+        began = noted_at = time.monotonic()
+        try:
+            while self._read_state(None if timeout is None else began + timeout) not in ENDED:
+                waited = time.monotonic() - began
+                if timeout is not None and waited >= timeout:
+                    raise TimeoutError(f'the job {self.id} is still {self._view["state"]}')
+                if time.monotonic() - noted_at >= NOTES_PAUSE:
+                    noted_at = time.monotonic()
+                    self._notes.show_new()
+                time.sleep(min(0.01 + waited / 10, POLL_PAUSE_MAX))
+        except KeyboardInterrupt:
+            if self._is_own:
+                self.cancel()
+            raise
+        if self.state != 'cancelled':
+            self._notes.show_new()
+        return self
+
+    def _read_state(self, deadline: float | None) -> str:
+        with retry_until(deadline):
+            return self.state
+
+    def results(self) -> Iterator[Any]:
+        """Waits for the job, and yields its result in input order. Raises `DasError` unless the job has succeeded."""
+        if self.wait().state != 'succeeded':
+            failure = self._view.get('failure') or {'code': 'JOB_CANCELLED', 'message': 'it was cancelled'}
+            raise to_error(failure, DasError, f'the job {self.id} has no result: ')
+        delivered = 0
+        while True:
+            before = delivered
+            try:
+                for position, value in enumerate(self._read_results()):
+                    if position == delivered:
+                        delivered += 1
+                        yield value
+                return
+            except NETWORK_ERRORS as error:
+                if delivered == before:
+                    raise DasError(f'the result of the job {self.id} broke off: {error!r}') from error
+
+    def _read_results(self) -> Iterator[Any]:
+        with ExitStack() as stack:
+            path = f'/v1/jobs/{self.id}/results'
+            response, _ = self._connection.repeat(
+                lambda url: stack.enter_context(self._connection.open(url, 'GET', path))
+            )
+            if 'json' in response.getheader('Content-Type', ''):
+                yield from (value for values in read_lines(response) for value in values)
+            else:
+                yield from (line.decode(errors='replace').removesuffix('\n') for line in response)
+
+    def cancel(self) -> None:
+        """Stops the job. Has no effect if it has ended."""
+        if self.state not in ENDED:
+            self._update(self._connection.call('POST', f'/v1/jobs/{self.id}/cancel'))
+
+    def __repr__(self) -> str:
+        return f'<Job {self.id} {self._view["name"]!r}: {self._view["state"]}>'
+
+
+@atexit.register
+def _end_proofs_at_exit() -> None:
+    """A job that still runs needs its proof and its file service. The next submission of this user ends that proof."""
+    with suppress(DasError, *NETWORK_ERRORS):
+        for job in list(_open_jobs):
+            connection, path = job._connection, f'/v1/jobs/{job.id}'
+            ask = partial(connection.request_once, method='GET', path=path)
+            job._update(json.loads(connection.repeat(ask, patience=0, may_start=False)))
+    for job in _open_jobs.copy():
+        if job._service:
+            job._service.detach()
+
+
+def run_script(connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None) -> Job:
+    """Submits a script, an archive or a folder. `entry` names the script among several files."""
+    spec: dict[str, Any] = {}
+    parts: list[Part] = []
+    listed: list[Any] = []
+    if isinstance(items, range) and items.step == 1 and items:
+        spec['input'] = {'range': [items.start, items.stop]}
+    elif items is not None:
+        spec['input'] = {'format': 'ndjson'}
+        listed = list(items)
+        text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in listed).encode()
+        parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
+    accepted = mode.submit_script(spec, script, entry, parts, list_texts(listed))
+    return Job(connection, accepted.view, is_own=True, service=accepted.service)

@@ -1,0 +1,110 @@
+"""Reads the code of a job, and submits the job. A repeated request never creates a second one."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from importlib.util import decode_source
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from das_node._client.api.connection import Connection
+from das_node._client.api.models import JobView
+from das_node._transfer.bundle import Bundle
+from das_node.errors import Refused
+
+from .file_service import FileService
+from .workspace import Proof
+
+# A part of a multipart request: its name, its file name, and its content.
+Part = tuple[str, str, Sequence[bytes]]
+JAVASCRIPT_SUFFIXES = ('.js', '.mjs', '.cjs', '.ts', '.mts', '.cts')
+SCRIPT_SUFFIXES = ('.py', *JAVASCRIPT_SUFFIXES)
+# The names that the script of a folder can have, in the order of preference.
+ENTRY_STEMS = ('main', 'job', '__main__', 'index')
+ARCHIVE_SIGNATURES = (b'PK\x03\x04', b'PK\x05\x06', b'\x1f\x8b')
+
+
+class Accepted(NamedTuple):
+    """A job that the cluster has accepted. Only a job in place has a proof and a file service."""
+
+    view: JobView
+    proof: Proof | None = None
+    service: FileService | None = None
+
+
+def submit_job(
+    connection: Connection, spec: Mapping[str, Any], parts: Sequence[Part], headers: Mapping[str, str]
+) -> JobView:
+    """Submits a job, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
+    key = os.urandom(16).hex()
+    body: list[bytes] = []
+    for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
+        escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})
+        file = f'; filename="{escaped}"' if filename else ''
+        body += [f'--{key}\r\nContent-Disposition: form-data; name="{name}"{file}\r\n\r\n'.encode(), *content, b'\r\n']
+    headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
+    view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
+    return view
+
+
+def attach_bundle(connection: Connection, bundle: Bundle) -> tuple[dict[str, str], list[Part]]:
+    """Returns the field `code` of a submission, and a part with the files unless the cluster has them."""
+    code = {'entry': bundle.entry} if bundle.entry else {}
+    with suppress(Refused):
+        connection.request('GET', f'/v1/code/{bundle.digest}')
+        return {**code, 'bundle': bundle.digest}, []
+    return code, [('code', 'code.zip', [bundle.pack()])]
+
+
+def get_trace_headers() -> dict[str, str]:
+    """Returns the header `traceparent` for the span of OpenTelemetry that is active in this thread, if there is one."""
+    trace = sys.modules.get('opentelemetry.trace')
+    span = trace and trace.get_current_span().get_span_context()
+    if not span or not span.is_valid:
+        return {}
+    return {'traceparent': f'00-{span.trace_id:032x}-{span.span_id:016x}-{span.trace_flags:02x}'}
+
+
+class Script(NamedTuple):
+    """The text of a script. `filename` is relative to `folder`."""
+
+    folder: Path
+    filename: str
+    language: str
+    text: str
+
+
+def is_archive(path: Path) -> bool:
+    """Returns whether a file is a zip or tar archive."""
+    head = _read_head(path)
+    return head.startswith(ARCHIVE_SIGNATURES) or head[257:262] == b'ustar'
+
+
+def read_script(path: Path, entry: str | None) -> Script:
+    """Returns a script, or the script of a folder. Raises `ValueError` if the choice is not clear, and `OSError`."""
+    if entry and not path.is_dir():
+        raise ValueError(f'entry= names a file in a folder or an archive, but {path} is a script')
+    folder, filename = (path, entry or _choose_entry(path)) if path.is_dir() else (path.parent, path.name)
+    data = (folder / filename).read_bytes()
+    if filename.lower().endswith(JAVASCRIPT_SUFFIXES):
+        return Script(folder, filename, 'javascript', data.decode())
+    return Script(folder, filename, 'python', decode_source(data))
+
+
+def _choose_entry(folder: Path) -> str:
+    scripts = [path.name for path in folder.iterdir() if path.suffix in SCRIPT_SUFFIXES and path.name[0] != '.']
+    preferred = [stem + suffix for stem in ENTRY_STEMS for suffix in SCRIPT_SUFFIXES if stem + suffix in scripts]
+    if not preferred and len(scripts) != 1:
+        raise ValueError(f'it is not clear which file of {folder} is the script. Name it with entry=…')
+    return (preferred or scripts)[0]
+
+
+def _read_head(path: Path) -> bytes:
+    if not path.is_file():
+        return b''
+    with open(path, 'rb') as file:
+        return file.read(262)

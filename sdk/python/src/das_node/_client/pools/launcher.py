@@ -1,0 +1,111 @@
+"""Knows what the jobs of a pool look like, and creates them."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from collections.abc import Mapping
+from typing import Any
+
+from das_node._client.api.connection import Connection
+from das_node._client.api.objects import Objects
+from das_node._client.jobs.modes import Mode
+from das_node._client.jobs.options import count_slots
+from das_node._client.jobs.submission import Accepted, get_trace_headers
+from das_node._client.jobs.surroundings import Surroundings
+from das_node._transfer.bundle import Bundle
+from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX
+from das_node._transfer.settings import read_settings
+from das_node._transfer.variables import list_newly_edited
+from das_node.errors import warn
+
+from .calls import Moment
+from .pickling import encode, forget_functions
+
+IDLE_MS = 300_000
+LEASE_MS = 30_000
+
+
+class Launcher:
+    """Creates the jobs of sessions. Raises `NoPython` at once if it is certain that no node can run them."""
+
+    def __init__(
+        self,
+        connection: Connection,
+        objects: Objects,
+        mode: Mode,
+        keywords: Mapping[str, Any],
+        initializer: object = None,
+    ) -> None:
+        self.connection = connection
+        self.objects = objects
+        self.mode = mode
+        # Only a worker in place can open the memory of this process.
+        self.may_share = objects.is_in_place
+        # The keywords that the caller has given. `mode` adds them to each job.
+        self.keywords = keywords
+        self.max_workers: int | None = keywords.get('max_workers')
+        self._id = os.urandom(8).hex()
+        self._trace: Mapping[str, str] = {}
+        self._moment: Moment | None = None
+        self._inspect_nodes()
+        now = time.monotonic()
+        self._initializer = (
+            encode((initializer, read_settings()), objects, now, ARGUMENTS_INLINE_MAX) if initializer else None
+        )
+
+    def note_trace(self) -> None:
+        """Remembers the active span of the calling thread. The trace of the next job continues it."""
+        self._trace = get_trace_headers()
+
+    def capture(self) -> Moment:
+        """Returns what a call keeps if it is made now. It is the same object while nothing changes."""
+        known = self._moment
+        bundle = self.mode.get_bundle(self._initializer.code if self._initializer and not known else ())
+        surroundings = self.mode.capture()
+        if known and known.bundle is bundle and known.surroundings is surroundings:
+            return known
+        for module in list_newly_edited():
+            forget_functions()
+            warn(f'calls use the edited file of the module {module}, but this process has the old text. Reload it')
+        moment = self._moment = Moment(bundle, surroundings)
+        return moment
+
+    def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
+        """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
+        # The item of another token could forge the outcomes that this process unpickles.
+        source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
+        spec = {**self.describe_job(), 'input': source, 'keep': False}
+        if self.max_workers == 1:
+            spec['params']['pool'] = self._id
+        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+
+    def describe_job(self) -> dict[str, Any]:
+        """Returns the fields of a submission that all jobs with calls have. The keywords replace them."""
+        self._inspect_nodes()
+        spec: dict[str, Any] = {
+            'name': _get_program_name(),
+            # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
+            **({'itemsPerSlot': 1} if self.max_workers else {}),
+            # Short calls can print all the lines that an attempt may have within one second.
+            'limits': {'logLinesPerSecond': 20_000},
+            # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
+            'retries': 1,
+            'params': {'retries': self.keywords.get('retries', 0)},
+        }
+        if self._initializer:
+            self.objects.restore(self._initializer.objects)
+            spec['params']['initializer'] = self._initializer.text
+            spec['objects'] = list(self._initializer.objects)
+        return spec
+
+    def _inspect_nodes(self) -> None:
+        """Adapts to the size of the cluster."""
+        nodes = self.connection.list_nodes()
+        self.slots = count_slots(nodes, self.mode.hosts)
+        self.mode.check_nodes(nodes)
+
+
+def _get_program_name() -> str:
+    return os.path.basename(getattr(sys.modules.get('__main__'), '__file__', None) or 'python')[:200]

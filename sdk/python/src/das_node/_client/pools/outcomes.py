@@ -1,0 +1,132 @@
+"""Reads the outcomes of calls, and turns them into values and exceptions."""
+
+from __future__ import annotations
+
+import linecache
+import re
+import sys
+from collections.abc import Callable, Generator, Mapping
+from contextlib import ExitStack, suppress
+from functools import partial
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lines
+from das_node._client.api.objects import Objects
+from das_node._client.jobs.output import Cell, warn_again
+from das_node._transfer import wire
+from das_node._transfer.logs import deliver_records
+from das_node._transfer.lost_state import read_news
+from das_node._transfer.wire import ERROR_MARK, REPORT_MARK
+from das_node.errors import RemoteError, RemoteTraceback
+
+# A frame that no source line follows. The frames of an exception group begin with bars.
+BARE_FRAME = re.compile(r'^([ |]*)  File "(.+)", line (\d+), in .+\n(?!\1    )', re.MULTILINE)
+
+
+class ChunkOutcome(NamedTuple):
+    """The first calls of a chunk. `errors` has the exceptions by position, and `size` suits further such calls."""
+
+    size: int
+    values: list[Any]
+    errors: dict[int, BaseException]
+
+
+def decode_outcome(
+    text: str, store: Objects, cell: Cell = None, *, logs: bool = True
+) -> tuple[Any, BaseException | None]:
+    """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
+
+    Raises the warnings of the call again. In a notebook, they appear under `cell`. With `logs`, its log records
+    reach the handlers.
+    """
+    if text[0] == wire.REPORT_MARK:
+        return _decode_reported(text, store, cell, logs)
+    try:
+        if text[0] != wire.ERROR_MARK:
+            return wire.decode(text, store.load), None
+        pickled, type_name, message, trace = wire.decode(text[1:], store.load)
+    except BaseException as error:
+        return None, error
+    try:
+        raised = pickled and wire.decode(pickled, store.load)
+    except BaseException:
+        raised = None
+    trace = add_source_lines(trace)
+    if not isinstance(raised, BaseException):
+        raised = RemoteError(f'{type_name}: {message}', type_name=type_name, traceback=trace)
+    BaseException.__setattr__(raised, '__cause__', RemoteTraceback(trace))
+    return None, raised
+
+
+def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | None]]) -> ChunkOutcome:
+    """Returns the outcomes of a chunk. `decode` gets those that are text."""
+    size, values = wire.decode(text[1:], str.encode)
+    errors = {}
+    for position, outcome in enumerate(values) if str in map(type, values) else ():
+        if isinstance(outcome, str):
+            values[position], error = decode(outcome)
+            errors.update({} if error is None else {position: error})
+    return ChunkOutcome(size, values, errors)
+
+
+def _decode_reported(text: str, store: Objects, cell: Cell, logs: bool) -> tuple[Any, BaseException | None]:
+    _, report, outcome = text.split(wire.REPORT_MARK)
+    value, error = decode_outcome(outcome, store)
+    try:
+        warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
+        if records and logs:
+            deliver_records(records)
+        read_news(news)
+        for pickled, base, message, file, line, times, module, imported in warned:
+            # A module that this process has imported has warned here already.
+            if imported not in sys.modules:
+                warning = decode_outcome(pickled, store)[0] if pickled else None
+                warn_again(warning if isinstance(warning, Warning) else base(message), file, line, module, times, cell)
+    except Exception as raised:
+        # The caller has added a filter with the action `error` after it made the call.
+        return None, error or raised
+    return value, error
+
+
+def add_source_lines(trace: str) -> str:
+    """Adds the lines that the worker could not read, such as the lines of a notebook's cell."""
+
+    def complete(frame: re.Match[str]) -> str:
+        line = linecache.getline(frame[2], int(frame[3])).strip()
+        return f'{frame[0]}{frame[1]}    {line}\n' if line else frame[0]
+
+    return BARE_FRAME.sub(complete, trace)
+
+
+def name_item(error: BaseException, index: int) -> None:
+    """Adds the position of a call in its `map` to the traceback from the worker."""
+    if isinstance(cause := error.__cause__, RemoteTraceback):
+        cause.args = (f'Item {index} of the map:\n{cause.args[0]}',)
+
+
+def follow_outcomes(connection: Connection, job: str) -> Generator[dict[str, Any], None, None]:
+    """Yields the lines of a job up to its `end`, also across breaks. An outcome can arrive twice.
+
+    A line with a `cursor` arrives every second. Raises `Refused` or `NotReachable`.
+    """
+    after = ''
+    while True:
+        with ExitStack() as stack, suppress(*NETWORK_ERRORS):
+            path = f'/v1/jobs/{job}/results?follow=1&unordered=1{after}'
+            for lines in read_lines(connection.repeat(partial(_open, connection, stack, path))):
+                for line in lines:
+                    if 'cursor' in line:
+                        after = f'&after={quote(line["cursor"], safe="")}'
+                    yield line
+                    if 'end' in line:
+                        return
+
+
+def _open(connection: Connection, stack: ExitStack, path: str, url: str) -> Any:
+    return stack.enter_context(connection.open(url, 'GET', path))[0]
+
+
+def is_result(line: Mapping[str, Any]) -> bool:
+    """Returns whether a line is the outcome of a call that has returned."""
+    return 'value' in line and not line['value'].rpartition(REPORT_MARK)[2].startswith(ERROR_MARK)

@@ -1,0 +1,175 @@
+"""Turns functions and arguments into the text of items."""
+
+from __future__ import annotations
+
+import io
+import pickle
+import reprlib
+from collections.abc import Callable, Mapping
+from types import FunctionType
+from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
+
+from das_node._client.api.objects import Objects
+from das_node._client.jobs.grants import list_texts
+from das_node._transfer import wire
+from das_node._transfer.definitions import Encoded, Snapshot, Watched
+from das_node._transfer.namespace import Key
+from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
+from das_node._transfer.reducers import adopt_registered_modules
+from das_node._transfer.reports import describe_filters
+from das_node._transfer.settings import read_settings
+from das_node._transfer.shared_arrays import Shared
+from das_node._transfer.stamps import is_same, is_stateless
+from das_node.errors import DasError
+
+# The URL of a request names the objects of its calls.
+OBJECTS_MAX = 100
+PLAIN_TYPES = frozenset({type(None), bool, int, float, str, bytes})
+# Every item contains its function and its manifests, or their digests.
+FUNCTION_INLINE_MAX = 1024
+MAP_FUNCTION_INLINE_MAX = 64
+REMEMBERED_MAX = 32
+
+
+class Remembered(NamedTuple):
+    """The text of a function, with the state from which it was made."""
+
+    encoded: Encoded
+    watched: Watched
+    stamp: list[Any]
+    settings: object
+
+
+_remembered: WeakKeyDictionary[Objects, dict[int, Remembered]] = WeakKeyDictionary()
+_spare_snapshots: WeakKeyDictionary[Objects, dict[str, Snapshot]] = WeakKeyDictionary()
+
+
+def encode(
+    value: object,
+    store: Objects,
+    since: float,
+    inline_max: int,
+    *,
+    snapshot: Snapshot | None = None,
+    kind: type[CallPickler] = CallPickler,
+    may_share: bool = False,
+) -> Encoded:
+    """Pickles a value, and stores its large parts. Arrays are taken as they were at any time after `since`."""
+    variables = snapshot or _take_snapshot(store, since, FUNCTION_INLINE_MAX)
+    picklers: list[CallPickler] = []
+    objects: list[str] = []
+    sizes: list[int] = []
+
+    def dumps(value: object, protocol: int, buffer_callback: Callable[[pickle.PickleBuffer], bool]) -> bytes:
+        file = io.BytesIO()
+        picklers.append(kind(file, buffer_callback, variables, store.is_in_place))
+        picklers[0].dump(value)
+        return file.getvalue()
+
+    def store_part(data: bytes | pickle.PickleBuffer) -> str:
+        objects.append((may_share and store.share(data, since)) or store.store(data, since))
+        sizes.append(memoryview(data).nbytes)
+        return objects[-1]
+
+    text, pickler = wire.encode(value, dumps, store_part, inline_max), picklers.pop()
+    return Encoded(text, (*objects, *pickler.objects), tuple(pickler.code), sum(sizes), tuple(pickler.needs))
+
+
+def _take_snapshot(store: Objects, since: float, manifest_inline_max: int, old: Snapshot | None = None) -> Snapshot:
+    def encode_part(value: object, snapshot: Snapshot, key: Key | None) -> Encoded:
+        inline_max = ARGUMENTS_INLINE_MAX if key else manifest_inline_max
+        return encode(value, store, since, inline_max, snapshot=snapshot, kind=VariablePickler)
+
+    adopt_registered_modules()
+    return old if old and old.reopen(encode_part) else Snapshot(encode_part)
+
+
+def _encode_part(
+    part: str, value: object, store: Objects, since: float, inline_max: int, may_share: bool = False
+) -> tuple[Encoded, Watched]:
+    """Pickles the function or the arguments of a `submit`. Reuses the variables of the last one if none has changed."""
+    spare = _spare_snapshots.setdefault(store, {})
+    snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX, spare.pop(part, None))
+    encoded = encode(value, store, since, inline_max, snapshot=snapshot, may_share=may_share)
+    watched = Watched(*map(list, snapshot.watched))
+    if snapshot.seal():
+        spare[part] = snapshot
+    return encoded, watched
+
+
+def encode_function(function: object, store: Objects, since: float) -> Encoded:
+    """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
+    remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
+    known = remembered.get(id(function))
+    if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
+        return known.encoded
+    value = (function, is_stateless(function), *settings)
+    encoded, watched = _encode_part('function', value, store, since, 2 * FUNCTION_INLINE_MAX)
+    if stamp := watched.take_stamp(function):
+        if len(remembered) >= REMEMBERED_MAX:
+            remembered.clear()
+        remembered[id(function)] = Remembered(encoded, watched, stamp, settings)
+    return encoded
+
+
+def encode_map_function(function: object, store: Objects, since: float) -> Encoded:
+    """Returns the function of a `map`. Its items get the global variables from the same moment."""
+    snapshot = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX)
+    # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
+    sharing = is_stateless(function) or (type(function) is FunctionType and since)
+    value = (function, sharing, read_settings(), describe_filters())
+    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot)
+    return encoded._replace(snapshot=snapshot)
+
+
+def forget_functions() -> None:
+    """Makes `encode_function` pickle every function again."""
+    _remembered.clear()
+    _spare_snapshots.clear()
+
+
+def encode_call(
+    function: Encoded,
+    args: tuple[Any, ...],
+    kwargs: Mapping[str, Any],
+    store: Objects,
+    since: float,
+    may_share: bool = False,
+) -> Encoded:
+    """Returns the item of a call. With `may_share`, it can refer to the memory of this process."""
+    texts = list_texts((*args, *kwargs.values()))
+    if not kwargs and PLAIN_TYPES.issuperset(map(type, args)):
+        body = pickle.dumps((args, kwargs), wire.PROTOCOL)
+        if len(body) <= ARGUMENTS_INLINE_MAX:
+            return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code, texts=texts)
+    value = (args, kwargs)
+    if function.snapshot:
+        encoded = encode(value, store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot, may_share=may_share)
+    else:
+        encoded, _ = _encode_part('arguments', value, store, since, ARGUMENTS_INLINE_MAX, may_share)
+    text, objects, code, stored_bytes, *_ = encoded
+    if len({*function.objects, *objects}) > OBJECTS_MAX:
+        raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
+    return Encoded(
+        f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes, texts=texts
+    )
+
+
+def store_shared(item: Encoded, store: Objects) -> Encoded:
+    """Returns an item whose arrays are in the cluster, and not in the memory of this process."""
+    text, objects = item.text, list(item.objects)
+    for position, name in enumerate(objects):
+        if isinstance(name, Shared):
+            objects[position] = store.store(pickle.PickleBuffer(name.view), 0)
+            text = text.replace(name, objects[position])
+    return item._replace(text=text, objects=tuple(objects))
+
+
+def name_unsent(error: BaseException, subject: str, args: tuple[Any, ...]) -> BaseException:
+    """Returns an error of pickling with its type and its text. Its cause names the call."""
+    if not isinstance(error, DasError):
+        cause = pickle.PicklingError(f'{subject} cannot be sent: {", ".join(map(reprlib.repr, args))}')
+        cause.__cause__ = error.__cause__
+        BaseException.__setattr__(error, '__cause__', cause)
+    return error

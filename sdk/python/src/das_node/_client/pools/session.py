@@ -1,0 +1,232 @@
+"""A session is one open job. Calls become its items, and a thread follows their outcomes."""
+
+from __future__ import annotations
+
+import socket
+import threading
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Any
+from urllib.parse import quote
+
+from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lines, retry_while
+from das_node._client.api.models import Failure, JobView, to_error
+from das_node._client.api.objects import Objects
+from das_node._client.jobs.submission import Accepted
+from das_node._client.jobs.watcher import Watcher
+from das_node._transfer.wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK
+from das_node.errors import DasError, Refused, SessionLost
+
+from .calls import Call
+from .outcomes import ChunkOutcome, decode_chunk, decode_outcome
+from .pickling import store_shared
+
+# With these codes, the job has accepted none of the items, and will accept no others.
+CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
+EXPIRED_CODE = 'JOB_LEASE_EXPIRED'
+# Time for which the end of a session is repeated (s). If it does not arrive, the lease ends the job.
+CLOSE_PATIENCE = 1.0
+# The cluster keeps all items, results and objects of a job until it ends. So a session that has had this many calls,
+# and has this age (s), makes way for a new one. The age keeps the cost of new workers small.
+RETIRE_CALLS = 1_000
+RETIRE_AGE = 900.0
+
+
+class Session:
+    """The calls in flight of one job. The thread that removes a call from `calls` finishes it, so this happens once."""
+
+    def __init__(
+        self,
+        connection: Connection,
+        objects: Objects,
+        job: Accepted,
+        on_change: Callable[[], None],
+        put_back: Callable[[list[Call]], None],
+    ) -> None:
+        self.job = job.view['id']
+        self.calls: dict[int, Call] = {}
+        # Why no further outcome will arrive.
+        self.end: DasError | None = None
+        # True if the job runs calls whose owners have given up.
+        self.has_orphans = False
+        # True if the cluster has ended the job, because it has not heard from this client. The calls must be sent again.
+        self.is_expired = False
+        self._connection = connection
+        self._objects = objects
+        self._on_change = on_change
+        self._put_back = put_back
+        self._proof = job.proof
+        self._service = job.service
+        self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
+        self._count = 0
+        self._count_at_notes = 0
+        self._began = time.monotonic()
+        self._named: set[str] = set()
+        self._cursor = ''
+        self._socket: socket.socket | None = None
+        self._is_closed = False
+        self._closing = threading.Lock()
+        self._watcher = Watcher(connection, job.view, self._was_active)
+        self._thread = threading.Thread(target=self._follow, name='das-results', daemon=True)
+        self._thread.start()
+
+    @property
+    def is_usable(self) -> bool:
+        """Whether new calls may go to this session."""
+        is_retired = self._count >= RETIRE_CALLS and time.monotonic() - self._began >= RETIRE_AGE
+        return not (self.end or self.has_orphans or self._is_closed or is_retired)
+
+    def send(self, calls: Sequence[Call]) -> None:
+        """Adds calls to the job. If this raises, the session must not get further calls."""
+        if self._proof:
+            self._proof.grant(text for call in calls if call.item for text in call.item.texts)
+        for call in calls if self._objects.shared is None else ():
+            call.item = call.item and store_shared(call.item, self._objects)
+        items = [call.item for call in calls if call.item]
+        objects = {digest for item in items for digest in item.objects if digest[0] != SHARED_MARK} - self._named
+        query = f'from={self._count}' + (f'&objects={",".join(objects)}' if objects else '')
+        body = ('"' + '"\n"'.join([item.text for item in items]) + '"\n').encode()
+        # An outcome can arrive before the response.
+        self.calls.update(enumerate(calls, self._count))
+        owners = {call.owner for call in calls}
+        if any(owner.cell for owner in owners):
+            self._watcher.printer.place(self._count, (call.owner.cell for call in calls))
+        for owner in owners:
+            owner.record(self.job, range(self._count, self._count + len(calls)))
+        self._objects.restore(objects)
+        path = f'/v1/jobs/{self.job}/items?{query}'
+        self._connection.request('POST', path, [body], self._headers)
+        self._count += len(calls)
+        self._named.update(map(str, objects))
+
+    def take(self, is_wanted: Callable[[int, Call], bool] = lambda number, call: True) -> list[Call]:
+        """Removes calls from the session, and returns them."""
+        numbers = [number for number, call in self.calls.copy().items() if is_wanted(number, call)]
+        return [call for number in numbers if (call := self.calls.pop(number, None))]
+
+    def take_unconfirmed(self) -> list[Call]:
+        """Removes and returns the calls of a `send` that has raised."""
+        return self.take(lambda number, call: number >= self._count)
+
+    def close(self) -> None:
+        """Ends the job. If it still runs calls, they are stopped."""
+        # A second caller waits, because the process may exit as soon as it returns.
+        with self._closing:
+            if not self._is_closed:
+                self._is_closed = True
+                self._watcher.stop(0 if self.has_orphans else CLOSE_PATIENCE)
+                self._end_job()
+                if self._service:
+                    self._service.stop()
+                if self._proof:
+                    self._proof.remove()
+
+    def _was_active(self) -> bool:
+        """Returns whether the session has had calls since the last time that this was asked."""
+        before, self._count_at_notes = self._count_at_notes, self._count - len(self.calls)
+        return before != self._count
+
+    def _end_job(self) -> None:
+        path = f'/v1/jobs/{self.job}/cancel' if self.has_orphans else f'/v1/jobs/{self.job}/seal?items={self._count}'
+        key = self._proof.headers if self._proof else {}
+        with suppress(DasError):
+            self._connection.repeat(
+                lambda url: self._connection.request_once(url, 'POST', path, (), key),
+                patience=CLOSE_PATIENCE,
+                may_start=False,
+            )
+        with suppress(OSError):
+            if sock := self._socket:
+                # The method of a TLS socket would also remove the state that the reading thread uses.
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)
+
+    def join(self) -> None:
+        """Waits until a closed session has delivered its last outcome."""
+        if self._thread is not threading.current_thread():
+            self._thread.join()
+
+    def _follow(self) -> None:
+        try:
+            with retry_while(lambda: not self._is_closed):
+                while self.end is None and not self._is_closed:
+                    self._connection.repeat(self._read_outcomes, may_start=False)
+        except BaseException as error:
+            self.is_expired = isinstance(error, Refused) and error.code == 'JOB_NOT_FOUND'
+            self.end = SessionLost(f'the results of the job {self.job} are unavailable: {error}')
+            self.end.__cause__ = error
+            self.has_orphans = not isinstance(error, Refused)
+        self._on_change()
+
+    def _read_outcomes(self, url: str) -> None:
+        """Reads from one node until the job or the stream ends. Raises only if the node has delivered nothing."""
+        if self._is_closed:
+            return
+        after = f'&after={quote(self._cursor, safe="")}' if self._cursor else ''
+        has_delivered = False
+        try:
+            with self._connection.open(
+                url, 'GET', f'/v1/jobs/{self.job}/results?follow=1&unordered=1{after}'
+            ) as opened:
+                response, self._socket = opened
+                for lines in () if self._is_closed else read_lines(response):
+                    has_delivered = True
+                    self._handle(lines)
+                # The socket must not serve other requests, because `close` shuts it down.
+                self._socket = None
+        except NETWORK_ERRORS:
+            if not has_delivered and not self._is_closed:
+                raise
+        if not has_delivered and not self._is_closed:
+            raise ConnectionError('the stream of results ended early')
+
+    def _handle(self, lines: list[dict[str, Any]]) -> None:
+        if any('item' in line for line in lines):
+            self._watcher.begin_outcomes(is_last=len(self.calls) <= len(lines))
+        for line in lines:
+            if 'item' in line:
+                # After a failover, the outcomes since the last cursor arrive again.
+                if call := self.calls.get(line['item']):
+                    self._deliver(call, line)
+            elif 'cursor' in line:
+                self._cursor = line['cursor']
+            elif 'end' in line:
+                failure = line['end'].get('error') or Failure(code='JOB_ENDED', message=line['end']['state'])
+                self.is_expired = failure['code'] == EXPIRED_CODE
+                self.end = to_error(failure, SessionLost, f'the job {self.job} ended before the call: ')
+        self._on_change()
+
+    def _has_lost_lease(self) -> bool:
+        """Raises `Refused` if the job is deleted."""
+        view: JobView = self._connection.call('GET', f'/v1/jobs/{self.job}')
+        return 'failure' in view and view['failure']['code'] == EXPIRED_CODE
+
+    def _deliver(self, call: Call, line: dict[str, Any]) -> None:
+        text, decode = line.get('value'), partial(self._decode, call)
+        if text == SHARED_MARK:
+            self._objects.shared = None
+            self._put_back([call] if self.calls.pop(line['item'], None) else [])
+            return
+        error: BaseException | None
+        if text is None:
+            self._watcher.catch_up()
+            value, error = None, to_error(line['error'])
+        else:
+            value, error = (decode_chunk(text, decode), None) if text[0] == CHUNK_MARK else decode(text)
+        errors = value.errors.values() if type(value) is ChunkOutcome else [error]
+        if (
+            any(isinstance(one, Refused) and one.code == 'OBJECT_NOT_FOUND' for one in errors)
+            and self._has_lost_lease()
+        ):
+            # The cluster has deleted the result during a break. The call stays, so that it is sent again.
+            return
+        if self.calls.pop(line['item'], None):
+            call.owner.finish(call, value, error)
+
+    def _decode(self, call: Call, text: str) -> tuple[Any, BaseException | None]:
+        if text[0] == REPORT_MARK:
+            self._watcher.catch_up()
+        value, error = decode_outcome(text, self._objects, call.owner.cell)
+        self._watcher.raised += error is not None
+        return value, error

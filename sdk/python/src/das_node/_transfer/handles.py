@@ -1,0 +1,109 @@
+"""Pickles the objects that stand for something on the caller's machine: mapped files, and the proxies of a manager."""
+
+from __future__ import annotations
+
+import mmap
+import os
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+from das_node.errors import warn
+
+# This variable is only in the proof of a job. So neither the cluster nor a copy gets the key of `multiprocessing`.
+KEY_VARIABLE = 'DAS_MULTIPROCESSING_KEY'
+# The position of a byte that no file has.
+BEYOND_END = 2**62
+
+_key = ''
+
+
+def describe_key() -> dict[str, str]:
+    """Returns the variable with which workers in place can connect to the managers of this process."""
+    from multiprocessing import current_process
+
+    return {KEY_VARIABLE: current_process().authkey.hex()}
+
+
+def take_key() -> None:
+    """Runs in a worker. Removes that variable, because the caller does not have it."""
+    global _key
+    _key = os.environ.pop(KEY_VARIABLE, '')
+
+
+def reduce_handle(value: Any, is_in_place: bool) -> tuple[Any, ...] | None:
+    """Returns None for a value that travels as a copy. Raises `TypeError` for a handle that no worker could use."""
+    numpy, managers, connection = map(
+        sys.modules.get, ('numpy', 'multiprocessing.managers', 'multiprocessing.connection')
+    )
+    if numpy and type(value) in (numpy.ndarray, numpy.memmap):
+        return _reduce_mapped(numpy, value, is_in_place)
+    if managers and isinstance(value, managers.BaseProxy):
+        if not is_in_place:
+            raise TypeError('a sandbox cannot reach the manager of a proxy; use sandbox=False')
+        return _rebuild_proxy, value.__reduce__()
+    if connection and isinstance(value, connection.Connection):
+        # pickle would copy only the number of its file descriptor.
+        raise TypeError('a worker cannot use the end of a pipe; use multiprocessing.Manager().Queue()')
+    return None
+
+
+def _rebuild_proxy(rebuild: Callable[..., object], args: tuple[Any, ...]) -> object:
+    """This connects to the manager, so a copy returns the part to the caller's machine."""
+    from multiprocessing import current_process
+
+    if _key:
+        current_process().authkey = bytes.fromhex(_key)
+    return rebuild(*args)
+
+
+def _reduce_mapped(numpy: Any, array: Any, is_in_place: bool) -> tuple[Any, ...] | None:
+    whole = array
+    while isinstance(whole.base, numpy.ndarray):
+        whole = whole.base
+    # With the mode `c`, the changes of this process are not in the file.
+    if (
+        not (isinstance(whole, numpy.memmap) and isinstance(whole.base, mmap.mmap))
+        or whole.mode == 'c'
+        or not array.size
+    ):
+        return None
+    path, is_writable = _find_file(whole) if is_in_place else None, array.flags.writeable
+    if path is None:
+        if is_writable:
+            reason, step = (
+                ('has no name', 'Map a named file') if is_in_place else ('is outside the sandbox', 'Use sandbox=False')
+            )
+            warn(
+                f"calls get a copy of a numpy.memmap whose file {reason}, so their writes are lost. {step}, or mode='r'"
+            )
+        return None
+    layout = (array.shape, array.dtype, array.ctypes.data - whole.ctypes.data, array.strides)
+    return _map_file, (path, 'r+' if is_writable else 'r', whole.offset, whole.nbytes, type(array), layout)
+
+
+def _find_file(whole: Any) -> str | None:
+    """Returns the current path of a mapped file. The program may have renamed, replaced or deleted it."""
+    start = whole.ctypes.data - whole.offset % mmap.ALLOCATIONGRANULARITY
+    end = start + len(whole.base) + -len(whole.base) % mmap.PAGESIZE
+    path = whole.filename
+    with suppress(OSError):
+        path = os.readlink(f'/proc/self/map_files/{start:x}-{end:x}')
+    return os.fspath(path) if path and os.path.isfile(path) else None
+
+
+def _map_file(path: str, mode: str, offset: int, size: int, kind: Any, layout: tuple[Any, ...]) -> object:
+    import fcntl
+
+    numpy, (shape, dtype, start, strides) = sys.modules['numpy'], layout
+    with open(path, f'{mode}b') as file:
+        if mode == 'r+':
+            # A copy cannot share memory with the caller. This lock returns the part to the caller's machine.
+            with suppress(OSError):
+                fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, BEYOND_END)
+        whole = numpy.memmap(file, numpy.uint8, mode, offset, (size,))
+    array = numpy.ndarray.__new__(kind, shape, dtype, whole, start, strides)
+    if kind is numpy.memmap:
+        vars(array).update(vars(whole))
+    return array

@@ -1,0 +1,203 @@
+"""The script of a session. It runs in the workers: it decodes a call, runs it, and encodes the outcome."""
+
+from __future__ import annotations
+
+import pickle
+import reprlib
+import threading
+import traceback
+import warnings
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext, suppress
+from functools import cache, partial
+from time import monotonic
+from typing import Any
+
+from das_node import worker
+from das_node._transfer import namespace, wire
+from das_node._transfer.handles import take_key
+from das_node._transfer.lost_state import watch
+from das_node._transfer.namespace import create_main, keep, kept, map_object
+from das_node._transfer.reports import pending, run_filtered, start_reporting, take_report
+from das_node._transfer.settings import apply_settings
+from das_node._transfer.shared_arrays import NotShared, map_shared
+from das_node.errors import DasWarning, WorkerCrashed
+
+RESULT_INLINE_MAX = 1024 * 1024
+# A chunk should take the first time, and ends after the second (s), or when its outcomes have this length.
+CHUNK_TIME = 0.01
+CHUNK_TIME_MAX = 0.05
+CHUNK_CHARS = 256 * 1024
+PLAIN_TYPES = frozenset({type(None), bool, int, float})
+NO_GUARD = nullcontext()
+SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables of a later one. Pass them as arguments'
+
+# With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
+_preparing = threading.Lock()
+CALL_CHARS_MAX = 300
+
+
+def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
+    """Returns the outcome of a call or a chunk. An exception is an outcome too, unless the call has a retry left."""
+    function_text, arguments = item.split(' ')
+    if arguments[0] == wire.CHUNK_MARK:
+        return _run_chunk(function_text, wire.decode(arguments[1:], map_object), guard)
+    outcome = _run(function_text, arguments, guard)
+    return outcome if isinstance(outcome, str) else wire.encode_inline(pickle.dumps(outcome, wire.PROTOCOL))
+
+
+def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractContextManager[None]) -> str:
+    """Runs at least one call. The client sends the rest again."""
+    outcomes: list[object] = []
+    began, chars, must_end = monotonic(), 0, False
+    for args in rows:
+        outcomes.append(outcome := _run(function_text, args, guard))
+        if type(outcome) is str:
+            chars += len(outcome)
+            # The caller must see the output of a call soon, and only once if a later call ends the process.
+            must_end = chars > CHUNK_CHARS or outcome[0] == wire.REPORT_MARK
+        if must_end or monotonic() - began > CHUNK_TIME_MAX:
+            break
+    size = len(outcomes) if must_end else int(len(outcomes) * CHUNK_TIME / (monotonic() - began + 1e-9))
+    return wire.CHUNK_MARK + wire.encode_inline(pickle.dumps((max(size, 1), outcomes), wire.PROTOCOL))
+
+
+def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractContextManager[None]) -> object:
+    """Returns the text of an outcome, or the result itself if it is a small number or None."""
+    function = args = kwargs = None
+    try:
+        with guard:
+            function = load_function(function_text)
+            args, kwargs = wire.decode(arguments, _map_argument) if isinstance(arguments, str) else (arguments, {})
+        changes = namespace.changes
+        stamps = watch.take_stamps() if watch.pool or watch.is_seed_expected else None
+        try:
+            with guard:
+                result = function(*args, **kwargs)
+        finally:
+            if stamps is not None:
+                watch.check(stamps)
+        if changes != namespace.changes:
+            warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
+        if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
+            return result
+        outcome = encode_result(result)
+    except NotShared:
+        return wire.SHARED_MARK
+    except BaseException as error:
+        if has_retry(error):
+            raise
+        outcome = wire.ERROR_MARK + encode_result(describe(error, function, args, kwargs))
+    return take_report(encode_error, encode_result) + outcome if pending else outcome
+
+
+def _map_argument(name: str) -> object:
+    return map_shared(name) if name[0] == wire.SHARED_MARK else map_object(name)
+
+
+def has_retry(error: BaseException) -> bool:
+    """Returns whether the cluster shall run a call again. It then applies the pause and the rate of the job."""
+    retries = worker.params.get('retries', 0)
+    return retries > 0 and worker.attempt <= retries and not isinstance(error, worker.Fail)
+
+
+def load_function(text: str) -> Any:
+    """Returns the function of a call. It is loaded again if an earlier call could have changed it."""
+    loaded = kept.get(text)
+    if loaded is None:
+        with _preparing:
+            error = prepare_process()
+        if error:
+            raise error.with_traceback(None)
+        function, is_shared, settings, filters = wire.decode(text, map_object)
+        loaded = (partial(run_filtered, filters, function) if filters else function, settings)
+        if is_shared:
+            keep(text, loaded)
+    apply_settings(loaded[1])
+    return loaded[0]
+
+
+@cache
+def prepare_process() -> Exception | None:
+    """Runs the initializer once. Returns the error for all calls of this process, if there is one."""
+    create_main()
+    take_key()
+    if worker.is_worker():
+        start_reporting()
+        watch.begin(worker.params.get('pool'))
+    try:
+        if 'initializer' in worker.params:
+            (initializer, args), settings = wire.decode(worker.params['initializer'], map_object)
+            apply_settings(settings)
+            initializer(*args)
+    except BaseException as error:
+        crash = WorkerCrashed(f'the initializer failed on {worker.node}: {error!r}')
+        crash.__cause__ = error
+        return crash
+    return None
+
+
+def encode_result(value: object) -> str:
+    try:
+        return wire.encode(value, pickle.dumps, store_object, RESULT_INLINE_MAX)
+    except (pickle.PicklingError, AttributeError, TypeError):
+        from das_node._transfer.reducers import dump_result
+
+    return wire.encode(value, dump_result, store_object, RESULT_INLINE_MAX)
+
+
+def store_object(data: bytes | pickle.PickleBuffer) -> str:
+    return worker.put(data if isinstance(data, bytes) else data.raw())
+
+
+def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:
+    """Returns an exception as a value, if it survives pickling, and as text. A call that was not loaded has no `args`."""
+    frames = error.__traceback__ and error.__traceback__.tb_next
+    call = 'The call' if args is None else format_call(function, args, kwargs)
+    trace = f'{call} failed on {worker.node}.\n' + ''.join(traceback.format_exception(type(error), error, frames))
+    try:
+        message = str(error)
+    except Exception:
+        message = '<str() failed>'
+    return encode_error(error, message), type(error).__qualname__, message, trace
+
+
+def encode_error(error: BaseException, message: str) -> str | None:
+    """Returns the text of an exception, or None if it does not survive pickling."""
+    with suppress(BaseException):
+        pickled = encode_result(error)
+        wire.decode(pickled, map_object)
+        return pickled
+    with suppress(BaseException):
+        pickled = encode_result(WithoutInit(error))
+        if str(wire.decode(pickled, map_object)) == message:
+            return pickled
+    return None
+
+
+class WithoutInit:
+    """Unpickles as a copy of an exception. pickle itself passes `args` to `__init__`, which often has other parameters."""
+
+    def __init__(self, error: BaseException) -> None:
+        self._error = error
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return create_error, (type(self._error), self._error.args), vars(self._error)
+
+
+def create_error(kind: type[BaseException], args: tuple[Any, ...]) -> BaseException:
+    return kind.__new__(kind, *args)
+
+
+def format_call(function: object, args: Sequence[object], kwargs: Mapping[str, object]) -> str:
+    """Returns a short text such as `fit('a.csv', depth=3)`."""
+    while isinstance(function, partial):
+        function = function.args[1] if function.func is run_filtered else function.func
+    try:
+        short = reprlib.Repr()
+        short.maxstring = short.maxother = CALL_CHARS_MAX // 3
+        texts = [*map(short.repr, args[:20]), *(f'{name}={short.repr(value)}' for name, value in kwargs.items())]
+        name, arguments = getattr(function, '__name__', type(function).__name__), ' '.join(', '.join(texts).split('\n'))
+    except BaseException:
+        name, arguments = type(function).__name__, '...'
+    return f'{name}({arguments[:CALL_CHARS_MAX]}{"..." * (len(arguments) > CALL_CHARS_MAX)})'
