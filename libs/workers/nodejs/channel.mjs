@@ -13,6 +13,32 @@ const never = new Int32Array(new SharedArrayBuffer(4));
 /** Pause before another try to write while the socket is full (ms). */
 const restMs = 1;
 
+/** The letter of each type of message. libs/workers/src/protocol defines the payloads. */
+export const messages = {
+  // From the executor.
+  inspect: 'I',
+  load: 'L',
+  helper: 'T',
+  begin: 'B',
+  page: 'D',
+  inputEnded: 'E',
+  blockStored: 'A',
+  reply: 'V',
+  // To the executor.
+  ready: 'R',
+  inspected: 'I',
+  loaded: 'L',
+  helperRequest: 'T',
+  results: 'O',
+  pairs: 'Q',
+  stepLines: 'W',
+  block: 'K',
+  itemFailed: 'F',
+  call: 'C',
+  objectBytes: 'U',
+  ended: 'X',
+};
+
 /** The executor has closed the connection, so the worker has no more work. */
 export class Closed extends Error {}
 
@@ -82,7 +108,7 @@ export class Channel {
   /** Sends a request and does not wait for the reply, which is ignored. Returns the number of the request. */
   tell(question) {
     this.#asked += 1;
-    this.sendJson('C', { id: this.#asked, ...question });
+    this.sendJson(messages.call, { id: this.#asked, ...question });
     return this.#asked;
   }
 
@@ -109,10 +135,10 @@ export class Channel {
    * of the worker.
    */
   async fetch(tool) {
-    this.sendJson('T', { tool });
+    this.sendJson(messages.helperRequest, { tool });
     for (;;) {
       const { kind, payload } = await this.read();
-      if (kind === 'T') return payload.toString();
+      if (kind === messages.helper) return payload.toString();
     }
   }
 
@@ -120,7 +146,7 @@ export class Channel {
   #pump() {
     return (this.#pumping ??= this.#next()
       .then(({ kind, payload }) => {
-        if (kind !== 'V') return void this.#ahead.push({ kind, payload });
+        if (kind !== messages.reply) return void this.#ahead.push({ kind, payload });
         const { id, ...told } = JSON.parse(payload);
         // The reply is dropped if its caller has stopped waiting.
         this.#answers.get(id)?.(told);

@@ -1,7 +1,7 @@
 /** The worker's main loop. It waits for a script, and then runs parts of that script's job until the executor stops the worker. */
 import { accessSync } from 'node:fs';
 import { setPackageFolder } from './addons.mjs';
-import { Channel, Closed } from './channel.mjs';
+import { Channel, Closed, messages } from './channel.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
 import { LeftFiles } from './left-files.mjs';
@@ -51,9 +51,11 @@ class NodeWorker {
   async serve() {
     for (;;) {
       const { kind, payload } = await this.channel.read();
-      if (kind === 'I') this.channel.sendJson('I', await inspectScript(this.channel, JSON.parse(payload)));
-      else if (kind === 'L') this.channel.sendJson('L', { failure: await this.#load(JSON.parse(payload)) });
-      else if (kind === 'B') this.channel.sendJson('X', await this.#run(JSON.parse(payload)));
+      if (kind === messages.inspect)
+        this.channel.sendJson(messages.inspected, await inspectScript(this.channel, JSON.parse(payload)));
+      else if (kind === messages.load)
+        this.channel.sendJson(messages.loaded, { failure: await this.#load(JSON.parse(payload)) });
+      else if (kind === messages.begin) this.channel.sendJson(messages.ended, await this.#run(JSON.parse(payload)));
       // Other frames are ignored. They contain input for an earlier part, which has already ended.
     }
   }
@@ -104,8 +106,8 @@ class NodeWorker {
       if (head.base !== undefined) await mapper.runRange(head.base);
       while (mapper.at < mapper.to) {
         const { kind, payload } = await this.channel.read();
-        if (kind === 'D') await mapper.runBlock(payload.readUInt32LE(0), payload.subarray(4));
-        if (kind === 'E') break;
+        if (kind === messages.page) await mapper.runBlock(payload.readUInt32LE(0), payload.subarray(4));
+        if (kind === messages.inputEnded) break;
       }
       await mapper.flush();
     } catch (thrown) {
@@ -143,7 +145,7 @@ export async function start(_head, linking) {
   process.on('SIGTERM', () => state.cancel());
   const channel = new Channel();
   state.locks = new Locks(channel);
-  channel.sendJson('R', { pid: process.pid, node: process.versions.node });
+  channel.sendJson(messages.ready, { pid: process.pid, node: process.versions.node });
   try {
     await new NodeWorker(channel, state, linking).serve();
   } catch (thrown) {

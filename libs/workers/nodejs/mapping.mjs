@@ -2,7 +2,7 @@
  * Runs `map` for the items of a part. Sends the results in order, and one failure for each failed item. After too many failures, or at the
  * end of the time slice, the rest of the part is returned to the leader.
  */
-import { Closed, u32 } from './channel.mjs';
+import { Closed, messages, u32 } from './channel.mjs';
 import { NotJson, decodeLines, encode, linesOf, quoteLongIntegers, resultBytesMax } from './encode.mjs';
 import { describe, itemChars, scrub, short } from './failures.mjs';
 import { Pairs, PairsError } from './pairs.mjs';
@@ -42,7 +42,7 @@ export function beginSlice({ from, runMs }, state) {
 
 const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 
-/** Sends the outcomes of the items in order. Frames `O` and `Q` contain results, and `F` a failed item. */
+/** Sends the outcomes of the items in order. */
 export class Outcomes {
   failuresMax = failuresMax;
   #failed = 0;
@@ -54,14 +54,14 @@ export class Outcomes {
   }
 
   results(items, body) {
-    this.channel.send('O', u32(items), body);
+    this.channel.send(messages.results, u32(items), body);
     this.sent += items;
   }
 
   /** Reports that the next item failed. @throws Full after too many failures. */
   failure(failure, text) {
     const more = text === undefined ? {} : { itemText: scrub(short(text, itemChars)) };
-    this.channel.sendJson('F', { ...failure, item: this.sent, ...more });
+    this.channel.sendJson(messages.itemFailed, { ...failure, item: this.sent, ...more });
     this.sent += 1;
     this.#failed += 1;
     if (this.#failed >= this.failuresMax) throw new Full();
@@ -223,7 +223,7 @@ export class Mapper {
       throw new Full();
     }
     const head = { items: this.at - this.outcomes.sent, buckets: parts.map(([bucket, raw]) => [bucket, raw.length]) };
-    this.channel.sendRaw('Q', head, ...parts.map(([, raw]) => raw));
+    this.channel.sendRaw(messages.pairs, head, ...parts.map(([, raw]) => raw));
     this.outcomes.sent = this.at;
   }
 

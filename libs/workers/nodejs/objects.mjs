@@ -3,6 +3,7 @@
  * contains these bytes. The executor transfers the bytes, so the script needs no network access.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
+import { messages } from './channel.mjs';
 
 /** Maximum number of bytes in a frame. The executor stores objects in pages of this size. */
 const pageBytes = 1024 * 1024;
@@ -34,7 +35,7 @@ export function makeObjects(state) {
     put: async (data) => {
       // All pages are sent without an `await`, so that the pages of concurrent calls do not mix.
       for (const page of typeof data === 'string' ? readPages(data) : cutPages(data)) {
-        locks.channel.send('U', page);
+        locks.channel.send(messages.objectBytes, page);
         state.advance();
       }
       return ask('das.put', { op: 'store', item: state.findActiveItem() }, 'sha256');

@@ -1,6 +1,6 @@
 /** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { isValid } from './channel.mjs';
+import { isValid, messages } from './channel.mjs';
 import { Full, beginSlice, getFailuresMax } from './mapping.mjs';
 
 /** Maximum time between two checks of the timeouts (ms). */
@@ -42,7 +42,7 @@ export class Overlap {
     this.sliceEnd = beginSlice(head, state);
   }
 
-  /** Returns the content of the `X` frame. @throws Closed. */
+  /** Returns the content of the message `ENDED`. @throws Closed. */
   async run() {
     this.state.startedUpTo(this.next);
     this.state.overlap = this;
@@ -130,8 +130,8 @@ export class Overlap {
     this.#isReading = true;
     this.#receive(this.channel.read(), ({ kind, payload }) => {
       this.#isReading = false;
-      if (kind === 'E') this.to = this.arrived;
-      if (kind !== 'D') return;
+      if (kind === messages.inputEnded) this.to = this.arrived;
+      if (kind !== messages.page) return;
       const count = payload.readUInt32LE(0);
       this.items.addPage(count, payload.subarray(4));
       this.arrived += count;

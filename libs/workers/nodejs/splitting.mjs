@@ -3,7 +3,7 @@
  * items again. The worker compares these items with the stored blocks, and sends only the later ones.
  */
 import { createHash } from 'node:crypto';
-import { Closed } from './channel.mjs';
+import { Closed, messages } from './channel.mjs';
 import { encode } from './encode.mjs';
 import { kindOf } from './keys.mjs';
 
@@ -86,7 +86,7 @@ class Blocks {
   #send() {
     if (this.#lines.length === 0) return;
     const { head, raw } = this.#take();
-    this.channel.sendRaw('K', head, raw);
+    this.channel.sendRaw(messages.block, head, raw);
     this.#unconfirmed += 1;
   }
 
@@ -102,7 +102,7 @@ class Blocks {
   async #awaitStored() {
     while (this.#unconfirmed > 0) {
       const { kind } = await this.channel.read();
-      if (kind !== 'A') throw new Closed();
+      if (kind !== messages.blockStored) throw new Closed();
       this.#unconfirmed -= 1;
     }
   }
@@ -147,7 +147,7 @@ async function storedBlocks(channel) {
   const heads = [];
   for (;;) {
     const { kind, payload } = await channel.read();
-    if (kind === 'E') return heads;
+    if (kind === messages.inputEnded) return heads;
     heads.push(...JSON.parse(payload));
   }
 }

@@ -2,6 +2,7 @@
  * Runs the steps of a job: `reduce`, `gather` and `main`. If the script has no `gather`, merges the results of all buckets
  * in the order of their keys.
  */
+import { messages } from './channel.mjs';
 import { decodeLines, encode, newline, resultBytesMax, NotJson } from './encode.mjs';
 import { describe, messageChars, short } from './failures.mjs';
 import { compare } from './keys.mjs';
@@ -10,7 +11,7 @@ import { Groups } from './pairs.mjs';
 import { isGenerator } from './script.mjs';
 import { Results, Spool, merged } from './spool.mjs';
 
-/** Sends lines of the result in `W` frames. Each frame contains many lines. */
+/** Sends lines of the result in messages of many lines each. */
 class Lines {
   #waiting = [];
   #size = 0;
@@ -33,7 +34,7 @@ class Lines {
 
   flush() {
     if (this.#waiting.length === 0) return;
-    this.channel.send('W', Buffer.concat(this.#waiting));
+    this.channel.send(messages.stepLines, Buffer.concat(this.#waiting));
     this.#waiting = [];
     this.#size = 0;
   }
@@ -41,13 +42,13 @@ class Lines {
 const lineEnd = Buffer.from('\n');
 
 /**
- * Receives the input of a step: `D` frames with data, and then an `E` frame. For each `D` frame, calls `take` with the number of the bucket
+ * Receives the input of a step: pages with data, until the executor reports their end. For each page, calls `take` with the number of the bucket
  * (0 if the data has no buckets) and the data.
  */
 async function receive(channel, take) {
   for (;;) {
     const { kind, payload } = await channel.read();
-    if (kind === 'E') return;
+    if (kind === messages.inputEnded) return;
     take(payload.readUInt32LE(0), payload.subarray(4));
   }
 }

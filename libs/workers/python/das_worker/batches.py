@@ -39,7 +39,7 @@ class Mismatch(Exception):
 
 
 def map_command(command: Command, channel: Channel, head: JsonObject) -> JsonObject:
-    """Runs a `map` part, in batches if the command allows it. Returns the content of the `X` frame."""
+    """Runs a `map` part, in batches if the command allows it. Returns the content of the message `ENDED`."""
     mapper = CommandMapper(channel, command, head)
     is_per_item = command.program.per_item or command.files is not None
     try:

@@ -23,6 +23,33 @@ U32 = struct.Struct('<I')
 IOV_MAX = 64
 
 
+class Message:
+    """The letter of each type of message. libs/workers/src/protocol defines the payloads."""
+
+    # From the executor.
+    INSPECT = 'I'
+    LOAD = 'L'
+    BEGIN = 'B'
+    PAGE = 'D'
+    INPUT_ENDED = 'E'
+    BLOCK_STORED = 'A'
+    REPLY = 'V'
+    # To the executor.
+    READY = 'R'
+    INSPECTED = 'I'
+    LOADED = 'L'
+    RESULTS = 'O'
+    PAIRS = 'Q'
+    STEP_LINES = 'W'
+    BLOCK = 'K'
+    ITEM_OUTPUT = 'Y'
+    ITEM_SUCCEEDED = 'Z'
+    ITEM_FAILED = 'F'
+    CALL = 'C'
+    OBJECT_BYTES = 'U'
+    ENDED = 'X'
+
+
 class Closed(BaseException):
     """The executor has closed the connection, so the worker has no more work."""
 
@@ -45,7 +72,7 @@ class Channel:
         while True:
             kind, payload = self._ahead.popleft() if self._ahead else self._next()
             # No caller waits for a reply at this point, so a late reply is ignored.
-            if kind != 'V':
+            if kind != Message.REPLY:
                 return kind, payload
 
     def poll(self) -> tuple[str, bytes] | None:
@@ -62,7 +89,7 @@ class Channel:
     def tell(self, question: JsonObject) -> int:
         """Sends a request and does not wait for the reply, which is ignored. Returns the number of the request."""
         self._asked += 1
-        self.send_json('C', {'id': self._asked, **question})
+        self.send_json(Message.CALL, {'id': self._asked, **question})
         return self._asked
 
     def ask(self, question: JsonObject) -> JsonObject:
@@ -75,7 +102,7 @@ class Channel:
             if not self._has_input():
                 select.select([FD], [], [])
             kind, payload = self._next()
-            if kind != 'V':
+            if kind != Message.REPLY:
                 self._ahead.append((kind, payload))
                 continue
             answer = json.loads(payload)

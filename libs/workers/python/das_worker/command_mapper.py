@@ -10,7 +10,7 @@ from functools import partial
 from time import monotonic
 
 from . import failures
-from .channel import U32, Channel
+from .channel import U32, Channel, Message
 from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
@@ -73,7 +73,7 @@ class CommandMapper:
 
     def _succeed(self, ending: JsonObject) -> None:
         """Reports the success of the next item, whose output the executor already has."""
-        self.channel.send_json('Z', ending)
+        self.channel.send_json(Message.ITEM_SUCCEEDED, ending)
         self._advance()
         self.sent = self.at
 
@@ -99,7 +99,7 @@ class CommandMapper:
         report = {**failure, 'item': self.at, 'itemText': shown}
         if failure.get('code') == 'ITEM_LIMIT':
             report['message'] = 'item %d: %s' % (self.at + 1, failure['message'])
-        self.channel.send_json('F', report)
+        self.channel.send_json(Message.ITEM_FAILED, report)
         self._advance()
         self.sent = self.at
         self.failed += 1
@@ -112,7 +112,7 @@ class CommandMapper:
     def flush(self) -> None:
         self.flushed_at = monotonic()
         if self.lines:
-            self.channel.send('O', U32.pack(self.at - self.sent), b'\n'.join(self.lines), b'\n')
+            self.channel.send(Message.RESULTS, U32.pack(self.at - self.sent), b'\n'.join(self.lines), b'\n')
             self.lines, self.size, self.sent = [], 0, self.at
 
     @property

@@ -7,7 +7,7 @@ import json
 from binascii import b2a_base64
 
 from . import failures
-from .channel import U32, Channel
+from .channel import U32, Channel, Message
 from .encode import decode_lines, encode, to_bytes
 from .mapping import Full
 from .typed_json import format_typed, parse_typed
@@ -62,9 +62,9 @@ class Items:
             self._read.extend(str(number).encode() for number in range(self.base + start, self.base + stop))
             return
         kind, payload = self.channel.read()
-        if kind == 'D':
+        if kind == Message.PAGE:
             self.add_page(U32.unpack_from(payload)[0], payload[4:])
-        elif kind == 'E':
+        elif kind == Message.INPUT_ENDED:
             raise Full
 
     def add_page(self, count: int, block: bytes) -> None:

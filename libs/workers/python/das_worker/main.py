@@ -15,7 +15,7 @@ from das_sandbox.confine import confine
 
 from . import failures
 from .batches import map_command
-from .channel import U32, Channel, Closed
+from .channel import U32, Channel, Closed, Message
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
 from .in_place import adopt_variables
@@ -53,12 +53,12 @@ class Worker:
     def serve(self) -> NoReturn:
         while True:
             kind, payload = self.channel.read()
-            if kind == 'I':
+            if kind == Message.INSPECT:
                 head = json.loads(payload)
-                self.channel.send_json('I', inspect(head))
-            elif kind == 'L':
+                self.channel.send_json(Message.INSPECTED, inspect(head))
+            elif kind == Message.LOAD:
                 self.load(json.loads(payload))
-            elif kind == 'B':
+            elif kind == Message.BEGIN:
                 self.run(json.loads(payload))
             # Other frames are ignored. They contain input for an earlier part, which has already ended.
 
@@ -87,7 +87,7 @@ class Worker:
         self.script, failure = load(head, self.state)
         self.left = self.left_files.find()
         flush_prints()
-        self.channel.send_json('L', {'failure': failure})
+        self.channel.send_json(Message.LOADED, {'failure': failure})
 
     def run(self, head: JsonObject) -> None:
         script, left_files = self.script, self.left_files
@@ -114,7 +114,7 @@ class Worker:
         report_replaced()
         flush_prints()
         self.state.view[0] = head['to']
-        self.channel.send_json('X', {**done, 'left': self.left} if self.left else done)
+        self.channel.send_json(Message.ENDED, {**done, 'left': self.left} if self.left else done)
 
     def dispatch(self, script: Script | Command, head: JsonObject) -> JsonObject:
         if 'overlap' in head:
@@ -151,9 +151,9 @@ class Worker:
                 mapper.run_range(head['base'])
             while mapper.at < mapper.to:
                 kind, payload = self.channel.read()
-                if kind == 'D':
+                if kind == Message.PAGE:
                     mapper.run_block(U32.unpack_from(payload)[0], payload[4:])
-                elif kind == 'E':
+                elif kind == Message.INPUT_ENDED:
                     break
             mapper.flush()
         except Full:
@@ -202,7 +202,7 @@ def start(head: JsonObject) -> NoReturn:
     for stream in (sys.stdout, sys.stderr):
         assert isinstance(stream, io.TextIOWrapper)
         stream.reconfigure(line_buffering=True, errors='backslashreplace')
-    channel.send_json('R', {'pid': os.getpid(), 'python': sys.version.split()[0]})
+    channel.send_json(Message.READY, {'pid': os.getpid(), 'python': sys.version.split()[0]})
     try:
         Worker(channel, state, head['ownAccount']).serve()
     except Closed:

@@ -10,7 +10,7 @@ from time import monotonic
 from das_sandbox.limits import allow_cpu
 
 from . import failures
-from .channel import U32, Channel, Closed
+from .channel import U32, Channel, Closed, Message
 from .encode import (
     check_result,
     chunks,
@@ -57,8 +57,7 @@ def get_failures_max(head: JsonObject) -> int:
 
 
 class Mapper:
-    """Runs `map` for the items of one part. Reports the items in order. Frames `O` and `Q` contain results, and `F` a
-    failed item."""
+    """Runs `map` for the items of one part."""
 
     obeys_stop = True
 
@@ -210,7 +209,7 @@ class Mapper:
             if count:
                 body = to_bytes('\n'.join(self.lines[:count]))
                 del self.lines[:count]
-                self.channel.send('O', U32.pack(count), body, b'\n')
+                self.channel.send(Message.RESULTS, U32.pack(count), body, b'\n')
 
     def _flush_pairs(self, pairs: Pairs) -> None:
         try:
@@ -222,14 +221,14 @@ class Mapper:
             self.sent = self.at = self.sent + 1
             raise Full from None
         head = {'items': self.at - self.sent, 'buckets': [[bucket, len(raw)] for bucket, raw in parts]}
-        self.channel.send_raw('Q', head, *[raw for _, raw in parts])
+        self.channel.send_raw(Message.PAIRS, head, *[raw for _, raw in parts])
 
     def _send_long(self, line: str) -> None:
         raw = to_bytes(line)
         check_result(len(raw))
         self.flush()
         self.at += 1
-        self.channel.send('O', U32.pack(1), raw, b'\n')
+        self.channel.send(Message.RESULTS, U32.pack(1), raw, b'\n')
         self.sent = self.at
 
     def _fail(self, thrown: BaseException, item: object) -> None:
@@ -252,7 +251,7 @@ class Mapper:
             failure['message'] = 'item %d: %s' % (item + 1, failure['message'])
         if text is not None:
             failure['itemText'] = failures.scrub(failures.short(text, failures.ITEM_CHARS))
-        self.channel.send_json('F', failure)
+        self.channel.send_json(Message.ITEM_FAILED, failure)
         self.failed += 1
 
 

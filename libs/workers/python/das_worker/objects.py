@@ -7,6 +7,7 @@ import re
 import threading
 from functools import wraps
 
+from .channel import Message
 from .state import current
 
 TYPE_CHECKING = False
@@ -74,7 +75,7 @@ def teach(das: Any, state: State) -> None:
 
     def send(pages: Iterable[bytes | memoryview]) -> str:
         for page in pages:
-            channel.send('U', page)
+            channel.send(Message.OBJECT_BYTES, page)
             state.advance()
         started = current.get()
         return answer({'op': 'store', 'item': started.number if started else state.view[0]}, 'sha256')

@@ -8,7 +8,7 @@ import os
 import signal
 import threading
 
-from .channel import Channel, dumps
+from .channel import Channel, Message, dumps
 from .command import NOT_EXECUTABLE, NOT_FOUND
 from .piping import describe_ending
 from .steps import receive
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def run_once(command: Command, channel: Channel) -> JsonObject:
-    """Runs the command and reports how it ended. Returns the content of the `X` frame."""
+    """Runs the command and reports how it ended. Returns the content of the message `ENDED`."""
     argv, _ = command.program.prepare()
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
     try:
@@ -41,7 +41,7 @@ def run_once(command: Command, channel: Channel) -> JsonObject:
         return {'items': 0}
     threading.Thread(target=pass_input, args=(channel, feed), daemon=True).start()
     report(channel, wait_for(pid, command.state))
-    channel.send_json('X', {'items': 0})
+    channel.send_json(Message.ENDED, {'items': 0})
     # Another thread passes the input to the command, and possibly still reads from the channel. So this thread cannot
     # wait for the next frame there. It sleeps until the executor kills the worker.
     while True:
@@ -63,7 +63,7 @@ def pass_input(channel: Channel, feed: int) -> None:
 
 
 def report(channel: Channel, result: JsonObject) -> None:
-    channel.send('W', dumps(result), b'\n')
+    channel.send(Message.STEP_LINES, dumps(result), b'\n')
 
 
 def wait_for(pid: int, state: State) -> JsonObject:

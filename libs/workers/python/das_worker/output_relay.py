@@ -7,6 +7,7 @@ import struct
 from binascii import a2b_base64, b2a_base64
 from time import monotonic, time
 
+from .channel import Channel, Message
 from .encode import check_result
 from .failures import Limit
 from .piping import TAIL_BYTES, describe_ending
@@ -15,7 +16,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
-    from .channel import Channel
     from .command import Command
     from .piping import Run
 
@@ -46,11 +46,11 @@ class OutputRelay:
             return self.pieces.append(piece)
         if self._size > self._command.output_bytes_max:
             raise Limit('itemOutput', 'the output has more than %d bytes' % self._command.output_bytes_max)
-        self._channel.send('Y', HEAD.pack(self._item, 1), piece)
+        self._channel.send(Message.ITEM_OUTPUT, HEAD.pack(self._item, 1), piece)
 
     def on_error(self, piece: bytes) -> None:
         self._hold('stderr', piece)
-        self._channel.send('Y', HEAD.pack(self._item, 2), piece)
+        self._channel.send(Message.ITEM_OUTPUT, HEAD.pack(self._item, 2), piece)
 
     def _hold(self, stream: str, piece: bytes) -> None:
         if self._journal is None or self._held is None:

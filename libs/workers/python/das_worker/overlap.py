@@ -10,7 +10,7 @@ from time import monotonic
 from typing import Protocol
 
 from . import failures
-from .channel import FD, U32, Channel, Closed, is_valid
+from .channel import FD, U32, Channel, Closed, Message, is_valid
 from .mapping import Full, get_failures_max
 from .started import Outcome, Started
 from .state import REPORT, current
@@ -60,7 +60,7 @@ class Overlap:
         self._has_given_up = False
 
     def run(self) -> JsonObject:
-        """Returns the content of the `X` frame. Raises Closed if the part is cancelled."""
+        """Returns the content of the message `ENDED`. Raises Closed if the part is cancelled."""
         self._state.view[3] = self._next
         self._state.on_progress = self._record_progress
         self._state.running = self._running
@@ -103,13 +103,13 @@ class Overlap:
         return min(self._arrived - self._next, self._most['runningMax'] - running, self._most['startedMax'] - started)
 
     def _receive(self, kind: str, payload: bytes) -> None:
-        if kind == 'D':
+        if kind == Message.PAGE:
             count = U32.unpack_from(payload)[0]
             self._runner.add_page(count, payload[4:])
             self._arrived += count
-        elif kind == 'E':
+        elif kind == Message.INPUT_ENDED:
             self._to = self._arrived
-        elif kind == 'V' and 'untilMs' in (reply := json.loads(payload)):
+        elif kind == Message.REPLY and 'untilMs' in (reply := json.loads(payload)):
             self._asked -= 1
             if is_valid(reply) and not self._is_halted():
                 self._start()

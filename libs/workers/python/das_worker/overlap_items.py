@@ -47,7 +47,7 @@ class NoThread(Exception):
 
 
 def map_at_once(channel: Channel, code: Script | Command, state: State, head: JsonObject) -> JsonObject:
-    """Runs a `map` part with several items at once. Returns the content of the `X` frame."""
+    """Runs a `map` part with several items at once. Returns the content of the message `ENDED`."""
     # `Overlap` observes the time slice and the rate, so the mappers must not.
     plain = {**head, 'runMs': None, 'startsAhead': None}
     try:

@@ -7,7 +7,7 @@ from __future__ import annotations
 import hashlib
 import threading
 
-from .channel import Channel, Closed
+from .channel import Channel, Closed, Message
 from .convert import unpack_table
 from .encode import encode, to_bytes
 from .steps import call_with_params
@@ -125,7 +125,7 @@ class Blocks:
     def _send(self) -> None:
         if self._lines:
             head, raw = self._take()
-            self._channel.send_raw('K', head, raw)
+            self._channel.send_raw(Message.BLOCK, head, raw)
             self._unconfirmed += 1
 
     def _await_stored(self) -> None:
@@ -133,7 +133,7 @@ class Blocks:
         the store saves them."""
         while self._unconfirmed:
             kind, _ = self._channel.read()
-            if kind != 'A':
+            if kind != Message.BLOCK_STORED:
                 raise Closed
             self._unconfirmed -= 1
 
@@ -178,6 +178,6 @@ def stored_blocks(channel: Channel) -> list[JsonObject]:
     heads = []
     while True:
         kind, payload = channel.read()
-        if kind == 'E':
+        if kind == Message.INPUT_ENDED:
             return heads
         heads.extend(json.loads(payload))

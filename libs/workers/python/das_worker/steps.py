@@ -3,6 +3,7 @@ merged in the order of their keys instead."""
 
 from __future__ import annotations
 
+from .channel import Channel, Message
 from . import failures
 from .convert import unpack_table
 from .encode import check_result, decode_lines, encode, to_bytes
@@ -17,13 +18,12 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
-    from .channel import Channel
     from .script import Script
     from .state import State
 
 
 class Lines:
-    """Sends lines of the result in `W` frames. Each frame contains many lines."""
+    """Sends lines of the result in messages of many lines each."""
 
     def __init__(self, channel: Channel) -> None:
         self._channel = channel
@@ -42,17 +42,17 @@ class Lines:
 
     def flush(self) -> None:
         if self._waiting:
-            self._channel.send('W', b'\n'.join(self._waiting), b'\n')
+            self._channel.send(Message.STEP_LINES, b'\n'.join(self._waiting), b'\n')
             self._waiting = []
             self._size = 0
 
 
 def receive(channel: Channel, take: Callable[[int, bytes], None]) -> None:
-    """Receives the input of a step: `D` frames with data, and then an `E` frame. For each `D` frame, calls `take` with
+    """Receives the input of a step: pages with data, until the executor reports their end. For each page, calls `take` with
     the number of the bucket (0 if the data has no buckets) and the data."""
     while True:
         kind, payload = channel.read()
-        if kind == 'E':
+        if kind == Message.INPUT_ENDED:
             return
         take(int.from_bytes(payload[:4], 'little'), payload[4:])
 

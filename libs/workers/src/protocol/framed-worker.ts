@@ -1,7 +1,6 @@
 import process from 'node:process';
-import type { BlockHead } from '@das/contracts';
+import type { Duplex } from 'node:stream';
 import { getErrorMessage } from '@das/kernel';
-import type { z } from 'zod';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
 import { WorkerExitedError } from '../ports/errors.js';
@@ -18,15 +17,10 @@ import type {
   WorkSink,
   WorkerPosition,
 } from '../ports/runtime.js';
-import { waitForDrain } from './wait-for-drain.js';
-import { type Frame, FrameReader, createFrame, createJsonFrame, createNumberedFrame } from './frames.js';
+import { type ExecutorMessage, type WorkerStart, encodeMessage, toWorkHead } from './executor-messages.js';
+import { type Frame, FrameReader } from './frames.js';
 import { RunReceiver } from './run-receiver.js';
-import { inspectedSchema, loadedSchema } from './schemas.js';
-import { HelperFiles } from './helper-files.js';
-import { encodeWorkHeader } from './work-frames.js';
-
-/** The content of the first frame for a worker. {@link FramedWorker} also adds the process ID of the executor. */
-export type WorkerStart = Readonly<Record<string, unknown>>;
+import { type Body, type WorkerMessageType, bytesMaxByLetter, workerMessages } from './worker-messages.js';
 
 /**
  * Maximum size of the data that waits for a worker to read it (bytes). If more data waits, the worker is killed. Before more input is sent,
@@ -34,17 +28,14 @@ export type WorkerStart = Readonly<Record<string, unknown>>;
  */
 const unreadBytesMax = 64 * 1024 * 1024;
 
-/** Returns the version that a Python worker names in its first frame. Other workers name none. */
-const readPythonVersion = (payload: Buffer): string | undefined =>
-  /"python": ?"([\w.+]{1,40})"/.exec(payload.toString())?.[1];
-
-/** The executor's end of the channel to one worker. All runtimes use the same frames, which ./frames.ts defines. */
+/** The executor's end of the channel to one worker. All runtimes use the same messages. */
 export class FramedWorker implements RuntimeWorker {
   readonly ready: Promise<void>;
   python: string | undefined;
-  readonly #reader = new FrameReader();
+  readonly #reader = new FrameReader(bytesMaxByLetter);
   #expect: { resolve(frame: Frame): void; reject(error: Error): void; mayFetch: boolean } | undefined;
-  readonly #helperFiles: HelperFiles;
+  /** The helper files (libraries) that the worker has received. Each file is sent only once, because the worker keeps it. */
+  readonly #sentHelpers = new Set<string>();
   #receiver: RunReceiver | undefined;
   #exit: Exit | undefined;
   /** Number of replies from the executor for which the worker waits. */
@@ -55,17 +46,16 @@ export class FramedWorker implements RuntimeWorker {
     private readonly stateFile: WorkerStateFile,
     start: WorkerStart,
     /** Returns the text of a helper file, or undefined for an unknown name. */
-    tool: (name: string) => Buffer | undefined = () => undefined,
+    private readonly readHelper: (name: string) => Buffer | undefined = () => undefined,
   ) {
-    this.#helperFiles = new HelperFiles(tool);
     process.channel.on('data', (chunk: Buffer) => this.#onData(chunk));
     // The process possibly exits during a write. Its exit is reported separately, so this error is ignored.
     process.channel.on('error', () => undefined);
     void process.exited.then((exit) => this.#onExit(exit));
     const first = this.#receiveFrame(false);
-    this.ready = first.then((frame) => void (this.python = readPythonVersion(frame.payload)));
+    this.ready = first.then(({ payload }) => void (this.python = workerMessages.ready.decode(payload).python));
     this.ready.catch(() => undefined);
-    this.#send(createJsonFrame('S', { parent: ownPid, ...start, ...process.start }));
+    this.#send({ type: 'start', json: { parent: ownPid, ...start, ...process.start } });
   }
 
   get waitsForUs(): boolean {
@@ -85,20 +75,20 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   async inspect(code: ScriptText, folder?: string): Promise<Inspection> {
-    this.#send(createJsonFrame('I', { ...code, folder }));
-    return this.#receiveReply('I', inspectedSchema);
+    this.#send({ type: 'inspect', json: { ...code, folder } });
+    return this.#receiveReply('inspected');
   }
 
   async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
-    this.#send(createJsonFrame('L', script));
-    const { failure } = await this.#receiveReply('L', loadedSchema);
+    this.#send({ type: 'load', json: script });
+    const { failure } = await this.#receiveReply('loaded');
     return failure ?? undefined;
   }
 
   async run(work: Work, sink: WorkSink): Promise<RunResult> {
     if (this.#exit !== undefined) return { kind: 'gone', exit: this.#exit };
     const receiver = new RunReceiver(work, sink, {
-      confirmBlock: () => this.#send(createFrame('A')),
+      confirmBlock: () => this.#send({ type: 'blockStored' }),
       onAsked: () => void (this.#pendingReplies += 1),
       onAnswered: (reply) => this.#sendReply(reply),
       pause: () => this.#pause(),
@@ -106,7 +96,7 @@ export class FramedWorker implements RuntimeWorker {
     });
     this.#receiver = receiver;
     try {
-      this.#send(createJsonFrame('B', encodeWorkHeader(work)));
+      this.#send({ type: 'begin', json: toWorkHead(work) });
       this.#feed(work, receiver).catch((error: unknown) => receiver.fail(error));
       return await receiver.end;
     } finally {
@@ -121,20 +111,20 @@ export class FramedWorker implements RuntimeWorker {
       let left = work.range.to - work.range.from;
       await this.#feedPages(work.items.pages, receiver, ({ count }) => ((left -= count), count));
       // The pages ended before the part. This frame ends the run, and the items without input stay unfinished.
-      if (left > 0 && !receiver.ended) this.#send(createFrame('E'));
+      if (left > 0 && !receiver.ended) this.#send({ type: 'inputEnded' });
     } else if (work.kind === 'split') {
       for (
         let heads = await this.#trackWait(work.readStored());
         heads !== undefined;
         heads = await this.#trackWait(work.readStored())
       )
-        this.#send(createJsonFrame('H', heads satisfies readonly BlockHead[]));
-      this.#send(createFrame('E'));
+        this.#send({ type: 'earlierBlocks', json: heads });
+      this.#send({ type: 'inputEnded' });
     } else {
       const { pages } = work;
       if (pages === undefined) return;
       await this.#feedPages(pages, receiver, ({ source }) => source);
-      if (!receiver.ended) this.#send(createFrame('E'));
+      if (!receiver.ended) this.#send({ type: 'inputEnded' });
     }
   }
 
@@ -148,7 +138,8 @@ export class FramedWorker implements RuntimeWorker {
       page !== undefined && !receiver.ended;
       page = await this.#trackWait(pages())
     ) {
-      if (!this.#send(createNumberedFrame('D', numberOf(page), page.raw))) await waitForDrain(this.process.channel);
+      const isWritable = this.#send({ type: 'page', number: numberOf(page), bytes: page.raw });
+      if (!isWritable) await new Promise<void>((resolve) => callAtEventOrClose(this.process.channel, 'drain', resolve));
     }
   }
 
@@ -161,7 +152,7 @@ export class FramedWorker implements RuntimeWorker {
     }
   }
 
-  #send(chunks: readonly Buffer[]): boolean {
+  #send(message: ExecutorMessage): boolean {
     const { channel } = this.process;
     if (channel.destroyed) return false;
     if (channel.writableLength > unreadBytesMax) {
@@ -170,7 +161,7 @@ export class FramedWorker implements RuntimeWorker {
     }
     channel.cork();
     let isWritable = true;
-    for (const chunk of chunks) isWritable = channel.write(chunk);
+    for (const chunk of encodeMessage(message)) isWritable = channel.write(chunk);
     channel.uncork();
     return isWritable;
   }
@@ -186,20 +177,21 @@ export class FramedWorker implements RuntimeWorker {
    * Receives the reply to a request. Kills the worker if the reply is invalid. @throws WorkerExitedError in this case, or if the worker has
    * exited.
    */
-  async #receiveReply<T>(type: string, schema: z.ZodType<T>): Promise<T> {
+  async #receiveReply<T extends WorkerMessageType>(type: T): Promise<Body<T>> {
+    const { letter, decode } = workerMessages[type];
     const reply = await this.#receiveFrame(true);
     try {
-      if (reply.type === type) return schema.parse(JSON.parse(reply.payload.toString()));
+      if (reply.letter === letter) return decode(reply.payload) as Body<T>;
     } catch {
       // Invalid JSON is treated like a reply of the wrong type, below.
     }
     this.process.signal('SIGKILL');
-    throw new WorkerExitedError(createProtocolViolation(`an invalid reply of type ${JSON.stringify(reply.type)}`));
+    throw new WorkerExitedError(createProtocolViolation(`an invalid reply of type ${JSON.stringify(reply.letter)}`));
   }
 
   #sendReply(reply: object | undefined): void {
     this.#pendingReplies -= 1;
-    if (reply !== undefined) this.#send(createJsonFrame('V', reply));
+    if (reply !== undefined) this.#send({ type: 'reply', json: reply });
   }
 
   #pause(): void {
@@ -233,12 +225,20 @@ export class FramedWorker implements RuntimeWorker {
   #dispatch(next: Frame): void {
     if (this.#receiver !== undefined) return this.#receiver.hear(next);
     const expect = this.#expect;
-    if (next.type === 'T') {
-      if (expect?.mayFetch !== true) throw new TypeError('an unexpected request for a helper file');
-      return void this.#send(createFrame('T', this.#helperFiles.give(next.payload)));
-    }
+    if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
     this.#expect = undefined;
     expect?.resolve(next);
+  }
+
+  /** @throws if the worker has no reason for a request, if the name is unknown, or if the worker has already received the file. */
+  #sendHelper(request: Buffer): void {
+    if (this.#expect?.mayFetch !== true) throw new TypeError('an unexpected request for a helper file');
+    const { tool } = workerMessages.helperRequest.decode(request);
+    const bytes = this.readHelper(tool);
+    if (bytes === undefined || this.#sentHelpers.has(tool))
+      throw new TypeError(`an unexpected request for the helper file ${JSON.stringify(tool)}`);
+    this.#sentHelpers.add(tool);
+    this.#send({ type: 'helper', bytes });
   }
 
   /**
@@ -256,22 +256,21 @@ export class FramedWorker implements RuntimeWorker {
     this.#exit = exit;
     this.#expect?.reject(new WorkerExitedError(exit));
     this.#expect = undefined;
-    this.#finishReading(() => this.#receiver?.handleExit(exit));
-  }
-
-  /**
-   * Calls `then` when all remaining output of the worker was read. This can be later than the exit of the worker, because its child
-   * processes may keep the channel open until the reaper has stopped them.
-   */
-  #finishReading(then: () => void): void {
+    // The rest of the output can arrive later, because child processes may keep the channel open until the reaper has stopped them.
     const { channel } = this.process;
-    const finish = (): void => {
-      channel.off('end', finish).off('close', finish);
-      then();
-    };
-    if (channel.readableEnded || channel.destroyed) return finish();
-    channel.on('end', finish).on('close', finish);
+    const finish = (): void => this.#receiver?.handleExit(exit);
+    if (channel.readableEnded) finish();
+    else callAtEventOrClose(channel, 'end', finish);
   }
+}
+
+function callAtEventOrClose(channel: Duplex, event: 'drain' | 'end', then: () => void): void {
+  if (channel.destroyed) return then();
+  const finish = (): void => {
+    channel.off(event, finish).off('close', finish);
+    then();
+  };
+  channel.on(event, finish).on('close', finish);
 }
 
 const ownPid = process.pid;

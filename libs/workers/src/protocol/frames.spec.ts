@@ -1,10 +1,14 @@
+import { readFileSync } from 'node:fs';
+import { locateFile } from '@das/kernel/installation';
 import fc from 'fast-check';
-import { FrameReader, createFrame, frameBytesMax, createJsonFrame, createNumberedFrame, splitHead } from './frames.js';
+import { executorLetters } from './executor-messages.js';
+import { FrameReader, createFrame, createJsonFrame, createNumberedFrame, splitHead } from './frames.js';
+import { bytesMaxByLetter, frameBytesMax, workerMessages } from './worker-messages.js';
 
 const framesIn = (reader: FrameReader): Array<[string, string]> => {
   const frames: Array<[string, string]> = [];
   for (let next = reader.takeNext(); next !== undefined; next = reader.takeNext())
-    frames.push([next.type, next.payload.toString()]);
+    frames.push([next.letter, next.payload.toString()]);
   return frames;
 };
 
@@ -14,7 +18,7 @@ describe('frames', () => {
     fc.assert(
       fc.property(sent, fc.integer({ min: 1, max: 60 }), (frames, size) => {
         const stream = Buffer.concat(frames.flatMap(([type, text]) => createFrame(type, Buffer.from(text))));
-        const reader = new FrameReader();
+        const reader = new FrameReader(bytesMaxByLetter);
         const received: Array<[string, string]> = [];
         for (let at = 0; at < stream.length; at += size) {
           reader.push(stream.subarray(at, at + size));
@@ -29,7 +33,7 @@ describe('frames', () => {
     const head = Buffer.alloc(5);
     head.writeUInt32LE(frameBytesMax + 1);
     head.write('O', 4);
-    const reader = new FrameReader();
+    const reader = new FrameReader(bytesMaxByLetter);
     reader.push(head);
     expect(() => reader.takeNext()).toThrow('the limit is');
   });
@@ -41,7 +45,7 @@ describe('frames', () => {
       const head = Buffer.alloc(5);
       head.writeUInt32LE(length);
       head.write(type, 4);
-      const reader = new FrameReader();
+      const reader = new FrameReader(bytesMaxByLetter);
       reader.push(head);
       return reader;
     };
@@ -50,7 +54,7 @@ describe('frames', () => {
   });
 
   it.each(['D', 'z', '\0'])('are rejected if no worker sends their type (%j)', (type) => {
-    const reader = new FrameReader();
+    const reader = new FrameReader(bytesMaxByLetter);
     reader.push(Buffer.concat(createFrame(type)));
     expect(() => reader.takeNext()).toThrow(`a frame of unknown type ${JSON.stringify(type)}`);
   });
@@ -78,4 +82,15 @@ describe('frames', () => {
     });
     expect(Buffer.concat(createJsonFrame('I', [1])).toString('utf8', 5)).toBe('[1]');
   });
+});
+
+it.each(['python/das_worker/channel.py', 'nodejs/channel.mjs'])('%s names each letter as the executor does', (file) => {
+  const text = readFileSync(locateFile(`libs/workers/${file}`), 'utf8');
+  const toRow = (name = '', letter = ''): string => `${name.replaceAll('_', '').toLowerCase()} ${letter}`;
+  const used = [...text.matchAll(/^ +(\w+)(?::| =) '([A-Z])',?$/gm)].map(([, name, letter]) => toRow(name, letter));
+  expect([
+    ...Object.entries(executorLetters).map(([name, letter]) => toRow(name, letter)),
+    ...Object.entries(workerMessages).map(([name, { letter }]) => toRow(name, letter)),
+  ]).toEqual(expect.arrayContaining(used));
+  expect(used).toContain('results O');
 });

@@ -1,11 +1,10 @@
 import { isUtf8 } from 'node:buffer';
-import { itemEndingSchema, outputStreams } from '@das/contracts';
 import { type Exit } from '@das/sandbox';
 import { createProtocolViolation } from '../core/failures.js';
 import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/runtime.js';
 import { countLines } from './count-lines.js';
-import { type Frame, outputHeadBytes, splitHead } from './frames.js';
-import { blockSchema, endSchema, itemFailedSchema, callSchema, pairsHeadSchema } from './schemas.js';
+import type { Frame } from './frames.js';
+import { type Body, decodeMessage } from './worker-messages.js';
 
 interface Controls {
   /** Informs the worker that its block is stored. */
@@ -59,37 +58,36 @@ export class RunReceiver {
   }
 
   /** Handles a frame of the worker. @throws if the frame is invalid. */
-  hear({ type, payload }: Frame): void {
+  hear(frame: Frame): void {
     if (this.#isCut && this.#ended) return;
+    const { type, body } = decodeMessage(frame);
     switch (type) {
-      case 'O':
-        return this.#handleResults(payload);
-      case 'Q':
-        return this.#handlePairs(payload);
-      case 'F':
-        return this.#handleItemFailure(payload);
-      case 'Y':
-        return this.#handleOutput(payload);
-      case 'Z':
-        return this.#handleSuccess(payload);
-      case 'W':
-        return this.#wait(this.sink.addLines(payload));
-      case 'K':
-        return this.#handleBlock(payload);
-      case 'C':
-        return this.#handleCall(payload);
-      case 'U':
-        return this.#wait(this.sink.addBytes(payload));
-      case 'X':
-        return this.#handleEnd(payload);
+      case 'results':
+        return this.#handleResults(body);
+      case 'pairs':
+        return this.#handlePairs(body);
+      case 'itemFailed':
+        return this.#handleItemFailure(body);
+      case 'itemOutput':
+        return this.#handleOutput(body);
+      case 'itemSucceeded':
+        return this.#handleSuccess(body);
+      case 'stepLines':
+        return this.#wait(this.sink.addLines(body));
+      case 'block':
+        return this.#handleBlock(body);
+      case 'call':
+        return this.#handleCall(body);
+      case 'objectBytes':
+        return this.#wait(this.sink.addBytes(body));
+      case 'ended':
+        return this.#handleEnd(body);
       default:
-        throw new TypeError(`an unexpected frame of type ${JSON.stringify(type)}`);
+        throw new TypeError(`an unexpected message of type ${type}`);
     }
   }
 
-  #handleResults(payload: Buffer): void {
-    const items = payload.readUInt32LE(0);
-    const lines = payload.subarray(4);
+  #handleResults({ items, lines }: Body<'results'>): void {
     this.#advance(items);
     if (lines.at(-1) !== lineEnd || countLines(lines) !== items)
       throw new RangeError('the number of lines differs from the number of items');
@@ -97,52 +95,43 @@ export class RunReceiver {
     this.#wait(this.sink.addResults(items, lines));
   }
 
-  #handlePairs(payload: Buffer): void {
-    const { head, raw } = splitHead(payload);
-    const { items, buckets } = pairsHeadSchema.parse(head);
+  #handlePairs({ head: { items, buckets }, lines }: Body<'pairs'>): void {
     this.#advance(items);
     let at = 0;
-    const parts = buckets.map(([bucket, bytes]) => ({ bucket, lines: raw.subarray(at, (at += bytes)) }));
+    const parts = buckets.map(([bucket, bytes]) => ({ bucket, lines: lines.subarray(at, (at += bytes)) }));
     const known = this.work.kind === 'map' ? this.work.buckets : 0;
-    if (at !== raw.length || parts.some(({ bucket }) => bucket >= known))
+    if (at !== lines.length || parts.some(({ bucket }) => bucket >= known))
       throw new RangeError('pairs with an invalid bucket or size');
     this.#wait(this.sink.addPairs(items, parts));
   }
 
-  #handleItemFailure(payload: Buffer): void {
-    const { item, ...failure } = itemFailedSchema.parse(JSON.parse(payload.toString()));
+  #handleItemFailure({ item, ...failure }: Body<'itemFailed'>): void {
     if (item !== this.#next) throw new RangeError(`item ${item} reported instead of ${this.#next}`);
     this.#advance(1);
     this.#wait(this.sink.addFailure(item, failure));
   }
 
-  #handleOutput(payload: Buffer): void {
-    const item = Number(payload.readBigUInt64LE(0));
-    const stream = outputStreams[payload.readUInt8(8) - 1];
+  #handleOutput({ item, stream, bytes }: Body<'itemOutput'>): void {
     const running = this.work.kind === 'map' ? (this.work.overlap?.startedMax ?? 1) : 0;
     if (stream === undefined || item < this.#next || item >= this.#next + running)
       throw new RangeError(`output of item ${item}, which does not run`);
-    this.#wait(this.sink.addOutput(item, stream, payload.subarray(outputHeadBytes)));
+    this.#wait(this.sink.addOutput(item, stream, bytes));
   }
 
-  #handleSuccess(payload: Buffer): void {
-    const ending = itemEndingSchema.parse(JSON.parse(payload.toString()));
+  #handleSuccess(ending: Body<'itemSucceeded'>): void {
     this.#advance(1);
     this.#wait(this.sink.addSuccess(ending));
   }
 
-  #handleBlock(payload: Buffer): void {
-    const { head, raw } = splitHead(payload);
-    const stored = this.sink.addBlock(blockSchema.parse(head), raw);
-    this.#wait(stored.then(() => this.controls.confirmBlock()));
+  #handleBlock({ head, lines }: Body<'block'>): void {
+    this.#wait(this.sink.addBlock(head, lines).then(() => this.controls.confirmBlock()));
   }
 
   /**
    * Handles a request for a lock, an object or a start. Does not delay the frames that follow, because the worker can send other output before it
    * receives the reply.
    */
-  #handleCall(payload: Buffer): void {
-    const { id, ...call } = callSchema.parse(JSON.parse(payload.toString()));
+  #handleCall({ id, ...call }: Body<'call'>): void {
     this.#calls += 1;
     if (this.#calls === callsMax) this.#wait(new Promise((resolve) => (this.#onReply = resolve)));
     this.controls.onAsked();
@@ -165,8 +154,7 @@ export class RunReceiver {
     return call.op === 'open' || call.op === 'store' ? this.sink.requestObject(call) : this.sink.lock(call);
   }
 
-  #handleEnd(payload: Buffer): void {
-    const { items = 0, failure, fatal, differs, left, isSpent } = endSchema.parse(JSON.parse(payload.toString()));
+  #handleEnd({ items = 0, failure, fatal, differs, left, isSpent }: Body<'ended'>): void {
     if (fatal !== undefined) return this.#finish({ kind: 'fatal', failure: fatal });
     if (failure !== undefined) return this.#finish({ kind: 'failed', failure });
     if (differs !== undefined) return this.#finish({ kind: 'differs', reason: differs });
