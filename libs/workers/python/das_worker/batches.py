@@ -10,7 +10,7 @@ from .command_mapper import PIECE, TICK_MS, CommandMapper
 from .encode import check_result
 from .failures import Limit
 from .items import Refused
-from .mapping import Full
+from .reporting import Full
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

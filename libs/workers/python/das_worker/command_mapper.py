@@ -9,19 +9,17 @@ from contextlib import ExitStack
 from functools import partial
 from time import monotonic
 
-from . import failures
-from .channel import U32, Channel, Message
+from .channel import Channel, Message
 from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
 from .input_copies import InputCopies
 from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
-from .mapping import FLUSH_BYTES, FLUSH_S, Full, get_failures_max
 from .output_relay import OutputRelay
 from .piping import Run
+from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
 from .started import Outcome
-from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -35,20 +33,15 @@ TICK_MS = int(FLUSH_S * 1000)
 ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
 
 
-class CommandMapper:
-    """Runs a command for the items of one part. Like `mapping.Mapper`, it reports the items in order."""
+class CommandMapper(Reporter):
+    """Runs a command for the items of one part."""
 
     def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
-        self.channel, self.command, self.state = channel, command, command.state
+        super().__init__(channel, command.state, head)
+        self.command, self.state = command, command.state
         self.items = Items(channel, head, command.spec['items'] == 'json')
-        self.to = head['to']
-        self.at = self.sent = head['from']
-        self.failed = 0
-        self.failures_max = get_failures_max(head)
         self.lines: list[bytes] = []
-        self.size = 0
         self.flushed_at = monotonic()
-        self._slice_end = begin_slice(head, self.state)
         self._has_rate = bool(head.get('startsAhead'))
         self._skipped = [bound for bounds in command.spec.get('skip', ()) for bound in bounds]
 
@@ -91,20 +84,9 @@ class CommandMapper:
             self.flush()
 
     def fail(self, failure: JsonObject) -> None:
-        self.flush()
         given = self.items.get(self.at)
-        if isinstance(given, Refused):
-            given = given.text
-        shown = failures.short(given[:1000].decode('utf-8', 'replace'), failures.ITEM_CHARS)
-        report = {**failure, 'item': self.at, 'itemText': shown}
-        if failure.get('code') == 'ITEM_LIMIT':
-            report['message'] = 'item %d: %s' % (self.at + 1, failure['message'])
-        self.channel.send_json(Message.ITEM_FAILED, report)
-        self._advance()
-        self.sent = self.at
-        self.failed += 1
-        if self.failed >= self.failures_max:
-            raise Full
+        text = given.text if isinstance(given, Refused) else given
+        self._fail_with(failure, text[:1000].decode('utf-8', 'replace'))
 
     def refuse(self, fault: Limit) -> None:
         self.fail(failed(fault))
@@ -112,12 +94,12 @@ class CommandMapper:
     def flush(self) -> None:
         self.flushed_at = monotonic()
         if self.lines:
-            self.channel.send(Message.RESULTS, U32.pack(self.at - self.sent), b'\n'.join(self.lines), b'\n')
+            self._send_results(self.at - self.sent, b'\n'.join(self.lines))
             self.lines, self.size, self.sent = [], 0, self.at
 
     @property
     def has_slice_ended(self) -> bool:
-        return monotonic() >= self._slice_end or self.state.is_part_ending
+        return monotonic() >= self.slice_end or self.state.is_part_ending
 
     def return_rest_after_slice(self) -> None:
         """After the time slice of this part, returns the remaining items to the leader."""
@@ -130,7 +112,7 @@ class CommandMapper:
             self.flush()
 
     def _advance(self) -> None:
-        self.at += 1
+        super()._advance()
         self.items.done(self.at)
         self.state.view[0] = self.at
 

@@ -9,7 +9,7 @@ from binascii import b2a_base64
 from . import failures
 from .channel import U32, Channel, Message
 from .encode import decode_lines, encode, to_bytes
-from .mapping import Full
+from .reporting import Full
 from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False

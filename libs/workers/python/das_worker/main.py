@@ -23,7 +23,8 @@ from .inspecting import inspect
 from .left_files import LeftFiles
 from .loading import load
 from .locks import Locks
-from .mapping import Full, Mapper
+from .mapping import Mapper
+from .reporting import Full
 from .once import run_once
 from .output_folder import OutputFolder
 from .script import Script

@@ -1,5 +1,4 @@
-"""Runs `map` for the items of a part. Sends the results in order, and one failure for each failed item. After too many
-failures, or at the end of the time slice, the rest of the part is returned to the leader."""
+"""Runs `map` of a script for the items of a part, one at a time."""
 
 from __future__ import annotations
 
@@ -10,7 +9,7 @@ from time import monotonic
 from das_sandbox.limits import allow_cpu
 
 from . import failures
-from .channel import U32, Channel, Closed, Message
+from .channel import Channel, Closed, Message
 from .encode import (
     check_result,
     chunks,
@@ -22,8 +21,8 @@ from .encode import (
     why_not_json,
 )
 from .pairs import Pairs, PairsError
+from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
 from .state import FINISH
-from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -36,9 +35,6 @@ if TYPE_CHECKING:
     from .script import Script
     from .state import State
 
-FAILURES_MAX = 20
-FLUSH_BYTES = 64 * 1024
-FLUSH_S = 0.05
 # Maximum time before results are sent if the script defines `combine` (seconds). It is longer than FLUSH_S, because
 # `combine` reduces the output more if it receives more pairs at a time.
 FLUSH_PAIRS_S = 1.0
@@ -48,27 +44,16 @@ GENERATOR = types.GeneratorType
 ASYNC_GENERATOR = types.AsyncGeneratorType
 
 
-class Full(Exception):
-    """Too many items failed, or the time slice or the input has ended, so the rest of the part is returned to the leader."""
-
-
-def get_failures_max(head: JsonObject) -> int:
-    return 1 if head.get('endsAtFailure') else FAILURES_MAX
-
-
-class Mapper:
+class Mapper(Reporter):
     """Runs `map` for the items of one part."""
 
     obeys_stop = True
 
     def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
-        self.channel = channel
+        super().__init__(channel, state, head)
         self.script = script
         self.view = state.view
-        self.to = head['to']
-        self.first = self.at = self.sent = head['from']
-        self.failed = 0
-        self.failures_max = get_failures_max(head)
+        self.first = head['from']
         self.call = script.caller('map', 1)
         self.cpu_ms = head.get('cpuMs')
         if self.cpu_ms is not None:
@@ -80,13 +65,11 @@ class Mapper:
         self.pairs = Pairs(script, head['buckets']) if head['buckets'] else None
         self.files = script.files
         self.lines: list[str] = []
-        self.size = 0
         # A result with fewer characters than this needs no exact check of its size, because a character has at most
         # four bytes.
         self.long = min(LONG_CHARS, most_of_result() // 4)
         self.sending = threading.Lock()
         self.flush_s = FLUSH_PAIRS_S if self.pairs is not None and self.pairs.combines else FLUSH_S
-        self.slice_end = begin_slice(head, state)
         self.due_at = min(monotonic() + self.flush_s, self.slice_end)
         state.send_finished = self._send_lines
 
@@ -194,7 +177,6 @@ class Mapper:
         self.due_at = min(now + self.flush_s, self.slice_end)
 
     def flush(self) -> None:
-        """Sends the results that are finished. The executor keeps them even if this process exits."""
         if self.pairs is None:
             self._send_lines()
         elif self.at > self.sent:
@@ -209,7 +191,7 @@ class Mapper:
             if count:
                 body = to_bytes('\n'.join(self.lines[:count]))
                 del self.lines[:count]
-                self.channel.send(Message.RESULTS, U32.pack(count), body, b'\n')
+                self._send_results(count, body)
 
     def _flush_pairs(self, pairs: Pairs) -> None:
         try:
@@ -217,7 +199,7 @@ class Mapper:
         except PairsError as fault:
             # `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is
             # reported for the first one. The other items are returned to the leader and run again.
-            self._report(self.sent, describe(fault.cause), None)
+            self._send_failure(self.sent, describe(fault.cause), None)
             self.sent = self.at = self.sent + 1
             raise Full from None
         head = {'items': self.at - self.sent, 'buckets': [[bucket, len(raw)] for bucket, raw in parts]}
@@ -228,7 +210,7 @@ class Mapper:
         check_result(len(raw))
         self.flush()
         self.at += 1
-        self.channel.send(Message.RESULTS, U32.pack(1), raw, b'\n')
+        self._send_results(1, raw)
         self.sent = self.at
 
     def _fail(self, thrown: BaseException, item: object) -> None:
@@ -237,22 +219,8 @@ class Mapper:
         forget_failed()
         self._fail_with(describe(thrown), text_of(item))
 
-    def _fail_with(self, failure: JsonObject, text: str) -> None:
-        self.flush()
-        self._report(self.at, failure, text)
-        self.at += 1
-        self.sent = self.at
-        if self.failed >= self.failures_max:
-            raise Full
-
-    def _report(self, item: int, failure: JsonObject, text: str | None) -> None:
-        failure['item'] = item
-        if failure.get('code') == 'ITEM_LIMIT':
-            failure['message'] = 'item %d: %s' % (item + 1, failure['message'])
-        if text is not None:
-            failure['itemText'] = failures.scrub(failures.short(text, failures.ITEM_CHARS))
-        self.channel.send_json(Message.ITEM_FAILED, failure)
-        self.failed += 1
+    def _show_item(self, text: str) -> str:
+        return failures.scrub(super()._show_item(text))
 
 
 def describe(thrown: BaseException) -> JsonObject:

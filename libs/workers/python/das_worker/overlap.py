@@ -11,10 +11,9 @@ from typing import Protocol
 
 from . import failures
 from .channel import FD, U32, Channel, Closed, Message, is_valid
-from .mapping import Full, get_failures_max
+from .reporting import Full, begin_slice, get_failures_max
 from .started import Outcome, Started
 from .state import REPORT, current
-from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -8,7 +8,8 @@ from . import failures
 from .convert import unpack_table
 from .encode import check_result, decode_lines, encode, to_bytes
 from .keys import canonical, order
-from .mapping import FLUSH_BYTES, describe
+from .mapping import describe
+from .reporting import FLUSH_BYTES
 from .script import is_async, wants_params
 from .spool import Results, Spool, merged
 

@@ -31,7 +31,7 @@ const modules = [
   'output_folder',
   'script',
   'pairs',
-  'time_slice',
+  'reporting',
   'mapping',
   'spool',
   'steps',

@@ -1,0 +1,84 @@
+"""Reports the items of a part in order, for scripts and for commands. After too many failures, or at the end of the
+time slice, the rest of the part is returned to the leader."""
+
+from __future__ import annotations
+
+from time import monotonic
+
+from . import failures
+from .channel import U32, Channel, Message
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .state import State
+
+FAILURES_MAX = 20
+FLUSH_BYTES = 64 * 1024
+FLUSH_S = 0.05
+
+
+class Full(Exception):
+    """Too many items failed, or the time slice or the input has ended, so the rest of the part is returned to the leader."""
+
+
+class Reporter:
+    """The base of both mappers. `at`: the next item; `sent`: the end of the items that the executor has; `size`: the
+    size of the results between them."""
+
+    def __init__(self, channel: Channel, state: State, head: JsonObject) -> None:
+        self.channel = channel
+        self.to = head['to']
+        self.at = self.sent = head['from']
+        self.size = 0
+        self.failed = 0
+        self.failures_max = get_failures_max(head)
+        self.slice_end = begin_slice(head, state)
+
+    def flush(self) -> None:
+        """Sends the results that are finished. The executor keeps them even if this process exits."""
+        raise NotImplementedError
+
+    def _advance(self) -> None:
+        self.at += 1
+
+    def _send_results(self, count: int, lines: bytes) -> None:
+        self.channel.send(Message.RESULTS, U32.pack(count), lines, b'\n')
+
+    def _fail_with(self, failure: JsonObject, text: str) -> None:
+        """Reports the failure of the next item, which `text` shows. Raises Full if too many items have failed."""
+        self.flush()
+        self._send_failure(self.at, failure, text)
+        self._advance()
+        self.sent = self.at
+        if self.failed >= self.failures_max:
+            raise Full
+
+    def _send_failure(self, item: int, failure: JsonObject, text: str | None) -> None:
+        report = {**failure, 'item': item}
+        if failure.get('code') == 'ITEM_LIMIT':
+            report['message'] = 'item %d: %s' % (item + 1, failure['message'])
+        if text is not None:
+            report['itemText'] = self._show_item(text)
+        self.channel.send_json(Message.ITEM_FAILED, report)
+        self.failed += 1
+
+    def _show_item(self, text: str) -> str:
+        return failures.short(text, failures.ITEM_CHARS)
+
+
+def get_failures_max(head: JsonObject) -> int:
+    return 1 if head.get('endsAtFailure') else FAILURES_MAX
+
+
+def begin_slice(head: JsonObject, state: State) -> float:
+    """Returns the time at which the time slice of the part ends, on the clock of `monotonic`. The progress counter
+    shows the executor that the slice has begun. The executor divides a part that an item blocks after its slice. It
+    relies on the rule that the worker starts no item after the slice."""
+    run_ms = head.get('runMs')
+    if run_ms is None:
+        return float('inf')
+    end = monotonic() + run_ms / 1000
+    state.view[1] += 1
+    return end
