@@ -67,7 +67,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   ) {
     this.#machine = new MachineMonitor(clock, settings.DAS_HOME);
     this.#retirement = new RetirementWatch(clock, settings);
-    this.running = new RunningItems(bus.node, () => this.#shell?.listWorking() ?? []);
+    this.running = new RunningItems(bus.node, () => this.#shell?.attempts.listWorking() ?? []);
   }
 
   get shell(): ExecutorShell {
@@ -104,10 +104,10 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     this.shell.drain();
     this.#sendHeartbeat();
     await Promise.all([
-      withTimeout(this.clock, commitMs, this.shell.finishAllEarly(), () => undefined),
-      this.shell.giveAllBack('the node stops', ({ kind }) => kind !== 'map'),
+      withTimeout(this.clock, commitMs, this.shell.attempts.finishAllEarly(), () => undefined),
+      this.shell.attempts.giveAllBack('the node stops', ({ kind }) => kind !== 'map'),
     ]);
-    await this.shell.giveAllBack('the node stops');
+    await this.shell.attempts.giveAllBack('the node stops');
   }
 
   /** Returns the reasons why this executor is not ready. */
@@ -120,7 +120,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   #exitIfBroken(): void {
     const { startFailures } = this.resources.context.pools;
     if (startFailures === undefined) return;
-    const hasRunningItems = this.shell.listAttempts().some(({ runningMs }) => runningMs > 0);
+    const hasRunningItems = this.shell.attempts.list().some(({ runningMs }) => runningMs > 0);
     if (!needsRestart(startFailures, hasRunningItems)) return;
     this.log.error({ err: startFailures.error }, 'no worker has started for a minute; the node exits to be restarted');
     process.exit(exitFailed);
@@ -203,10 +203,10 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     shell.drain();
     this.#sendHeartbeat();
     await Promise.all([
-      withTimeout(this.clock, stopGraceMs + commitMs, shell.finishAllEarly(stopGraceMs), () => undefined),
-      withTimeout(this.clock, stopGraceMs, shell.waitUntilIdle(), () => undefined),
+      withTimeout(this.clock, stopGraceMs + commitMs, shell.attempts.finishAllEarly(stopGraceMs), () => undefined),
+      withTimeout(this.clock, stopGraceMs, shell.attempts.waitUntilIdle(), () => undefined),
     ]);
-    await shell.giveAllBack('the node stops');
+    await shell.attempts.giveAllBack('the node stops');
     this.#sendHeartbeat();
   }
 
@@ -252,7 +252,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const { context, cgroupLimits, sandboxWarning } = this.resources;
     const pendingOutput = this.#outputMonitor?.look();
     const [workerFault] = this.checkReadiness();
-    const attempts = this.shell.listAttempts();
+    const attempts = this.shell.attempts.list();
     const warning = workerFault ?? pendingOutput?.warning;
     this.#supervisor.report(
       { isConnected: this.bus.connected, slots, attempts: attempts.length, warning },

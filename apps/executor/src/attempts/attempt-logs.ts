@@ -1,4 +1,4 @@
-import type { JobSpec, OutputPiece, Assignment } from '@das/contracts';
+import type { OutputPiece, Assignment } from '@das/contracts';
 import {
   type LogBounds,
   type LogBudget,
@@ -9,13 +9,29 @@ import {
   newLogBudget,
 } from '@das/workers';
 import type { MaskedStream, SecretMask } from '../variables/secret-mask.js';
-import { ItemOutputs, type OutputsContext } from '../commands/item-outputs.js';
+import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
 import { Upload } from '../files/upload.js';
 import type { AttemptContext } from './attempt-context.js';
+import type { AttemptScope, Runner } from './attempt-scope.js';
+
+/** Adds all that the worker and its commands print to the log of the job. */
+export function withLogs(inner: Runner): Runner {
+  return async (scope, worker) => {
+    const logs = new AttemptLogs(scope.context, scope.assignment, scope.bounds, scope.environment.mask);
+    worker.onPrint = logs.hear;
+    const outputs = (scope.outputs = openOutputs(scope, logs));
+    try {
+      return await inner(scope, worker);
+    } finally {
+      outputs.close();
+      scope.logged = logs.finish();
+    }
+  };
+}
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
-export class AttemptLogs {
+class AttemptLogs {
   readonly #unfinishedLines: Record<LogStream, string> = { stdout: '', stderr: '' };
   readonly #masked: Record<LogStream, MaskedStream>;
   #budget: LogBudget = newLogBudget;
@@ -81,23 +97,20 @@ export class AttemptLogs {
   }
 }
 
-type Attempt = Pick<OutputsContext, 'mask' | 'findItemText' | 'onLost' | 'logBytesMax'> & {
-  readonly logs: AttemptLogs;
-  readonly slot: number | undefined;
-};
-
 /** Connects the output of a command's items to the storage, the log and the events of its job. */
-export function openOutputs(
-  context: AttemptContext,
-  { job, command }: JobSpec,
-  { logs, slot, ...attempt }: Attempt,
-): ItemOutputs {
+function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
+  const { context } = scope;
+  const { job, command } = scope.spec;
+  const slot = scope.assignment.jobSlot;
   const { node, clock, objects } = context;
   const run = command?.live === true ? context.createId() : undefined;
   const send = (pieces: OutputPiece[]): Promise<void> =>
     context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
   return new ItemOutputs({
-    ...attempt,
+    logBytesMax: scope.bounds.logBytes,
+    mask: scope.environment.mask,
+    findItemText: scope.items.findText,
+    onLost: (item) => scope.stopper.stop('disk', item),
     startUpload: () => new Upload(objects, job),
     origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
     live: run === undefined ? undefined : new LiveOutput(clock, send),

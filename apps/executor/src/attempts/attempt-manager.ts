@@ -1,77 +1,57 @@
 import {
   type Assignment,
   type BodyOf,
-  type NodeAttempt,
   type JobSpec,
   type ReplyOf,
   type RequestOf,
   type assignParts,
   type stopAttempts,
   jobEnded,
-  attemptFinished,
-  spareReasons,
 } from '@das/contracts';
 import {
-  type Attempt,
-  type AttemptKey,
   type ExecutorEffect,
   type ExecutorEvent,
   type ExecutorState,
   type Verdict,
-  type AttemptReport,
-  type CommitResult,
-  toAttemptKey,
-  countInState,
   createExecutor,
-  step,
-  toAttemptReport,
-  AttemptReporter,
   mustRefuseByReport,
+  step,
   toJobEndedEvent,
-  toNodeAttempt,
 } from '@das/execution';
-import { type Cancel, type JobId, getErrorMessage } from '@das/kernel';
+import type { Cancel, JobId } from '@das/kernel';
 import { listen } from '@das/messaging';
-import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
-import type { WorkingAttempt } from '../running/running-items.js';
-import { AttemptRun } from './attempt-run.js';
-import type { AttemptContext } from './attempt-context.js';
-import { NothingFinishedError } from './early-finish.js';
-import { RefusedError } from '../output/output.js';
+import type { ServiceContext } from '@das/platform';
 import type { Outbox } from '../output/outbox.js';
-import { isJobEndedFault, toIncompatibility } from '../store/store-faults.js';
 import type { TermGuard } from '../terms/term-guard.js';
-
-/** Maximum number of queued attempts that fetch their first page of items in advance (at most 1 MiB each). */
-const preparedMax = 16;
+import type { AttemptContext } from './attempt-context.js';
+import { OpenAttempts } from './open-attempts.js';
 
 /** Passes events to the executor's state machine one at a time, and performs the effects that the state machine returns. */
 export class ExecutorShell {
   #state: ExecutorState;
-  readonly #runs = new Map<AttemptKey, AttemptRun>();
-  readonly #reporter: AttemptReporter;
+  readonly attempts: OpenAttempts;
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
   /** The jobs of `#jobs` that this node runs on a copy. */
   readonly #copied = new Set<JobId>();
-  readonly #busy = new Map<AttemptRun, Promise<void>>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'log'>,
     private readonly attemptContext: AttemptContext,
     private readonly terms: TermGuard,
-    private readonly outbox: Outbox,
+    outbox: Outbox,
     slots: number,
     kept: readonly Assignment[],
   ) {
-    this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
+    const machine = { getState: () => this.#state, handle: (event: ExecutorEvent) => void this.#handle(event) };
+    this.attempts = new OpenAttempts(context, attemptContext, outbox, machine);
     this.#state = createExecutor(slots, terms.read(), attemptContext.pools.gpus);
     for (const { job } of kept) this.#watchJob(job);
     this.#handle({ kind: 'restored', assignments: kept });
     outbox.start({
-      onHandedOver: (key) => this.#onHandedOver(key),
-      onEnded: (key, assignment, kind, report) => this.#end(key, assignment, kind, report),
+      onHandedOver: (key) => this.attempts.handOver(key),
+      onEnded: (key, assignment, kind, report) => this.attempts.end(key, assignment, kind, report),
     });
   }
 
@@ -85,8 +65,7 @@ export class ExecutorShell {
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
-    for (const assignment of assignments)
-      this.#refuse(toAttemptKey(assignment), assignment, this.#createRun(assignment, spec));
+    for (const assignment of assignments) this.attempts.refuseNew(assignment, spec);
     return { outcome: 'accepted', highestTerm };
   }
 
@@ -129,17 +108,6 @@ export class ExecutorShell {
     this.#handle({ kind: 'bufferChanged', full });
   }
 
-  /** Returns the attempts of this node, for heartbeats. */
-  listAttempts(): NodeAttempt[] {
-    return [...this.#state.attempts.values()].map((attempt) =>
-      toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()),
-    );
-  }
-
-  listWorking(): WorkingAttempt[] {
-    return [...this.#runs.values()].flatMap((run) => run.working ?? []);
-  }
-
   /** Rejects new attempts, and returns the queued attempts to the leader. */
   drain(): void {
     this.#handle({ kind: 'draining' });
@@ -148,51 +116,6 @@ export class ExecutorShell {
   /** Returns the queued attempts to the leader. The running attempts continue. */
   returnQueued(): void {
     this.#handle({ kind: 'drained' });
-  }
-
-  /** Makes all map parts commit their finished items, see {@link AttemptRun.finishEarly}. Resolves when they have, or were returned. */
-  async finishAllEarly(graceMs?: number): Promise<void> {
-    const parts = [...this.#state.attempts.values()].filter(({ assignment }) => assignment.kind === 'map');
-    for (const attempt of parts) if (attempt.state === 'running') this.#finishEarly(attempt, graceMs);
-    await Promise.allSettled([...this.#busy].flatMap(([run, ended]) => (run.assignment.kind === 'map' ? ended : [])));
-  }
-
-  #finishEarly(attempt: Attempt, graceMs: number | undefined): void {
-    if (this.#runs.get(attempt.key)?.finishEarly(graceMs) !== false) return;
-    this.#returnAttempt(attempt, this.#state.draining ? 'the node stops' : 'its job stops').catch(this.#logStopError);
-  }
-
-  readonly #logStopError = (error: unknown): void =>
-    this.context.log.error({ err: error }, 'a worker could not be stopped');
-
-  /** Resolves when no attempt is running or committing. */
-  async waitUntilIdle(): Promise<void> {
-    while (this.#busy.size > 0) await Promise.allSettled(this.#busy.values());
-  }
-
-  /**
-   * Returns all open attempts to the leader, except attempts whose finished output is on disk. Resolves when the workers of the attempts
-   * have exited.
-   */
-  async giveAllBack(reason: string, isMeant?: (assignment: Assignment) => boolean): Promise<void> {
-    const open = [...this.#state.attempts.values()].filter(({ assignment }) => isMeant?.(assignment) ?? true);
-    await Promise.allSettled(open.map((attempt) => this.#returnAttempt(attempt, reason)));
-    if (isMeant === undefined) await this.waitUntilIdle();
-  }
-
-  /**
-   * Saves the finished output of an attempt in the spool, so that the service can commit this output after a restart. If the output is not
-   * finished or cannot be saved, returns the attempt to the leader.
-   */
-  async #returnAttempt({ key, assignment }: Attempt, reason: string): Promise<void> {
-    const run = this.#runs.get(key);
-    if (this.outbox.has(key) && (await this.outbox.secure(key))) return;
-    this.#handle({ kind: 'returned', key });
-    this.#runs.delete(key);
-    this.outbox.drop(key);
-    const prevented = run?.preventStart();
-    await run?.stop();
-    this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...prevented });
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {
@@ -206,145 +129,24 @@ export class ExecutorShell {
   #perform(effect: ExecutorEffect, spec: JobSpec | undefined): void {
     switch (effect.kind) {
       case 'prepare':
-        return this.#prepare(effect.attempt, spec);
+        return this.attempts.prepare(effect.attempt, spec);
       case 'start':
-        return this.#start(effect.attempt);
+        return this.attempts.start(effect.attempt);
       case 'stop':
-        return this.#stop(effect.attempt);
+        return this.attempts.stop(effect.attempt);
       case 'finishEarly':
-        return this.#finishEarly(effect.attempt, effect.graceMs);
+        return this.attempts.finishEarly(effect.attempt, effect.graceMs);
       case 'takeBack':
-        return void this.#takeBack(effect.attempt).catch(this.#logStopError);
-      case 'refuse': {
-        const run = this.#runs.get(effect.attempt.key);
-        this.#stop(effect.attempt);
-        return this.#refuse(effect.attempt.key, effect.attempt.assignment, run);
-      }
+        return this.attempts.takeBack(effect.attempt);
+      case 'refuse':
+        return this.attempts.refuse(effect.attempt);
       case 'continue':
-        return this.#continue(effect.divided, effect.attempt);
+        return this.attempts.continue(effect.divided, effect.attempt);
       case 'repeatReport':
-        return this.#reporter.repeat(effect.key);
+        return this.attempts.repeatReport(effect.key);
       case 'saveTerm':
         return this.terms.keep(effect.term);
     }
-  }
-
-  /** Heartbeats list the attempt until its worker has exited. Otherwise the leader could start its part while the worker still runs. */
-  async #takeBack({ key, assignment }: Attempt): Promise<void> {
-    const stopping = this.#runs.get(key)?.takeBack();
-    if (stopping === undefined) return;
-    this.#runs.delete(key);
-    // The worker is killed at once, so an error concerns only the cleanup.
-    await stopping.catch(this.#logStopError);
-    const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
-    this.#end(key, assignment, 'returned', report);
-  }
-
-  /** Reports to the leader that this node will not start an attempt. */
-  #refuse(key: AttemptKey, assignment: Assignment, run: AttemptRun | undefined): void {
-    const reason = this.#state.draining ? 'the node stops' : 'the node was drained';
-    this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...run?.preventStart() });
-  }
-
-  readonly #createRun = (assignment: Assignment, spec: JobSpec): AttemptRun =>
-    new AttemptRun(this.attemptContext, spec, assignment);
-
-  #prepare({ key, assignment }: Attempt, spec: JobSpec | undefined): void {
-    if (spec === undefined) return;
-    const run = this.#createRun(assignment, spec);
-    this.#runs.set(key, run);
-    if (countInState(this.#state, 'queued') <= preparedMax) run.prepare();
-  }
-
-  #start(attempt: Attempt): void {
-    const run = this.#runs.get(attempt.key);
-    if (run === undefined) return;
-    const traceparent = createAttemptTraceparent(run.spec.traceparent, attempt.assignment);
-    const attributes = { 'das.job': run.spec.job, 'das.part': attempt.assignment.part };
-    const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(attempt, run));
-    this.#busy.set(run, running);
-    void running.finally(() => this.#busy.delete(run));
-  }
-
-  #continue(divided: AttemptKey, { key }: Attempt): void {
-    const run = this.#runs.get(divided);
-    this.#runs.delete(divided);
-    if (run !== undefined) this.#runs.set(key, run);
-  }
-
-  readonly #onDivided = (divided: Assignment, result: CommitResult, kept: Assignment | undefined): void => {
-    const key = toAttemptKey(divided);
-    this.#reporter.tell(key, divided, toAttemptReport(result));
-    this.#handle({ kind: 'divided', key, kept });
-  };
-
-  #stop({ key }: Attempt): void {
-    const run = this.#runs.get(key);
-    this.#runs.delete(key);
-    this.outbox.drop(key);
-    run?.stop().catch(this.#logStopError);
-  }
-
-  /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
-  async #runAttempt({ slot }: Attempt, run: AttemptRun): Promise<void> {
-    const free = (): void => {
-      const key = toAttemptKey(run.assignment);
-      if (this.#state.attempts.get(key)?.state === 'running') this.#handle({ kind: 'finished', key });
-    };
-    // Without this limit, the outputs of a slow link would pile up.
-    const mayFree = (): boolean => countInState(this.#state, 'committing') < this.#state.slots;
-    try {
-      const ran = await run.run(slot, this.#onDivided, { mayFree, free });
-      // The worker has finished, so another attempt can use the slot while the commit is in progress.
-      free();
-      await this.outbox.add(await run.finish(ran));
-      await run.close(false);
-    } catch (error) {
-      this.#onError(run, error);
-    }
-  }
-
-  #onError(run: AttemptRun, error: unknown): void {
-    const { assignment } = run;
-    const key = toAttemptKey(assignment);
-    // Whoever removes a run also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
-    if (this.#runs.get(key) !== run) return void run.stop();
-    if (error instanceof RefusedError) {
-      return this.#end(key, assignment, 'returned', { outcome: error.outcome });
-    }
-    const { job, part, attempt } = assignment;
-    // Every job with a workspace begins in this way on a node that can copy.
-    const isCopyNeeded = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED';
-    const level = isCopyNeeded || error instanceof NothingFinishedError ? 'debug' : 'warn';
-    this.context.log[level](
-      { job, part, attempt, err: error },
-      `the attempt was returned to the leader: ${getErrorMessage(error)}`,
-    );
-    this.#end(key, assignment, 'returned', {
-      outcome: isJobEndedFault(error) ? 'jobEnded' : 'abandoned',
-      reason: getErrorMessage(error),
-      ...toIncompatibility(error),
-    });
-  }
-
-  /** Removes an attempt and reports its result. */
-  #end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    const run = this.#runs.get(key);
-    this.#runs.delete(key);
-    void (kind === 'returned' ? run?.stop() : run?.close(report.outcome === 'committed'));
-    const details = report.outcome === 'abandoned' ? run?.preventStart() : run?.copy.describe();
-    this.#reporter.tell(key, assignment, { ...report, ...details });
-    this.#handle({ kind, key });
-  }
-
-  /**
-   * Called when the output of an attempt is on disk. Removes the attempt from memory. Does not report its result, because the outbox sends
-   * the output later and then reports the result.
-   */
-  #onHandedOver(key: AttemptKey): void {
-    const run = this.#runs.get(key);
-    this.#runs.delete(key);
-    void run?.stop();
   }
 
   #readTerm(): void {

@@ -393,9 +393,9 @@ describe('an attempt that ends with an error', () => {
     );
     const assignments = [toAssignment('gather'), toAssignment('main')];
     shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);
-    await shell.waitUntilIdle();
+    await shell.attempts.waitUntilIdle();
     expect(publish.mock.calls).toMatchObject(assignments.map(() => [expect.anything(), { outcome }]));
-    expect(shell.listAttempts()).toEqual([]);
+    expect(shell.attempts.list()).toEqual([]);
   });
 });
 
@@ -424,10 +424,10 @@ describe('a take-back', () => {
 
   it('is confirmed only when the worker has exited', async () => {
     const { shell, publish, discard, exit } = await askBack({});
-    expect([discard.mock.calls, publish.mock.calls, shell.listAttempts().length]).toEqual([[[false]], [], 1]);
+    expect([discard.mock.calls, publish.mock.calls, shell.attempts.list().length]).toEqual([[[false]], [], 1]);
     await exit();
     expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
-    expect(shell.listAttempts()).toEqual([]);
+    expect(shell.attempts.list()).toEqual([]);
   });
 
   it.each([
@@ -437,7 +437,7 @@ describe('a take-back', () => {
   ] as const)('is declined if the part %s', async (_, copy, options, use) => {
     const { shell, discard } = await askBack(copy, options, use);
     expect(discard).not.toHaveBeenCalled();
-    expect(shell.listAttempts()).toMatchObject([{ phase: 'running', onCopy: { mustStay: true } }]);
+    expect(shell.attempts.list()).toMatchObject([{ phase: 'running', onCopy: { mustStay: true } }]);
   });
 });
 
@@ -467,7 +467,7 @@ it('lets a copy fetch the inputs of a queued part, and start it while one part r
   );
   const assignments = [1, 2, 3].map((attempt) => ({ ...toAssignment('map'), attempt, copy: 'trial', lines: '"a"\n' }));
   shell.assign({ leaderRef: { term: 1 }, spec: { ...createSpec(), input: { kind: 'blocks' } }, assignments } as never);
-  const listPhases = (): string[] => shell.listAttempts().map(({ phase }) => phase);
+  const listPhases = (): string[] => shell.attempts.list().map(({ phase }) => phase);
   await until(() => listPhases()[1] === 'running');
   for (let turn = 0; turn < 20; turn += 1) await drainEventLoop();
   expect([listPhases(), prefetch.mock.calls.length]).toEqual([['committing', 'running', 'queued'], 2]);

@@ -1,29 +1,26 @@
-import type { JobSpec } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type EffectiveLimits, type PooledWorker, WorkerExitedError, createImportTimeoutFailure } from '@das/workers';
-import type { JobEnvironment } from '../environments/environment.js';
-import type { AttemptContext } from './attempt-context.js';
-import type { PartRun } from './parts/part-run.js';
+import { type PooledWorker, WorkerExitedError, createImportTimeoutFailure } from '@das/workers';
+import { FolderWatch } from '../files/folder-watch.js';
+import type { AttemptScope, Runner } from './attempt-scope.js';
 import { bindScript } from './worker-folders.js';
-import type { WorkerStopper } from './worker-stopper.js';
 
-/** The attempt for which a worker imports the script. */
-interface Importer {
-  readonly part: PartRun;
-  readonly environment: JobEnvironment;
-  readonly bounds: EffectiveLimits;
-  readonly stopper: WorkerStopper;
-  readonly signal: AbortSignal;
+/** Before the first part of a worker: applies the limits of the job, and imports the script. */
+export function withScript(inner: Runner): Runner {
+  return async (scope, worker) => {
+    const { clock } = scope.context;
+    scope.progress.start(clock.monotonic());
+    if (worker.loaded) return inner(scope, worker);
+    void worker.gone.then(new FolderWatch(worker, scope.bounds, clock).start());
+    return (await loadScript(scope, worker)) ?? inner(scope, worker);
+  };
 }
 
-/** Imports the script in a worker. If the import fails, returns a commit that reports the failure. @throws StoppedError. */
-export async function loadScript(
-  context: AttemptContext,
-  spec: JobSpec,
-  worker: PooledWorker,
-  { part, environment, bounds, stopper, signal }: Importer,
-): Promise<Commit | undefined> {
+/** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
+async function loadScript(scope: AttemptScope, worker: PooledWorker): Promise<Commit | undefined> {
+  const { context, spec, environment, bounds, stopper } = scope;
+  const { part } = scope.attempt;
+  const { signal } = scope.stop;
   const taking = context.code.take(spec);
   // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
   taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);

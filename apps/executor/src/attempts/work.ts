@@ -8,9 +8,61 @@ import {
   startLimits,
   listBlocks,
 } from '@das/contracts';
-import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
-import { createOutputPages } from '../store/pages.js';
+import type { Commit } from '@das/execution';
+import { createAttemptTraceparent, withSpan } from '@das/platform';
+import type { Overlap, Pages, PooledWorker, RunResult, Work, WorkerJournal } from '@das/workers';
+import { createObjectPages, createOutputPages } from '../store/pages.js';
+import type { AttemptScope } from './attempt-scope.js';
 import { startedItemsMax } from './parts/part-commits.js';
+
+/** The innermost runner. Gives the part to a worker that has loaded its script, and converts the end of the run to a commit. */
+export async function runWork(scope: AttemptScope, worker: PooledWorker): Promise<Commit> {
+  const { context, assignment, stopper } = scope;
+  if (scope.command?.start(worker, scope.environment.mask) === false) return scope.attempt.part.toLostCommit();
+  scope.attempt.beganMs = context.clock.monotonic();
+  const attributes = { pid: worker.process.pid, 'das.part': assignment.part };
+  const end = await withSpan(`worker.${assignment.kind}`, { attributes }, () => runWithinLimits(scope, worker));
+  const busyMs = context.clock.monotonic() - scope.attempt.beganMs;
+  // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
+  const { startedUpTo, ...position } = worker.runtime.readPosition();
+  const item = stopper.item ?? position.item;
+  if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
+  else if (end.kind === 'ended') scope.journal?.markReported();
+  const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
+  const isCut = scope.items.files?.isCut === true;
+  const stop = { reason: stopper.reason, isStopped: scope.early.isRequested };
+  const commit = await scope.attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, isCut, ...stop });
+  return scope.attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+}
+
+async function runWithinLimits(scope: AttemptScope, worker: PooledWorker): Promise<RunResult> {
+  const { context, spec, assignment, items, early } = scope;
+  const { copy } = scope.environment;
+  const pages = await items.open(worker, (stored) => copy?.watchItems(stored) ?? stored);
+  const { stdin } = spec.command ?? {};
+  const work = toWork(spec, assignment, {
+    journal: copy === undefined ? await scope.journal?.handOver(worker.gone) : undefined,
+    store: context.store,
+    signal: scope.input.signal,
+    pages: watchFirstPage(pages, (isRead) => scope.attempt.enter(isRead ? 'run' : 'fetch')),
+    traceparent: createAttemptTraceparent(spec.traceparent, assignment),
+    stdin: stdin === undefined ? undefined : createObjectPages(context.objects.read(stdin)),
+  });
+  const cancel = scope.stopper.watchRun(worker, work);
+  scope.attempt.enter('run');
+  try {
+    scope.throwIfStopped();
+    if (work.kind === 'map') early.open(worker.runtime);
+    const end = await scope.recall.run(worker, work, scope.onDivided);
+    scope.throwIfStopped();
+    return end;
+  } finally {
+    early.close();
+    scope.attempt.enter();
+    cancel();
+    void items.files?.close();
+  }
+}
 
 interface Inputs {
   readonly store: StoreClient;

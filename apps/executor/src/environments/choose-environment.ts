@@ -30,7 +30,7 @@ export function chooseEnvironments({ node, sandboxes, workspaces, copies }: Choi
   };
 }
 
-/** `reason` says why the job does not run in place. @throws NodeIncompatibleError if the part cannot run on a copy either. */
+/** `reason` is the obstacle to running the job in place. @throws NodeIncompatibleError if the part cannot run on a copy either. */
 async function checkCopy(
   { workspace }: JobSpec,
   assignment: Assignment,
