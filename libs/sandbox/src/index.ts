@@ -24,7 +24,7 @@ export {
   createWorkerMarks,
   createThreadEnvironment,
 } from './launch/script-environment.js';
-export { type LimitHits, type ProcessLimits } from './launch/worker-reaper.js';
+export { type GroupLimits, type LimitHits } from './launch/worker-reaper.js';
 export {
   isMissing,
   resolveLinks,

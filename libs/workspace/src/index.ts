@@ -12,7 +12,7 @@ export {
 export { hasOwnZone } from './core/copies/zones.js';
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
-export { type JobNote, type ProcessLimits, type Proof, type ProvenCode, findForgery } from './core/proof.js';
+export { type JobNote, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
 export { listStateFolders } from './core/replay/state-folders.js';
 export { credentialPlaces } from './core/copies/credentials.js';

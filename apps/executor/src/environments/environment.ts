@@ -1,6 +1,5 @@
-import type { Assignment, JobSpec } from '@das/contracts';
+import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
 import type { Inheritance, RecordedPart } from '@das/execution';
-import type { ProcessLimits } from '@das/sandbox';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
 import type { SecretMask } from '../variables/secret-mask.js';

@@ -1,7 +1,7 @@
-import type { JobSpec, Variables } from '@das/contracts';
+import type { JobSpec, ProcessLimits, Variables } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
-import { type NodeLimits, type ProcessLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
+import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
 import { type Proof, combineVariables, fitProcessLimits, readProcessSettings } from '@das/workspace';
 import { SecretMask, noMask } from '../variables/secret-mask.js';
 import type { JobEnvironment } from './environment.js';

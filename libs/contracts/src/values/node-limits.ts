@@ -13,6 +13,9 @@ export const nodeLimitsSchema = z
 export type PermittedLimits = z.infer<typeof nodeLimitsSchema>;
 export type NodeLimitName = keyof PermittedLimits;
 
+/** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
+export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
+
 /** For each limit of a node: the option of a job that lowers it. */
 export const nodeLimitNames = {
   memoryBytes: '--memory',

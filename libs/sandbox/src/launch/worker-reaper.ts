@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
-import { type CgroupLimit, cgroupLimitsSchema } from '@das/contracts';
+import { type CgroupLimit, type ProcessLimits, cgroupLimitsSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
@@ -29,11 +29,8 @@ export interface LimitHits {
 }
 const noLimitHits: LimitHits = { memory: 0, processes: 0 };
 
-/** Limits that apply to a worker and its child processes. */
+/** Limits that apply to a worker and its child processes. The worker itself cannot change them. */
 export type GroupLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'> & Partial<Pick<NodeLimits, 'total'>>;
-
-/** The soft and the hard value of resource limits, by their names in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
-export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
 
 /** The data of a worker that the reaper needs. */
 export interface ReapedWorker {

@@ -4,19 +4,11 @@ import { logLimits } from './log-limits.js';
 import type { NodeLimits } from '@das/sandbox';
 
 /** The limits that apply to one job on one node. */
-export interface EffectiveLimits extends NodeLimits {
-  readonly cpuMs: number | undefined;
-  readonly wallMs: number | undefined;
-  readonly itemOutputBytes: number;
-  /** The output of a command is not a value in memory, so it has no limit by default. */
-  readonly commandOutputBytes: number | undefined;
-  readonly stepOutputBytes: number | undefined;
-  readonly outputFileBytes: number;
-  readonly logBytes: number;
-  readonly logLinesPerSecond: number;
+export interface EffectiveLimits extends LimitValues {
   /** The message for each limit. It is used in the failure of an item that exceeded the limit. */
   readonly words: Readonly<Record<LimitKind, LimitMessage>>;
 }
+type LimitValues = Readonly<ReturnType<typeof chooseValues>>;
 export type LimitKind =
   | 'memory'
   | 'cpu'
@@ -35,7 +27,12 @@ export interface LimitMessage {
 
 /** Returns the limits of a job on this node. The caller must not run a job that requests more than the node permits (`findLimitExcess`). */
 export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): EffectiveLimits {
-  const effective = {
+  const values = chooseValues(wanted, nodeLimits);
+  return { ...values, words: createLimitMessages(values, wanted) };
+}
+
+function chooseValues(wanted: ResourceLimits, nodeLimits: NodeLimits) {
+  return {
     memoryBytes: wanted.memoryBytes ?? nodeLimits.memoryBytes,
     processes: wanted.processes ?? nodeLimits.processes,
     fileBytes: wanted.fileBytes ?? nodeLimits.fileBytes,
@@ -44,18 +41,16 @@ export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): E
     cpuMs: wanted.cpuMs,
     wallMs: wanted.wallMs,
     itemOutputBytes: wanted.itemOutputBytes ?? limits.resultBytesMax,
+    // The output of a command is not a value in memory, so it has no limit by default.
     commandOutputBytes: wanted.itemOutputBytes,
     stepOutputBytes: wanted.stepOutputBytes,
     outputFileBytes: wanted.outputFileBytes ?? limits.filesPerItemBytes,
     logBytes: wanted.logBytes ?? logLimits.charsPerAttemptMax,
     logLinesPerSecond: wanted.logLinesPerSecond ?? logLimits.linesPerSecondMax,
   };
-  return { ...effective, words: createLimitMessages(effective, wanted) };
 }
 
-type Effective = Omit<EffectiveLimits, 'words'>;
-
-function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLimits['words'] {
+function createLimitMessages(at: LimitValues, wanted: ResourceLimits): EffectiveLimits['words'] {
   const describeJobLimit = (given: number | undefined, option: string): string =>
     given === undefined ? 'the default' : `limit of the job; raise ${option}`;
   return {
@@ -103,7 +98,7 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLi
 }
 
 /** Returns a text that names the source of a limit (job, node or machine), and the option that raises it. */
-function describeLimit(name: NodeLimitName, at: Effective, wanted: ResourceLimits): string {
+function describeLimit(name: NodeLimitName, at: LimitValues, wanted: ResourceLimits): string {
   if (wanted[name] !== undefined) return `limit of the job; raise ${nodeLimitNames[name]}`;
   const isAll = at[name] === (name === 'memoryBytes' ? at.total.memoryBytes : at.total.diskBytes);
   return isAll ? 'all that the node has for its jobs' : 'limit of the node';

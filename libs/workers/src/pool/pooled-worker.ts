@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
-import type { Range } from '@das/contracts';
+import type { ProcessLimits, Range } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import type { Exit, NodeLimits, LimitHits, LaunchContext, LaunchedProcess, ProcessLimits } from '@das/sandbox';
+import type { Exit, GroupLimits, LaunchContext, LaunchedProcess, LimitHits } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
 import type { WorkerQuestions } from '../stacks/worker-questions.js';
@@ -13,12 +13,9 @@ export type LogListener = (stream: LogStream, text: string) => void;
 /** Time that a script has to stop after SIGTERM, before it is killed (ms). */
 const cancelGraceMs = 500;
 
-/** The limits that the executor sets for a worker when its job is known. The worker itself cannot change them. */
-export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;
-
 /** The cgroup that limits a worker and its child processes. */
 export interface WorkerGroup {
-  limit(limits: WorkerLimits, perProcess?: ProcessLimits): Promise<void>;
+  limit(limits: GroupLimits, perProcess?: ProcessLimits): Promise<void>;
   readLimitHits(): Promise<LimitHits>;
   /** Lets the commands of the worker outlive it. */
   spare(): void;
@@ -112,7 +109,7 @@ export class PooledWorker {
   }
 
   /** Sets the limits of the worker and its child processes, as far as the machine supports them. */
-  async limit(limits: WorkerLimits, perProcess?: ProcessLimits): Promise<void> {
+  async limit(limits: GroupLimits, perProcess?: ProcessLimits): Promise<void> {
     await this.group.limit(limits, perProcess);
   }
 

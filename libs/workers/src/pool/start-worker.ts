@@ -1,18 +1,19 @@
 import { type Clock, DasError, getErrorMessage } from '@das/kernel';
 import {
+  type GroupLimits,
   type JobAccess,
-  type NodeLimits,
-  type WorkerReaper,
+  type LaunchContext,
   type LaunchedProcess,
   type Launcher,
-  type LaunchContext,
-  type ProcessLimits,
-  type Scratch,
+  type NodeLimits,
   NotStartedError,
+  type Scratch,
+  type WorkerReaper,
 } from '@das/sandbox';
+import type { ProcessLimits } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
 import { WorkerQuestions } from '../stacks/worker-questions.js';
-import { PooledWorker, type WorkerLimits } from './pooled-worker.js';
+import { PooledWorker } from './pooled-worker.js';
 
 export interface StartOptions {
   readonly runtime: Runtime;
@@ -88,7 +89,7 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     return exit;
   });
   const group = {
-    limit: async (limits: WorkerLimits, perProcess?: ProcessLimits) => {
+    limit: async (limits: GroupLimits, perProcess?: ProcessLimits) => {
       await reaper.limit(pid, limits, perProcess);
       if (limits.memoryBytes !== place.limits.memoryBytes) await process.resize(limits.memoryBytes);
     },

@@ -1,4 +1,4 @@
-import type { ProcessLimits } from './proof.js';
+import type { ProcessLimits } from '@das/contracts';
 
 /** The limits that `ulimit` sets, by their labels in /proc/PID/limits. */
 const names: Readonly<Record<string, string>> = {

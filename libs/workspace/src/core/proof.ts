@@ -1,4 +1,4 @@
-import type { CommandSpec, JobSpec, Language, Variables } from '@das/contracts';
+import type { CommandSpec, JobSpec, Language, ProcessLimits, Variables } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { Place } from './places.js';
 
@@ -10,9 +10,6 @@ export interface ProvenCode {
   readonly digest: string;
   readonly command?: Pick<CommandSpec, 'run' | 'words' | 'once' | 'stdin' | 'values'> | undefined;
 }
-
-/** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
-export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
 
 /** The facts with which `--resume` finds a job and its programs. */
 export interface Resumable {
