@@ -10,3 +10,6 @@ export function toLocalHost(host: string): string {
   if (host === '0.0.0.0') return '127.0.0.1';
   return host === '::' ? '::1' : host;
 }
+
+/** Returns a path that leads to an open file of this process, even if the file has been moved. Requires Linux. */
+export const toDescriptorPath = (descriptor: number): string => `/proc/self/fd/${descriptor}`;

@@ -11,7 +11,7 @@ export {
   toDate,
   toIsoString,
 } from './time.js';
-export { formatAddress, toLocalHost } from './address.js';
+export { formatAddress, toDescriptorPath, toLocalHost } from './address.js';
 export { getBackoffMs } from './backoff.js';
 export { withTimeout } from './timeout.js';
 export { createRng } from './random.js';

@@ -39,7 +39,7 @@ export { LandlockSandbox } from './modes/landlock.js';
 export { createLibraryEnvironment } from './launch/library-path.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
 export { ownPaths, workerHome } from './core/bwrap-args.js';
-export { getHandlePath, openExactly } from './launch/open-exactly.js';
+export { openExactly } from './launch/open-exactly.js';
 export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';
 export { type ToolSandbox, runTool } from './launch/run-tool.js';

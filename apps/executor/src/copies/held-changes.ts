@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
 import type { ViewChange } from '@das/workspace';
+import { toDescriptorPath } from '@das/kernel';
 
 /** A part with more written files keeps its worker, because each file needs a descriptor. */
 const filesMax = 256;
@@ -20,7 +21,7 @@ export async function holdChanges(changes: readonly ViewChange[]): Promise<HeldC
   const handles = await Promise.all(files.map((file) => open(file).catch(() => undefined)));
   const close = (): Promise<unknown> => Promise.allSettled(handles.map(async (handle) => handle?.close()));
   if (handles.includes(undefined)) return close().then(() => undefined);
-  const paths = new Map(files.map((file, at) => [file, `/proc/self/fd/${handles[at]!.fd}`]));
+  const paths = new Map(files.map((file, at) => [file, toDescriptorPath(handles[at]!.fd)]));
   const hold = ({ change, content }: ViewChange): ViewChange => ({
     change,
     content: content && { ...content, file: paths.get(content.file) ?? content.file },

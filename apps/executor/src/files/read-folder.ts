@@ -2,6 +2,7 @@ import { closeSync, constants, fstatSync, openSync, opendirSync } from 'node:fs'
 import { type FileHandle, open, readlink } from 'node:fs/promises';
 import { decodeFileName } from '@das/bundles';
 import { yieldTurn } from '@das/platform/basics';
+import { toDescriptorPath } from '@das/kernel';
 
 /** A file in a folder that a script controls. */
 export interface FoundFile {
@@ -123,10 +124,10 @@ function listNames(path: Buffer, max: number): Buffer[] {
 }
 
 /** Returns a handle that the caller must close. It refers to the same file, even if the script has replaced its name. */
-export const reopenFile = ({ fd }: FoundFile): Promise<FileHandle> => open(`/proc/self/fd/${fd}`, constants.O_NONBLOCK);
+export const reopenFile = ({ fd }: FoundFile): Promise<FileHandle> => open(toDescriptorPath(fd), constants.O_NONBLOCK);
 
 /** Returns a short path of an open folder, with a final `/`. Node.js has no function that opens a file relative to a folder. */
-export const toHandlePath = ({ fd }: Pick<FileHandle, 'fd'>): Buffer => Buffer.from(`/proc/self/fd/${fd}/`);
+export const toHandlePath = ({ fd }: Pick<FileHandle, 'fd'>): Buffer => Buffer.from(`${toDescriptorPath(fd)}/`);
 
 /** Opens a folder. Returns undefined if `path` is a link or no folder. @throws the system error. */
 export const openFolder = (path: string | Buffer): Promise<FileHandle | undefined> =>

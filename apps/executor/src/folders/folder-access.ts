@@ -3,11 +3,10 @@ import { access, lstat, mkdir, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import type { FolderRefusal, FolderRequest } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, toDescriptorPath } from '@das/kernel';
 import {
   type JobFolders,
   type ShownFolder,
-  getHandlePath,
   isInsideFolder,
   listOutermost,
   openExactly,
@@ -149,7 +148,7 @@ async function createFolder(path: string, mode: number | undefined): Promise<voi
   await createFolder(dirname(path), undefined);
   try {
     const parent = await openExactly(dirname(path));
-    await createChild(join(getHandlePath(parent), basename(path)), mode).finally(() => parent.close());
+    await createChild(join(toDescriptorPath(parent.fd), basename(path)), mode).finally(() => parent.close());
   } catch (error) {
     // Another worker may have been faster.
     if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(path)) return;

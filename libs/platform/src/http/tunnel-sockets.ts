@@ -1,5 +1,6 @@
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
+import { toDescriptorPath } from '@das/kernel';
 
 /** Maximum length of the path of a Unix socket (bytes). It is 107 on Linux, and 103 on macOS. */
 const socketPathBytesMax = 103;
@@ -16,5 +17,5 @@ export function getTunnelSocket(folder: string, target: 'bus' | 'api'): string {
   if (Buffer.byteLength(path) <= socketPathBytesMax) return path;
   const handle = handles.get(folder) ?? openSync(folder, 'r');
   handles.set(folder, handle);
-  return `/proc/self/fd/${handle}/${target}`;
+  return `${toDescriptorPath(handle)}/${target}`;
 }

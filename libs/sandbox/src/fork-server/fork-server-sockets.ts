@@ -1,6 +1,7 @@
 import { chmodSync, closeSync, openSync, rmSync } from 'node:fs';
 import { type Server, type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
+import { toDescriptorPath } from '@das/kernel';
 import { socketPrefix } from '../launch/scratch.js';
 
 /**
@@ -58,7 +59,7 @@ export class ForkServerSockets {
 
   async #listen(): Promise<void> {
     // Names the folder by its handle, because the path of a socket must not be longer than 107 bytes.
-    const path = `/proc/self/fd/${this.#folder}/${this.name}`;
+    const path = `${toDescriptorPath(this.#folder)}/${this.name}`;
     await new Promise<void>((resolve, reject) => {
       // This handler is never removed, so later errors of the server are ignored. The caller that waits for a connection then reports a
       // timeout.

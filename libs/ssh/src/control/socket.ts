@@ -2,7 +2,7 @@ import { closeSync, openSync } from 'node:fs';
 import { type Socket, connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { tryOr } from '@das/kernel';
+import { toDescriptorPath, tryOr } from '@das/kernel';
 import type { z } from 'zod';
 
 /** Returns the private folder in which the supervisor of a home keeps its hosts, its uploads and its control socket. */
@@ -11,7 +11,7 @@ export const getSshFolder = (home: string): string => join(home, 'ssh');
 /** Returns a path of the control socket that fits into 107 bytes. It is valid until `close`. @throws Error of the file system. */
 export function openSocketPath(home: string): { readonly path: string; close(): void } {
   const folder = openSync(getSshFolder(home), 'r');
-  return { path: `/proc/self/fd/${folder}/control`, close: () => closeSync(folder) };
+  return { path: `${toDescriptorPath(folder)}/control`, close: () => closeSync(folder) };
 }
 
 /** Returns a connection to the control socket, or undefined if no supervisor listens. */

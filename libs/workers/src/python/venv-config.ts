@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing, createTemporaryError, resolveVisiblePath } from '@das/sandbox';
+import { toDescriptorPath } from '@das/kernel';
 import { createOutsideLinkError, createNotVenvError } from './venv-errors.js';
 
 const name = 'pyvenv.cfg';
@@ -32,7 +33,7 @@ export async function readVenvHome(folder: string, readable: readonly string[] |
       : createTemporaryError(path, error);
   });
   try {
-    if (readable !== undefined) await checkReadable(`/proc/self/fd/${handle.fd}`, folder, readable);
+    if (readable !== undefined) await checkReadable(toDescriptorPath(handle.fd), folder, readable);
     return await read(handle, folder).catch((error: unknown) => {
       throw (error as NodeJS.ErrnoException).syscall === undefined ? error : createTemporaryError(path, error);
     });

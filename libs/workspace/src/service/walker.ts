@@ -1,5 +1,6 @@
 import { type BigIntStats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
 import { encodeExactly } from '@das/bundles';
+import { toDescriptorPath } from '@das/kernel';
 import type { PathTraits } from '../core/copies/zones.js';
 import { getName, getParent, listNamesBelow } from '../core/path-names.js';
 import { RefusalError, getCode } from './refusal.js';
@@ -98,7 +99,7 @@ export class Walker {
   }
 
   get #address(): string {
-    return `/proc/self/fd/${this.#folders.at(-1)?.descriptor ?? -1}`;
+    return toDescriptorPath(this.#folders.at(-1)?.descriptor ?? -1);
   }
 
   get #barriers(): Barriers {
