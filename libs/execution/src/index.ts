@@ -1,16 +1,15 @@
 export { type Attempt, type AttemptKey, toAttemptKey } from './core/attempt.js';
+export { attemptsMax, step } from './core/executor.js';
+export { countFreeSlots } from './core/slots.js';
 export {
   type ExecutorEffect,
   type ExecutorEvent,
   type ExecutorState,
   type Step,
   type Verdict,
-  attemptsMax,
-  countFreeSlots,
   countInState,
   createExecutor,
-  step,
-} from './core/executor.js';
+} from './core/executor-state.js';
 export { AttemptReporter } from './core/attempt-reporter.js';
 export {
   type AttemptReport,

@@ -18,24 +18,22 @@ export {
   newLogBudget,
 } from './core/log-lines.js';
 export { NodeIncompatibleError, WorkerExitedError } from './ports/errors.js';
+export type { RuntimeWorker } from './ports/runtime.js';
 export type {
-  Inspection,
-  ScriptLockReply,
-  ScriptLockRequest,
-  ScriptObjectReply,
-  ScriptObjectRequest,
   Overlap,
   Page,
   Pages,
   RunResult,
-  RuntimeWorker,
-  ScriptJob,
-  ScriptText,
+  ScriptLockReply,
+  ScriptLockRequest,
+  ScriptObjectReply,
+  ScriptObjectRequest,
   StartPermit,
   Work,
   WorkSink,
   WorkerJournal,
-} from './ports/runtime.js';
+} from './ports/work.js';
+export type { Inspection, ScriptJob, ScriptText } from './ports/script.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
 export { VenvClosedError } from './python/venv-errors.js';

@@ -1,16 +1,9 @@
 import type { Assignment } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type Attempt, toAttemptKey } from './attempt.js';
-import {
-  type ExecutorEvent,
-  type ExecutorState,
-  attemptsMax,
-  countFreeSlots,
-  countInState,
-  endedMax,
-  createExecutor,
-  step,
-} from './executor.js';
+import { attemptsMax, endedMax, step } from './executor.js';
+import { countFreeSlots } from './slots.js';
+import { type ExecutorEvent, type ExecutorState, countInState, createExecutor } from './executor-state.js';
 
 const job = (name: string): JobId => name as JobId;
 function map(from: number, more: Partial<Assignment> = {}): Assignment {

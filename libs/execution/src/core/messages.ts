@@ -1,6 +1,6 @@
 import type { BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
 import type { Attempt } from './attempt.js';
-import type { ExecutorEvent, Verdict } from './executor.js';
+import type { ExecutorEvent, Verdict } from './executor-state.js';
 
 /** Interval of the heartbeats of an executor (ms). */
 export const heartbeatMs = 1_000;

@@ -1,7 +1,8 @@
 import { type Assignment, type CommitRequest, type OpenPart, formatPartId } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { toAttemptKey } from './attempt.js';
-import { type ExecutorEvent, createExecutor, step } from './executor.js';
+import { step } from './executor.js';
+import { type ExecutorEvent, createExecutor } from './executor-state.js';
 import { findKeptAttempt, toRecallOutcome } from './recall.js';
 
 const node = parseNodeId('n1');

@@ -8,7 +8,7 @@ import {
   runPlaceholders,
   shellBracePattern,
 } from '@das/contracts';
-import type { ScriptSyntaxError } from '../ports/runtime.js';
+import type { ScriptSyntaxError } from '../ports/script.js';
 import { type Group, type Slot, formatGroup, groupPieces } from './groups.js';
 import type { Placeholder } from './placeholders.js';
 import { findShellUses } from './shell-uses.js';

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { needs } from '@das/testing/run';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import { measureMemory, takeWorkerStack } from '../pool/worker-stack.js';
-import type { ScriptText } from '../ports/runtime.js';
+import type { ScriptText } from '../ports/script.js';
 import { readProcessTable } from '../stacks/processes.js';
 import { plainCommand } from '../testing/limited.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';

@@ -1,6 +1,7 @@
 import process from 'node:process';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
-import type { ScriptJob, ScriptText, Work } from '../ports/runtime.js';
+import type { Work } from '../ports/work.js';
+import type { ScriptJob, ScriptText } from '../ports/script.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { plainCommand } from '../testing/limited.js';
 import { useWorkers } from '../testing/runtime-harness.js';

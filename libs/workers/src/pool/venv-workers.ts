@@ -1,6 +1,6 @@
 import { NotStartedError } from '@das/sandbox';
 import pLimit from 'p-limit';
-import type { Inspection, ScriptText } from '../ports/runtime.js';
+import type { Inspection, ScriptText } from '../ports/script.js';
 import { createNotRunnableError } from '../python/venv-errors.js';
 import type { OwnStart } from './fresh-workers.js';
 import type { PooledWorker } from './pooled-worker.js';

@@ -1,7 +1,7 @@
 import type { Language } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { NodeIncompatibleError } from '../ports/errors.js';
-import type { Inspection, ScriptText } from '../ports/runtime.js';
+import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-version.js';
 import type { StartFailures } from './fresh-workers.js';
 import type { InPlaceBinding, InPlacePool } from './in-place-pool.js';

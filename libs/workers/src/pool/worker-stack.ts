@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatBytes } from '@das/kernel';
-import type { ScriptText } from '../ports/runtime.js';
+import type { ScriptText } from '../ports/script.js';
 import { type ProcessTable, findWorker, listDescendants, sumMemory } from '../stacks/processes.js';
 import type { WorkerReply } from '../stacks/worker-questions.js';
 import type { PooledWorker } from './pooled-worker.js';

@@ -1,5 +1,6 @@
 import type { BlockHead } from '@das/contracts';
-import type { ScriptJob, ScriptText, Work } from '../ports/runtime.js';
+import type { Work } from '../ports/work.js';
+import type { ScriptJob, ScriptText } from '../ports/script.js';
 import { createFrame, createJsonFrame, createNumberedFrame } from './frames.js';
 
 /** The content of the first message for a worker. It depends on the language. */

@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import type { WorkSink } from '../ports/runtime.js';
+import type { WorkSink } from '../ports/work.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import { FakeProcess } from '../testing/fake-launch.js';
 import { createFrame, createJsonFrame, createNumberedFrame } from './frames.js';

@@ -4,19 +4,9 @@ import { getErrorMessage } from '@das/kernel';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
 import { WorkerExitedError } from '../ports/errors.js';
-import type {
-  WorkerStateFile,
-  Inspection,
-  Pages,
-  RunResult,
-  RuntimeWorker,
-  ScriptJob,
-  ScriptText,
-  StopStage,
-  Work,
-  WorkSink,
-  WorkerPosition,
-} from '../ports/runtime.js';
+import type { RuntimeWorker, StopStage, WorkerPosition, WorkerStateFile } from '../ports/runtime.js';
+import type { Pages, RunResult, Work, WorkSink } from '../ports/work.js';
+import type { Inspection, ScriptJob, ScriptText } from '../ports/script.js';
 import { type ExecutorMessage, type WorkerStart, encodeMessage, toWorkHead } from './executor-messages.js';
 import { type Frame, FrameReader } from './frames.js';
 import { RunReceiver } from './run-receiver.js';

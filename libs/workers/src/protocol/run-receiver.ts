@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type Exit } from '@das/sandbox';
 import { createProtocolViolation } from '../core/failures.js';
-import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/runtime.js';
+import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/work.js';
 import { countLines } from './count-lines.js';
 import type { Frame } from './frames.js';
 import { type Body, decodeMessage } from './worker-messages.js';

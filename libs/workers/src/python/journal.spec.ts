@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { CommandSpec } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import type { Overlap, Work } from '../ports/runtime.js';
+import type { Overlap, Work } from '../ports/work.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { plainCommand } from '../testing/limited.js';
 import { useWorkers } from '../testing/runtime-harness.js';

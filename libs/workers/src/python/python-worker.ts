@@ -3,7 +3,7 @@ import { formatGroup } from '../command/groups.js';
 import { type WordTemplate, parseWords } from '../command/placeholders.js';
 import { type ShellTemplate, compileShell, findShellFields, hasShellSyntax } from '../command/shell-template.js';
 import type { ScriptFailure } from '../core/failures.js';
-import type { Inspection, ScriptJob, ScriptText } from '../ports/runtime.js';
+import type { Inspection, ScriptJob, ScriptText } from '../ports/script.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
 
 /** A command with parsed placeholders. In the worker, python/das_worker/program.py reads it. */

@@ -1,4 +1,4 @@
-import type { Inspection } from '../ports/runtime.js';
+import type { Inspection } from '../ports/script.js';
 import { createBundle } from '../testing/bundle.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { benchHarness } from '../testing/bench-harness.js';

@@ -1,4 +1,4 @@
-import type { ScriptJob } from '../ports/runtime.js';
+import type { ScriptJob } from '../ports/script.js';
 import type { CommandSpec, ResourceLimits } from '@das/contracts';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { combineLimits } from '../core/effective-limits.js';

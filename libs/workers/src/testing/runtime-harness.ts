@@ -1,5 +1,7 @@
 import type { Exit } from '@das/sandbox';
-import type { RuntimeWorker, ScriptJob, ScriptText, Work } from '../ports/runtime.js';
+import type { RuntimeWorker } from '../ports/runtime.js';
+import type { Work } from '../ports/work.js';
+import type { ScriptJob, ScriptText } from '../ports/script.js';
 import type { ReceivedOutput } from './runtime-parts.js';
 
 /** A started worker, with its output and the functions that stop it. */

@@ -1,7 +1,9 @@
 import type { BlockHead, OutputStream } from '@das/contracts';
 import { drainEventLoop } from '@das/sandbox';
 import type { ScriptFailure } from '../core/failures.js';
-import type { Page, RunResult, RuntimeWorker, ScriptJob, Work, WorkSink } from '../ports/runtime.js';
+import type { RuntimeWorker } from '../ports/runtime.js';
+import type { Page, RunResult, Work, WorkSink } from '../ports/work.js';
+import type { ScriptJob } from '../ports/script.js';
 
 /** The output of a part. */
 export interface ReceivedOutput {

@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import type { Work } from '../../ports/runtime.js';
+import type { Work } from '../../ports/work.js';
 import type { StartHarness } from '../runtime-harness.js';
 import { base, mapItems, mapRange, createPages, runPart } from '../runtime-parts.js';
 import type { FilterScripts } from '../runtime-scripts.js';

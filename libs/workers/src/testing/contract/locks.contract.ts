@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import type { ScriptLockReply, ScriptLockRequest } from '../../ports/runtime.js';
+import type { ScriptLockReply, ScriptLockRequest } from '../../ports/work.js';
 import type { StartHarness } from '../runtime-harness.js';
 import { base, mapItems, mapRange, createPages, runPart, step } from '../runtime-parts.js';
 import type { RuntimeScripts } from '../runtime-scripts.js';

@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import type { Work } from '../../ports/runtime.js';
+import type { Work } from '../../ports/work.js';
 import type { StartHarness } from '../runtime-harness.js';
 import { goldenKeys } from '../golden-keys.js';
 import { type ReceivedOutput, mapItems, mapRange, createPages, runPart, step } from '../runtime-parts.js';

@@ -1,0 +1,50 @@
+import { move } from '@das/kernel';
+import { type Attempt, type AttemptState, attemptTransitions } from './attempt.js';
+import { type ExecutorEffect, type ExecutorState, type Step, countInState, toStep } from './executor-state.js';
+
+/**
+ * Starts queued attempts in the free slots, in the order of their arrival. The leader has already chosen this order.
+ * No attempt passes one that waits for more slots or GPUs. Otherwise, narrow attempts could delay a wide one forever.
+ */
+export function startNext(state: ExecutorState): Step {
+  if (state.holdFull || state.draining) return toStep(state);
+  const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
+  const effects: ExecutorEffect[] = [];
+  const attempts = new Map(state.attempts);
+  const busy = new Set(running.map(({ slot }) => slot));
+  let free = subtract(state, running);
+  for (const queued of state.attempts.values()) {
+    if (queued.state !== 'queued') continue;
+    free = subtract(state, [queued], free);
+    // An attempt in a lent slot waits for nothing, because the attempts before it may wait for its job.
+    if ((free.slots < 0 || free.gpus < 0) && queued.assignment.slots !== 0) continue;
+    let slot = 0;
+    while (busy.has(slot)) slot += 1;
+    busy.add(slot);
+    const attempt = { ...move<AttemptState, Attempt>(attemptTransitions, queued, 'running', 'executor'), slot };
+    attempts.set(attempt.key, attempt);
+    effects.push({ kind: 'start', attempt });
+  }
+  return effects.length === 0 ? toStep(state) : { state: { ...state, attempts }, effects, verdict: 'accepted' };
+}
+
+type Room = Pick<ExecutorState, 'slots' | 'gpus'>;
+
+/**
+ * Returns the room that is left next to the attempts. An attempt that exceeds the node, which can happen after a restart with other
+ * settings, counts as the whole node. So it starts and is rejected, instead of blocking the queue.
+ */
+function subtract(node: Room, attempts: readonly Attempt[], { slots, gpus }: Room = node): Room {
+  for (const { assignment } of attempts) {
+    slots -= Math.min(assignment.slots ?? 1, node.slots);
+    gpus -= Math.min(assignment.gpus ?? 0, node.gpus);
+  }
+  return { slots, gpus };
+}
+
+/** Returns how many further attempts with one slot would start immediately. */
+export function countFreeSlots(state: ExecutorState): number {
+  if (state.holdFull || state.draining || countInState(state, 'queued') > 0) return 0;
+  const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
+  return Math.floor(subtract(state, running).slots);
+}
