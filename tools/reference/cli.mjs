@@ -1,6 +1,6 @@
 // Generates docs/reference/cli.md from the declarations of the commands.
 import { buildProgram } from '../../apps/cli/dist/program.js';
-import { getPath, listBelow } from '../../apps/cli/dist/tree/command-tree.js';
+import { getPath, listBelow } from '../../apps/cli/dist/definitions/command-tree.js';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
 import { formatSentence, joinBlocks } from './markdown.mjs';
 

@@ -1,15 +1,14 @@
 import { softwareVersion } from '@das/contracts';
 import { CommanderError } from 'commander';
-import type { GlobalOptions } from './client/endpoint.js';
 import { addImplicitCluster } from './commands/up/implicit-cluster.js';
-import { createContext } from './context.js';
+import { type GlobalOptions, createContext } from './context.js';
 import { changeNames } from './core/changes.js';
 import { UsageError } from './core/parse.js';
-import { toExitCode, exitCodes } from './errors.js';
+import { formatOverview, getPath } from './definitions/command-tree.js';
+import { exitCodes, toExitCode } from './errors.js';
 import { chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
 import { type ChosenCommand, buildProgram } from './program.js';
-import { formatOverview, getPath } from './tree/command-tree.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {

@@ -1,12 +1,17 @@
 import type { ClusterClient } from '@das/client';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
+import { type EndpointOptions, resolveEndpoint } from '@das/supervisor';
 import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
-import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
 import { refreshLogin } from './client/refresh-login.js';
 import { type Form, chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
+
+/** Options that every command accepts. */
+export interface GlobalOptions extends EndpointOptions {
+  readonly json?: boolean;
+}
 
 /** The environment, options and helpers of a command. */
 export interface Context<Options extends GlobalOptions = GlobalOptions> extends Form {

@@ -1,10 +1,8 @@
-import type { Home } from '@das/supervisor';
 import { NoClusterError, ProblemError } from '@das/client';
-import { DasError, getErrorMessage } from '@das/kernel';
-import { type ErrorText, type FieldFlag, toCliError } from './core/cli-errors.js';
-import { formatShellWords } from './core/format.js';
+import { DasError, formatShellWords, getErrorMessage } from '@das/kernel';
+import type { Home } from '@das/supervisor';
+import { type ErrorText, type FieldFlag, isLoopbackUrl, restoreTunnel, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';
-import { isLoopbackUrl, restoreTunnel } from './core/status/tunnel.js';
 import { OutputClosedError, OutputError } from './process-io.js';
 
 /**

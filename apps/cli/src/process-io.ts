@@ -2,8 +2,8 @@ import { closeSync, fstatSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { tryOr } from '@das/kernel';
-import { StatusLine } from './core/output/status-line.js';
-import { toTerminalText } from './core/terminal-text.js';
+import { toTerminalText } from './core/format.js';
+import { StatusLine } from './core/status-line.js';
 
 /** The parts of a terminal that a full-screen command such as `das top` uses. */
 export interface Terminal {

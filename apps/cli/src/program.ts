@@ -1,17 +1,18 @@
-import { Command } from 'commander';
 import { locateFile } from '@das/kernel/installation';
-import { addAccessCommands } from './access-commands.js';
-import type { GlobalOptions } from './client/endpoint.js';
-import { addNodeCommands, addStartCommands, addStatusCommands } from './cluster-commands.js';
-import { addAllocCommands } from './commands/alloc/alloc-commands.js';
-import { addConfigCommands } from './commands/config/config-commands.js';
-import { addMaintenanceCommands } from './commands/maintenance/maintenance-commands.js';
-import type { Action, Bind } from './context.js';
-import { addJobCommands } from './job-commands.js';
+import { Command } from 'commander';
+import type { Action, Bind, GlobalOptions } from './context.js';
+import { addAccessCommands, addConfigCommands, addMaintenanceCommands } from './definitions/admin-commands.js';
+import {
+  addAllocCommands,
+  addNodeCommands,
+  addStartCommands,
+  addStatusCommands,
+} from './definitions/cluster-commands.js';
+import { getPath, listBelow, suggestCommands } from './definitions/command-tree.js';
+import { addJobCommands } from './definitions/job-commands.js';
+import { addCompletionCommand, addServiceCommands } from './definitions/setup-commands.js';
+import { addSubmitCommands } from './definitions/submit-commands.js';
 import type { ProcessIo } from './process-io.js';
-import { addCompletionCommand, addServiceCommands } from './setup-commands.js';
-import { addSubmitCommands } from './submit-commands.js';
-import { getPath, listBelow, suggestCommands } from './tree/command-tree.js';
 
 const docsFolder = locateFile('docs');
 

@@ -1,9 +1,9 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { getErrorMessage } from '@das/kernel';
 import {
+  type Env,
   ConfigError,
   CredentialError,
-  type Env,
   SystemClock,
   commonConfig,
   createLogger,
@@ -13,9 +13,8 @@ import {
   replyToPings,
 } from '@das/platform';
 import { nodeConfig, sortByStartOrder } from './config.js';
-import { notifySupervisor, onParentExit, waitForDatabase } from './control.js';
+import { type Environment, type RunningNode, notifySupervisor, onParentExit, waitForDatabase } from './control.js';
 import { keepOwnCredential } from './own-credential.js';
-import type { Environment, RunningNode } from './running-node.js';
 import { serviceFlag } from './service-process.js';
 import { startInProcess } from './single.js';
 import { startSplit } from './split.js';

@@ -1,18 +1,18 @@
 import { existsSync } from 'node:fs';
 import {
   type CommonConfig,
+  type Logger,
   ConfigError,
   CredentialFile,
-  type Logger,
   SystemClock,
-  keepRenewed,
   getCredentialPath,
+  keepRenewed,
   loadTokens,
   loadVariablesKey,
   readCredential,
   writeCredential,
 } from '@das/platform';
-import type { Environment } from './running-node.js';
+import type { Environment } from './control.js';
 
 /** If the node has the authority, writes its credential and renews it until the process exits. @throws ConfigError; StartError; Fault. */
 export async function keepOwnCredential(config: CommonConfig, env: Environment, log: Logger): Promise<void> {

@@ -3,10 +3,9 @@ import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
-import { CredentialError, type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
+import { type ServiceName, CredentialError, frozenAfterMs, watchChild } from '@das/platform';
 import { formatProcessTitle } from '@das/platform/basics';
-import type { Environment } from './running-node.js';
-import { type Notice, notifySupervisor } from './control.js';
+import { type Environment, type Notice, notifySupervisor } from './control.js';
 
 /** Pause before a service is restarted after its first crash (ms). The pause doubles with each further crash. */
 const pauseFirstMs = 250;

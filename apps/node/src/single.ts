@@ -1,14 +1,13 @@
 import {
-  ConfigError,
-  CredentialError,
   type RunningService,
   type ServiceName,
+  ConfigError,
+  CredentialError,
   describeStartFailure,
   startService,
 } from '@das/platform';
 import { loadService } from './composition.js';
-import { notifySupervisor } from './control.js';
-import type { Environment, RunningNode } from './running-node.js';
+import { type Environment, type RunningNode, notifySupervisor } from './control.js';
 
 /**
  * Starts the services in this process, one after the other. If a service cannot start, closes the services that have already started.

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
 import type { CredentialError, ServiceName } from '@das/platform';
-import type { Environment, RunningNode } from './running-node.js';
+import type { Environment, RunningNode } from './control.js';
 import { ServiceProcess } from './service-process.js';
 
 export interface SplitOptions {

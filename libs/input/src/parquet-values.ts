@@ -1,7 +1,6 @@
 /* Converts the values of Parquet to JSON text. The conversions of the library would round decimals, times and the numbers in JSON. */
 import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet';
-import { formatDecimal } from './core/decimal.js';
-import { formatMembers } from './core/find-value.js';
+import { formatDecimal, formatMembers } from './core/json-text.js';
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const decode = (bytes: Uint8Array | undefined) => bytes && decoder.decode(bytes);

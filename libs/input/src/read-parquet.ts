@@ -1,5 +1,5 @@
 import type { AsyncBuffer } from 'hyparquet';
-import { formatMembers } from './core/find-value.js';
+import { formatMembers } from './core/json-text.js';
 import { InputError } from './input-error.js';
 import { formatValue, parsers, withRawDecimal } from './parquet-values.js';
 

@@ -1,5 +1,5 @@
-import { ByteWriter, ParquetWriter, type SchemaElement } from 'hyparquet-writer';
-import { getJsonType } from './core/json-type.js';
+import { type SchemaElement, ByteWriter, ParquetWriter } from 'hyparquet-writer';
+import { getJsonType } from './core/json-text.js';
 import { type TableFormat, isUnicode } from './table-format.js';
 
 /** `integer` fits a double and 64 bits, and `long` only 64 bits. */

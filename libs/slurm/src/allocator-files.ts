@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { ignoreMissing } from '@das/kernel';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
+import { getAllocatorFolders } from './allocator-host.js';
 import type { Ledger } from './core/allocations.js';
-import { getAllocatorFolders } from './allocator-folders.js';
 
 /* Each file has one writer: commands write the allocators, and the supervisor writes their ledgers. */
 

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import type { Clock } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
@@ -15,3 +16,9 @@ export interface AllocatorHost {
   readonly formatJoinCommand: (url: string) => string;
   readonly warn: (text: string) => void;
 }
+
+/** While the first folder exists, the executors of the home report that their machine requests nodes. */
+export const getAllocatorFolders = (home: string): Record<'allocators' | 'ledgers', string> => ({
+  allocators: join(home, 'allocators'),
+  ledgers: join(home, 'allocations'),
+});

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { getErrorMessage } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { AllocationLoop } from './allocation-loop.js';
-import { getAllocatorFolders } from './allocator-folders.js';
-import type { AllocatorHost } from './allocator-host.js';
+import { type AllocatorHost, getAllocatorFolders } from './allocator-host.js';
 
 const checkMs = 2_000;
 

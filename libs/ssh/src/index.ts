@@ -1,5 +1,5 @@
-export { HostClient, type Listeners } from './control/host-client.js';
-export type { Caller, HostView, Prompt } from './control/messages.js';
+export { HostClient, type Listeners } from './host-client.js';
+export type { Caller, HostView, Prompt } from './control-socket.js';
 export { type Targets, parseTargets, splitLoginFile, splitLogins } from './core/targets.js';
 export { serveNode } from './host/serve-node.js';
 export { readHostRecords } from './supervisor/host-records.js';

@@ -1,12 +1,18 @@
 import { existsSync } from 'node:fs';
 import { access, link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nodeIdSchema, localReportSchema } from '@das/contracts';
+import { localReportSchema, nodeIdSchema } from '@das/contracts';
 import { type Clock, tryOr } from '@das/kernel';
 import { StartError, createId } from '@das/platform/basics';
 import { z } from 'zod';
-import { checkHome, createHome, createHomeUnreadableError, isMissing } from './home/home-access.js';
-import { isHomeLocked, lockHome } from './home/home-lock.js';
+import {
+  checkHome,
+  createHome,
+  createHomeUnreadableError,
+  isHomeLocked,
+  isMissing,
+  lockHome,
+} from './home/home-access.js';
 import {
   identifyMachine,
   isOtherMachine,
@@ -15,9 +21,9 @@ import {
   machineSchema,
   sharesProcesses,
 } from './home/machine.js';
+import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 import { type ServerName, serverNames } from './server-kinds.js';
 import { waitUntil } from './wait-until.js';
-import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });
 const serverSchema = z.object({

@@ -1,28 +1,25 @@
 // @tier always
-import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
+import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
 import { SystemClock, countCores } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import type { Cluster } from './cluster-handle.js';
-import { StartAbortedError } from './cluster-handle.js';
-import { startCluster } from './start-cluster.js';
+import { startCluster } from './cluster.js';
+import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, divideCores, divideGpus } from './cluster-options.js';
-import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
-import { HomeAccessError } from './home/home-access.js';
-import { lockHome } from './home/home-lock.js';
+import { HomeInUseError, getStateFile, readState } from './cluster-state.js';
+import { HomeAccessError, lockHome } from './home/home-access.js';
 import { type Machine, identifyMachine } from './home/machine.js';
 import { NodeProcess } from './node-process.js';
-import { waitUntil } from './wait-until.js';
 import { identify } from './processes/process-identity.js';
+import { waitUntil } from './wait-until.js';
 
 /** A program that replaces a node. It reports its environment in reply to every request, and exits when the supervisor disconnects. */
 const program = `
-import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 let requests = 0;
 const say = (notice) => new Promise((done) => process.send(notice, done));
 process.on('disconnect', () => process.exit(1));

@@ -1,13 +1,22 @@
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { type CredentialError, type Gpu, SystemClock, findGpus } from '@das/platform/basics';
-import type { Cluster } from './cluster-handle.js';
-import { type ClusterOptions, findLocalUrl } from './cluster-options.js';
+import {
+  type Gpu,
+  CredentialError,
+  SystemClock,
+  findGpus,
+  readEnvironment,
+  recordHome,
+  unlessAborted,
+} from '@das/platform/basics';
+import { type Cluster, StartAbortedError } from './cluster-handle.js';
+import { type ClusterOptions, findLocalUrl, readMqttUrl } from './cluster-options.js';
 import { type ClusterState, getTokenFile } from './cluster-state.js';
-import { type Component, Lifecycle, Resource } from './lifecycle.js';
 import { AddressFollower } from './follow-address.js';
 import { HomeSetup } from './home-setup.js';
 import { HomeWatch } from './home-watch.js';
+import { saveRefusal } from './home/home-record.js';
+import { type Component, Lifecycle, Resource } from './lifecycle.js';
 import { NodeGroup } from './node-group.js';
 import type { NodeProcess } from './node-process.js';
 import { type Servers, openServer } from './relay/broker-link.js';
@@ -16,9 +25,31 @@ import type { Target } from './relay/uplink.js';
 import { type ByServer, serverKinds, serverNames } from './server-kinds.js';
 import { ServerReaper } from './server-reaper.js';
 import type { WatchedServer } from './server-watch.js';
-import { createMachine } from './servers/machine-kinds.js';
 import type { Machine, MachineContext } from './servers/machine.js';
+import { createMachine } from './servers/machine-kinds.js';
 import { StateFile, describeCluster } from './state-file.js';
+
+/**
+ * Starts a cluster and resolves when every node is ready.
+ * @throws Error with a readable reason, for example HomeInUseError, a port in use, or the error of a node. After an error, all started
+ * processes are stopped.
+ */
+export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  const cluster = new LocalCluster({
+    ...options,
+    natsUrl: options.natsUrl ?? readMqttUrl(options.env),
+  });
+  await cluster.claim();
+  if (!options.isUnlisted) await recordHome(cluster.home, readEnvironment());
+  try {
+    await unlessAborted(options.signal, cluster.start(), () => new StartAbortedError());
+    return cluster;
+  } catch (thrown) {
+    if (thrown instanceof CredentialError) await saveRefusal(cluster.home, thrown);
+    await cluster.stop();
+    throw thrown;
+  }
+}
 
 /** The nodes and servers of one home. {@link start} lists them in order, and they stop in reverse order. Use `startCluster`. */
 export class LocalCluster implements Cluster {

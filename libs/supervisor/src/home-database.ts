@@ -2,13 +2,13 @@ import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
-import { claimHome, findSupervisor, identifySelf, getTokenFile, removeState } from './cluster-state.js';
+import { claimHome, findSupervisor, getTokenFile, identifySelf, removeState } from './cluster-state.js';
 import { createPostgresSearch } from './postgres/binaries.js';
 import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
-import { nodeRole } from './postgres/role.js';
+import { nodeRole } from './postgres/settings.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
-import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 import { ServerReaper } from './server-reaper.js';
+import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 
 interface Options extends Pick<PostgresOptions, 'settings'> {
   /** Selects the programs of Postgres. */

@@ -1,7 +1,6 @@
-import { readdir } from 'node:fs/promises';
+import { readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
-import { checkDiskSpace } from './home/disk-space.js';
+import { type Cancel, type Clock, formatBytes, getErrorMessage } from '@das/kernel';
 import { rotateLog } from './processes/log-file.js';
 import { getServerLog, serverNames } from './server-kinds.js';
 
@@ -62,4 +61,25 @@ async function findLogs(home: string): Promise<string[]> {
   const names = await readdir(join(home, 'log')).catch(() => []);
   const logs = names.filter((name) => name.endsWith('.log')).map((name) => join(home, 'log', name));
   return [...new Set([...logs, ...serverNames.map((name) => getServerLog(home, name))])];
+}
+
+/** Free space below which the disk counts as full (bytes). With less space, Postgres soon fails to write. */
+const diskFullBytes = 64 * 1024 * 1024;
+/** Free space that a cluster needs to start (bytes). */
+export const diskNeededBytes = 500 * 1024 * 1024;
+
+/**
+ * Returns how many bytes an ordinary user can still write to the disk of a folder. Returns undefined if the folder does not exist or the
+ * system does not report the space.
+ */
+export async function freeDiskBytes(folder: string): Promise<number | undefined> {
+  const disk = await statfs(folder).catch(() => undefined);
+  return disk && disk.bavail * disk.bsize;
+}
+
+/** Returns a message for the user if the disk of a folder is full. Otherwise returns undefined. */
+export async function checkDiskSpace(folder: string): Promise<string | undefined> {
+  const free = await freeDiskBytes(folder);
+  if (free === undefined || free >= diskFullBytes) return undefined;
+  return `the disk of ${folder} is full (${formatBytes(free)} free), so jobs are paused; they continue when there is free space`;
 }

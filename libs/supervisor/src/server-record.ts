@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ServerRecord, serverRecordName, serverRecordSchema, limits } from '@das/contracts';
+import { type ServerRecord, limits, serverRecordName, serverRecordSchema } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
 import { StartError, replaceFile } from '@das/platform/basics';
-import { nodeRole } from './postgres/role.js';
+import { nodeRole } from './postgres/settings.js';
 
 /** The ports that each server machine opens on its address, besides the port of NATS for nodes. */
 export const serverPorts = { etcd: 2379, etcdPeers: 2380, postgres: 5432, natsRoutes: 6222, patroni: 8008 } as const;

@@ -1,9 +1,21 @@
-import { type HttpInit, type Reply, ClusterClient, NoClusterError, ProblemError } from '@das/client';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import {
+  type HttpInit,
+  type Reply,
+  type RequestOptions,
+  ClusterClient,
+  NoClusterError,
+  ProblemError,
+} from '@das/client';
+import type { HttpRequest } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { type Trust, requestHttp } from '@das/platform/basics';
-import { isLoopbackUrl, restoreTunnel } from '../core/status/tunnel.js';
+import { type Trust, requestHttp, startHttpRequest } from '@das/platform/basics';
+import { type Endpoint, resolveEndpoint } from '@das/supervisor';
+import { isLoopbackUrl, restoreTunnel } from '../core/cli-errors.js';
 import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
-import { type Endpoint, resolveEndpoint } from './endpoint.js';
 
 /** The client of a command. Its errors name the commands, flags and variables with which the user can solve the problem. */
 export class CliClient extends ClusterClient {
@@ -58,7 +70,7 @@ export class CliClient extends ClusterClient {
 }
 
 /** Returns how the requests of a client recognize the nodes. */
-export function getTrust(client: ClusterClient): Trust {
+function getTrust(client: ClusterClient): Trust {
   if (!(client instanceof CliClient)) return {};
   const { ca, plainAgent, tunnel } = client.endpoint;
   return { ca, plainAgent, tunnel };
@@ -74,4 +86,30 @@ export async function withJobHint<T>(id: string, work: Promise<T>, resume = `das
     const hint = `job ${id} is not lost; when a node responds again, use \`${resume}\``;
     throw new NoClusterError(thrown.message, { hint });
   });
+}
+
+/** Returns the home whose supervisor runs the cluster of the client. Only such a cluster can have hosts. */
+export function findSupervisedHome(client: ClusterClient): string | undefined {
+  const home = client instanceof CliClient ? client.endpoint.home : undefined;
+  return home?.startedBy === 'up' && home.isSupervised === true ? home.path : undefined;
+}
+
+/** Returns whether a command has ever named a host in this home. It does not load the library, so other jobs pay nothing. */
+export const hasHosts = (home: string | undefined): boolean =>
+  home !== undefined && existsSync(join(home, 'ssh', 'hosts.json'));
+
+/**
+ * Starts a request to the current node. The caller then sends its body. The promise `responded` resolves with the response, even if it
+ * arrives before the complete body is sent. It rejects if the connection fails. `fetch` is not suitable, because it has a time limit and
+ * cannot return such an early response.
+ */
+export function startRequest(
+  client: ClusterClient,
+  { method, target }: HttpRequest,
+  { headers, signal }: RequestOptions,
+): { readonly request: ClientRequest; readonly responded: Promise<IncomingMessage> } {
+  const options = { method, headers: { ...client.headers, ...headers }, signal };
+  const request = startHttpRequest(`${client.current}${target}`, options, getTrust(client));
+  const responded = (once(request, 'response') as Promise<[IncomingMessage]>).then(([response]) => response);
+  return { request, responded };
 }

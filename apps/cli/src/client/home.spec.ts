@@ -3,10 +3,9 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { HomeAccessError, getJoinHome, identify, identifyMachine } from '@das/supervisor';
+import { HomeAccessError, getJoinHome, identify, identifyMachine, resolveEndpoint, resolveHome } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { StubCluster } from '../testing/stub-cluster.js';
-import { resolveEndpoint, resolveHome } from './endpoint.js';
 
 describe('the home of a command', () => {
   let root: string;

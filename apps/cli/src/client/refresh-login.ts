@@ -2,9 +2,8 @@ import { stat } from 'node:fs/promises';
 import { api, toHttpRequest } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { type Env, requestHttp } from '@das/platform/basics';
-import { getLoginFile, readLogin, writeLogin } from '@das/supervisor';
+import { type Endpoint, getLoginFile, readLogin, writeLogin } from '@das/supervisor';
 import { CliClient } from './cli-client.js';
-import type { Endpoint } from './endpoint.js';
 
 /** Time for which only the first node is asked (ms). */
 const headStartMs = 250;

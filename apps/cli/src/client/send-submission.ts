@@ -3,8 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { ClusterClient } from '@das/client';
 import { type JobView, api, jobViewSchema, toHttpRequest } from '@das/contracts';
+import { startRequest } from './cli-client.js';
 import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';
-import { startRequest } from './start-request.js';
 
 /** The caller of a submission provides this object. Its `signal` aborts the submission. */
 export interface Submission {

@@ -6,8 +6,7 @@ import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer } from '@das/testing/http';
 import { view } from '../testing/stub-cluster.js';
-import type { SubmissionParts } from './multipart.js';
-import { keptBytesMax } from './repeatable-parts.js';
+import { type SubmissionParts, keptBytesMax } from './multipart.js';
 import { submitJob } from './submit.js';
 
 /** A clock on which timers with the duration `expiringMs` expire immediately. All other timers never expire. */

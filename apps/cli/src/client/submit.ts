@@ -9,8 +9,7 @@ import {
 import { type JobView, api } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { createClusterSilentError, createUnansweredError, mayBeRunningHint } from '../errors.js';
-import type { SubmissionParts } from './multipart.js';
-import { RepeatableParts } from './repeatable-parts.js';
+import { type SubmissionParts, RepeatableParts } from './multipart.js';
 import { type Submission, sendSubmission } from './send-submission.js';
 
 /** Maximum time until a node responds to a submission (ms). A node waits up to 75 s for an unavailable store. */

@@ -1,13 +1,13 @@
 import {
   findSupervisor,
-  waitUntil,
   isAlive,
   readHomeRecord,
   readState,
   removeState,
+  resolveHomes,
   signalProcess,
+  waitUntil,
 } from '@das/supervisor';
-import { resolveHomes } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
 /**

@@ -1,8 +1,9 @@
 import { readWithFailover } from '@das/client';
-import { api } from '@das/contracts';
+import { type FailureGroup, type FailuresView, type JobView, api, describePart, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { Context } from '../context.js';
-import { formatFailures } from '../output/failures.js';
+import { formatCount, formatNumber } from '../core/format.js';
+import { indentTraceback } from '../output/job.js';
 
 /**
  * `das failures ID`: prints the failed items of a job, grouped by error. With `--json`, prints every failed item with its input and its
@@ -20,4 +21,28 @@ export async function printFailures(context: Context, given: string): Promise<vo
       context.print(undefined, formatFailures(job, await client.call(api.listFailures, { job: job.id }))),
     json: () => client.learn().then(() => withJobHint(job.id, copyAll())),
   });
+}
+
+/** Returns the failures of a job: for each group the number of items, the error, the first items and the traceback. */
+export function formatFailures(job: JobView, { groups, more }: FailuresView): string {
+  if (groups.length === 0) return `no item of job ${job.id} has failed${isJobEnded(job.state) ? '' : ' so far'}`;
+  const rest = more > 0 ? [`${formatCount(more, 'more item')} failed for other reasons`] : [];
+  const hint = `all failed items with their input: das failures ${job.id} --json`;
+  return [...groups.map(formatGroup), ...rest, hint].join('\n\n');
+}
+
+function formatGroup({ items, numbers, message, first, traceback, hint }: FailureGroup): string {
+  const further = items > numbers.length ? ', …' : '';
+  const place = first.node === undefined ? '' : ` (${numbers.length > 1 ? 'the first ' : ''}on ${first.node})`;
+  const where =
+    numbers.length === 0
+      ? describePart(first.part)
+      : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.map((item) => item + 1).join(', ')}`;
+  return [
+    items === 0 ? message : `${formatNumber(items)} ${items === 1 ? 'item' : 'items'}: ${message}`,
+    `  at: ${where}${further}${place}`,
+    ...(first.text === undefined ? [] : [`  item: ${first.text}`]),
+    ...indentTraceback(traceback),
+    ...(hint === undefined ? [] : [`  hint: ${hint}`]),
+  ].join('\n');
 }

@@ -1,12 +1,11 @@
 import type { ClusterClient } from '@das/client';
 import { type KeysView, api, formatList } from '@das/contracts';
 import { createRandomKey } from '@das/platform/basics';
-import type { GlobalOptions } from '../client/endpoint.js';
-import type { Context } from '../context.js';
+import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { warnOfSecretArgument } from '../output/secret-words.js';
+import { warnOfSecretArgument } from '../output/cluster/command-lines.js';
 
 /** Length of a new key. `das up` creates keys of the same length. */
 const keyBytes = 32;

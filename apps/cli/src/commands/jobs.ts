@@ -1,21 +1,19 @@
 import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
+import { formatDuration } from '@das/kernel';
 import { withJobHint } from '../client/cli-client.js';
-import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context } from '../context.js';
+import type { Context, GlobalOptions } from '../context.js';
 import { formatChangeable, parseChanges } from '../core/changes.js';
-import { formatCount, formatDuration, formatNumber, formatTable } from '../core/format.js';
+import { formatCount, formatNumber, formatTable } from '../core/format.js';
 import { UsageError, parseInteger } from '../core/parse.js';
 import { countOtherSlots } from '../core/status/job-lines.js';
 import { resumeService } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
-import { formatEvent, parseLogLine } from '../output/event.js';
-import { hasItems, formatJob, shortenDigest } from '../output/job.js';
-import { readRepeatNotes } from '../output/items/repeat-notes.js';
-import { formatReport } from '../output/report.js';
-import { formatRunningItems, formatStack } from '../output/running-items.js';
-import { type ConfirmOptions, confirmLoss } from './safety/confirm-loss.js';
+import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
+import { formatJob, hasItems, shortenDigest } from '../output/job.js';
+import { formatReport, formatRunningItems, formatStack } from '../output/job-details.js';
+import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 
 export interface JobsOptions extends GlobalOptions {
   readonly state?: string;

@@ -1,10 +1,8 @@
-import { type NodeView, type NodeFilter, type NodeQuery, api, limits } from '@das/contracts';
+import { type NodeFilter, type NodeQuery, type NodeView, api, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import type { GlobalOptions } from '../client/endpoint.js';
-import type { Context } from '../context.js';
+import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';
-import { formatMembers } from '../output/cluster/members.js';
-import { addSummary } from '../output/cluster/node-summary.js';
+import { addSummary, formatMembers } from '../output/cluster/node-lists.js';
 
 type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean; readonly wide?: boolean };
 

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { type Hosts, api } from '@das/contracts';
 import { type Credentials, listRunningProcesses, resolveHome, writePrivateFile } from '@das/supervisor';
 import type { CliClient } from '../client/cli-client.js';
-import { listOwnNodes } from '../client/own-nodes.js';
+import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { createClusterUnknownError } from '../errors.js';
-import { findOutsideUrl } from '../output/cluster/join-command.js';
+import { findOutsideUrl } from '../output/cluster/command-lines.js';
 import { type HostOptions, namesHosts } from './hosts/host-options.js';
 import { openJobHosts } from './hosts/open-hosts.js';
 

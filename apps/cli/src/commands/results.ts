@@ -1,24 +1,21 @@
 import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
-import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context } from '../context.js';
-import { parseOutputName } from '../core/output-name.js';
-import { UsageError } from '../core/parse.js';
+import type { Context, GlobalOptions } from '../context.js';
+import { UsageError, parseOutputName } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { resumeService } from '../modes/serving/background.js';
-import { FollowedResult } from '../output/followed-result.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { readRepeatNotes } from '../output/event.js';
 import { CommandResults, printsBytes } from '../output/items/command-results.js';
 import { formatNextSteps, formatOutcome } from '../output/job.js';
-import { NullResults } from '../output/null-results.js';
-import { readRepeatNotes } from '../output/items/repeat-notes.js';
+import { FollowedResult, NullResults } from '../output/result-stream.js';
 import { OutputError } from '../process-io.js';
 import { deliverFiles } from './files.js';
-import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
 import { openJobHosts } from './hosts/open-hosts.js';
+import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
 import { watchJob } from './watch-job.js';
 
 export interface ResultsOptions extends GlobalOptions, Downloads {

@@ -3,9 +3,8 @@ import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import type { JobView } from '@das/contracts';
-import { parseTime } from '@das/kernel';
+import { formatShellWords, parseTime } from '@das/kernel';
 import type { Context } from '../context.js';
-import { formatShellWords } from '../core/format.js';
 import { findPathRisk, isOwn, readSubmission } from '../input/origin.js';
 
 /* `das results` completes the downloads that `das run` has left, after `--detach` or a hangup. */

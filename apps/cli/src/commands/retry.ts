@@ -6,7 +6,7 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { isArchive, isFolder } from '../input/code.js';
-import { importsPackages } from '../input/npm/packages.js';
+import { importsPackages } from '../input/npm-packages.js';
 import { createOrigin, describeChanges, isOwn, readSubmission, recallHabits, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
@@ -15,9 +15,9 @@ import { resumeService } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { namesHosts } from './hosts/host-options.js';
-import { openHabits, prepareRetry, withCommandFields } from './open-habits.js';
-import { JobRun, type RunOptions } from './run-job.js';
-import { createSpec } from './run.js';
+import { openHabits, prepareRetry, withCommandFields } from './run/open-habits.js';
+import { createSpec } from './run/run.js';
+import { type RunOptions, JobRun } from './run/run-job.js';
 
 export interface RetryOptions extends RunOptions {
   readonly all?: boolean;

@@ -1,10 +1,9 @@
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { findSupervisor, readState } from '@das/supervisor';
+import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/supervisor';
 import { ProofFolder } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
-import { resolveEndpoint, resolveHome } from '../client/endpoint.js';
-import { isTrusted } from '../client/trust.js';
+import { isTrusted } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { findOwnProof } from '../modes/serving/background.js';

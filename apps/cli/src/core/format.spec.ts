@@ -1,4 +1,5 @@
-import { formatDuration, formatNumber, formatTable } from './format.js';
+import { formatDuration } from '@das/kernel';
+import { formatNumber, formatTable, toTerminalText } from './format.js';
 
 it.each([
   [0, '0.0 s'],
@@ -32,3 +33,10 @@ it('a table has right-aligned numbers and left-aligned text', () => {
     ),
   ).toBe('NAME   N\na      5\nlong  12');
 });
+
+it.each([
+  ['plain text,\n\twith äöü and 😀', 'plain text,\n\twith äöü and 😀'],
+  ['failed\rsucceeded', 'failed\\u000dsucceeded'],
+  ['\u001b[2J\u0007', '\\u001b[2J\\u0007'],
+  ['\u009b2J \u202egnp.exe', '\\u009b2J \\u202egnp.exe'],
+])('a terminal shows %j as %j', (text, shown) => expect(toTerminalText(text)).toBe(shown));

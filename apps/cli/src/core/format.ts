@@ -1,7 +1,3 @@
-import { formatDuration } from '@das/kernel';
-
-export { formatDuration };
-
 /** Formats a number with separators: `12,345,678`. The first call of `toLocaleString` would take longer than a short job. */
 export const formatNumber = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3}){1,6}$)/g, ',');
 
@@ -19,4 +15,12 @@ export function formatTable(head: readonly string[], rows: readonly (readonly (s
   return cells.map((row) => formatRow(row).trimEnd()).join('\n');
 }
 
-export { formatShellWords } from '@das/kernel';
+/** Control characters other than newline and tab, and characters that reverse the direction of text. */
+const invisible = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g;
+
+/**
+ * Replaces control characters with text such as `\u001b`, as in JSON. Otherwise the terminal would interpret them, so text from a job
+ * could hide or replace other text.
+ */
+export const toTerminalText = (text: string): string =>
+  text.replace(invisible, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);

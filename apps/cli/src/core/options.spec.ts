@@ -1,6 +1,6 @@
 import { type OptionUnit, optionFields, optionUnits, resourceLimitsSchema } from '@das/contracts';
 import fc from 'fast-check';
-import { parseJobOptions, parseOptionText } from './options.js';
+import { parseJobOptions, parseOptionText, parsePlacement } from './options.js';
 import { UsageError } from './parse.js';
 
 const parse = (unit: OptionUnit, text: string): unknown => parseOptionText({ flag: '--x', unit }, text);
@@ -55,4 +55,26 @@ describe('the options of a job on the command line', () => {
     const paths = Object.keys(resourceLimitsSchema.shape).map((name) => `limits.${name}`);
     expect(optionFields.map(({ path }) => path)).toEqual(expect.arrayContaining(paths));
   });
+});
+
+describe('the placement on the command line', () => {
+  const id = '71382ed1-6c0c-4a2f-9a51-0ec1b5a1d5b3';
+  it.each([
+    [{}, undefined],
+    [{ node: 'node-2,node-3' }, { name: ['node-2', 'node-3'] }],
+    [{ node: id }, { id: [id] }],
+    [{ label: ['gpu=a100,h100', 'ssd'] }, { gpu: ['a100', 'h100'], ssd: [] }],
+    [
+      { node: 'a', label: ['zone=x'] },
+      { name: ['a'], zone: ['x'] },
+    ],
+  ])('%j means %j', (options, placement) => expect(parsePlacement(options)).toEqual(placement));
+
+  it.each([
+    { node: ',' },
+    { node: 'node-1,0a1b2c3d-0000-4000-8000-000000000000' },
+    { label: ['=x'] },
+    { label: ['gpu='] },
+    { label: ['gpu=a', 'gpu=b'] },
+  ])('is rejected: %j', (options) => expect(() => parsePlacement(options)).toThrow());
 });

@@ -1,6 +1,14 @@
 import { formatExactJson } from '@das/input';
 import fc from 'fast-check';
-import { UsageError, parseParams, parseParamsFile, parseRange, parseInteger } from './parse.js';
+import {
+  UsageError,
+  parseInteger,
+  parseParams,
+  parseParamsFile,
+  parseRange,
+  planLifetime,
+  resolveLanguage,
+} from './parse.js';
 
 describe('ranges', () => {
   it('are parsed as two integers', () =>
@@ -49,3 +57,54 @@ describe('parameters', () => {
 });
 
 it('a range with two dots includes its end', () => expect(parseRange('1..3')).toEqual([1, 4]));
+
+describe('planLifetime', () => {
+  it.each([
+    [{}, undefined, {}],
+    [{ idleExit: '5m' }, undefined, { idleMs: 300_000 }],
+    [{}, 3_600_000, { drainAfterMs: 3_240_000, stopAfterMs: 3_585_000 }],
+    [{ timeLimit: '100s', drainTime: '30s' }, 3_600_000, { drainAfterMs: 70_000, stopAfterMs: 95_000 }],
+  ])('plans %j in an allocation of %s ms', (options, leftMs, expected) =>
+    expect(planLifetime(options, leftMs)).toEqual(expected),
+  );
+
+  it.each([
+    [{ idleExit: '1s' }, /too short/],
+    [{ timeLimit: 'soon' }, /not a duration/],
+    [{ drainTime: '1m' }, /shorter than the time limit/],
+    [{ drainTime: '1m', timeLimit: '1m' }, /shorter than the time limit/],
+  ])('refuses %j', (options, message) => expect(() => planLifetime(options)).toThrow(message));
+});
+
+describe('the language of a script', () => {
+  it.each([
+    ['job.py', 'python'],
+    ['a/b.JS', 'javascript'],
+    ['job.mjs', 'javascript'],
+    ['job.cjs', 'javascript'],
+    ['job.ts', 'javascript'],
+    ['job.mts', 'javascript'],
+  ])('of %s is %s', (script, language) => {
+    expect(resolveLanguage(script, undefined)).toBe(language);
+  });
+
+  it('is the specified one, even if the extension differs', () => {
+    expect(resolveLanguage('job.py', 'javascript')).toBe('javascript');
+    expect(resolveLanguage('job', 'python')).toBe('python');
+  });
+
+  it('must be specified if the extension is unknown', () => {
+    expect(() => resolveLanguage('job.pl', undefined)).toThrow('cannot detect the language of job.pl');
+    expect(() => resolveLanguage('job', 'perl')).toThrow('unknown language "perl"');
+    let details: unknown;
+    try {
+      resolveLanguage('job.pl', undefined);
+    } catch (thrown) {
+      details = (thrown as UsageError).details;
+    }
+    expect(details).toMatchObject({
+      expected: expect.stringContaining('.py, .js, .mjs'),
+      hint: expect.stringContaining('python|javascript'),
+    });
+  });
+});

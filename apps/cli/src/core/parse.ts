@@ -1,4 +1,4 @@
-import { optionUnits } from '@das/contracts';
+import { type Language, detectLanguage, languageExtensions, languages, optionUnits } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { UsageError } from '@das/kernel';
 
@@ -61,4 +61,83 @@ export function parseParamsFile(text: string, file: string): Record<string, unkn
     field: '--param',
     expected: 'one JSON object, e.g. {"url": "http://…"}',
   });
+}
+
+/** The options that end a node. */
+export interface LifetimeOptions {
+  readonly idleExit?: string | undefined;
+  readonly timeLimit?: string | undefined;
+  readonly drainTime?: string | undefined;
+}
+
+/** All values are in ms. The last two count from the start of the node. */
+export interface Lifetime {
+  readonly idleMs: number | undefined;
+  readonly drainAfterMs: number | undefined;
+  readonly stopAfterMs: number | undefined;
+}
+
+/** An allocator needs this time to notice that a job does not fit an idle node (ms). */
+const durationMsMin = 10_000;
+/** Time that a node needs to stop on a busy machine (ms). */
+const stopMs = 15_000;
+
+/** Returns when a node ends. `leftMs` is the time limit of its allocation. @throws UsageError. */
+export function planLifetime({ idleExit, timeLimit, drainTime }: LifetimeOptions, leftMs?: number): Lifetime {
+  const idleMs = idleExit === undefined ? undefined : parseLongDuration(idleExit, '--idle-exit');
+  const limitMs = timeLimit === undefined ? leftMs : parseLongDuration(timeLimit, '--time-limit');
+  const drainMs = drainTime === undefined ? undefined : parseDuration(drainTime, '--drain-time');
+  if (drainMs !== undefined && !(drainMs < (limitMs ?? 0)))
+    throw new UsageError('--drain-time must be shorter than the time limit', { hint: 'set a longer --time-limit' });
+  if (limitMs === undefined) return { idleMs, drainAfterMs: undefined, stopAfterMs: undefined };
+  const drainAfterMs = Math.round(limitMs - (drainMs ?? limitMs / 10));
+  return { idleMs, drainAfterMs, stopAfterMs: limitMs - Math.min(stopMs, limitMs / 20) };
+}
+
+function parseLongDuration(text: string, field: string): number {
+  const ms = parseDuration(text, field);
+  if (ms >= durationMsMin) return ms;
+  throw new UsageError(`${text} is too short`, { field, expected: `at least ${durationMsMin / 1_000}s` });
+}
+
+/**
+ * Returns the language of a script. This is `given`, or if it is undefined, the language of the file extension.
+ * @throws UsageError if the language is unknown.
+ */
+export function resolveLanguage(script: string, given: string | undefined): Language {
+  if (given !== undefined) {
+    const known = languages.find((language) => language === given);
+    if (known !== undefined) return known;
+    throw new UsageError(`unknown language ${JSON.stringify(given)}`, {
+      field: '--set language',
+      expected: languages.join(', '),
+    });
+  }
+  const detected = detectLanguage(script);
+  if (detected !== undefined) return detected;
+  throw new UsageError(`cannot detect the language of ${script}`, {
+    field: 'SCRIPT',
+    expected: `a file with one of the extensions ${Object.values(languageExtensions)
+      .flat()
+      .map((extension) => `.${extension}`)
+      .join(', ')}`,
+    hint: `or specify the language: --set language=${languages.join('|')}`,
+  });
+}
+
+/** Matches the names of binary formats. Their programs could not open a file with lines of text. */
+const unsupported =
+  /\.(?:parquet\.gz|(?:xls[xmb]?|ods|pq|arrow|feather|avro|orc|h5|hdf5|np[yz]|pkl|pickle|rds|rdata|mat|db|sqlite3?|duckdb|zip|7z|tar|tgz|zst|bz2|xz|lz4)(?:\.gz)?)$/i;
+
+/** Returns what the name of an output file requests. Without `table`, the file gets the lines of the result. @throws UsageError. */
+export function parseOutputName(output = '') {
+  const [extension] = unsupported.exec(output) ?? [];
+  if (extension !== undefined)
+    throw new UsageError(`das cannot write ${extension} files`, {
+      field: '--output',
+      expected: 'a table (.csv, .tsv, .parquet) or lines (.jsonl, .txt); add .gz to compress text',
+    });
+  const name = output.toLowerCase().replace(/\.gz$/, '');
+  const table = (['csv', 'tsv', 'parquet'] as const).find((format) => name.endsWith(`.${format}`));
+  return { table, isGzip: /\.gz$/i.test(output) };
 }

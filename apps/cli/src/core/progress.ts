@@ -1,6 +1,7 @@
 /* The text that a person sees while a job runs. */
 import { type JobEvent, describePart } from '@das/contracts';
-import { formatCount, formatDuration, formatNumber } from './format.js';
+import { formatDuration } from '@das/kernel';
+import { formatCount, formatNumber } from './format.js';
 
 const barColumns = 28;
 

@@ -6,16 +6,16 @@ import { readChunks } from '@das/bundles';
 import { type ClusterClient, ProblemError, readBody } from '@das/client';
 import { type OutputFile, api, hasOwnObject } from '@das/contracts';
 import pMap from 'p-map';
+import { toOutputError } from '../process-io.js';
 import {
   continueOnNextNode,
+  downloadPacked,
   explainMissing,
   interruptionsMax,
   toDamagedError,
   toInterruptedError,
-} from './download-faults.js';
-import { downloadPacked } from './download-packs.js';
-import { DownloadPlan, type FileDestination, toPartPath } from './download-plan.js';
-import { toOutputError } from '../process-io.js';
+} from './download-packs.js';
+import { type FileDestination, DownloadPlan, toPartPath } from './download-plan.js';
 
 /** Number of files that are downloaded at the same time. */
 const filesAtOnce = 4;

@@ -2,19 +2,12 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { cutFromPack } from '@das/bundles';
-import { type ClusterClient, readBody } from '@das/client';
+import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das/client';
 import { type OutputFile, api } from '@das/contracts';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
-import {
-  continueOnNextNode,
-  explainMissing,
-  interruptionsMax,
-  toDamagedError,
-  toInterruptedError,
-} from './download-faults.js';
-import { toPartPath } from './download-plan.js';
 import { toOutputError } from '../process-io.js';
+import { toPartPath } from './download-plan.js';
 
 /** A file with its local path. */
 type Target = readonly [path: string, file: OutputFile];
@@ -81,4 +74,35 @@ function saveFile([path, file]: Target, content: Uint8Array, folders: Set<string
     if (folders.has(folder)) rmSync(part, { force: true });
     throw toOutputError(path, error);
   }
+}
+
+/** A download fails after this number of consecutive interruptions without new data. */
+export const interruptionsMax = 10;
+const retryPauseMs = 300;
+
+/** Prepares the next try after a broken connection. */
+export async function continueOnNextNode(client: ClusterClient): Promise<void> {
+  client.switchNode('closed the connection');
+  await client.pause(retryPauseMs);
+}
+
+/** Names the file whose bytes the cluster lacks. Returns other errors unchanged. */
+export function explainMissing(error: unknown, path: string): unknown {
+  if (!(error instanceof ProblemError) || error.problem.code !== 'OBJECT_NOT_FOUND') return error;
+  return new ProblemError({
+    ...error.problem,
+    detail: `the cluster no longer has the content of ${path}`,
+    hint: 'run the job again; a restored cluster has the files of ended jobs only from a backup with --objects',
+  });
+}
+
+export function toInterruptedError(what: string): NoClusterError {
+  return new NoClusterError(`the download of ${what} was interrupted ${interruptionsMax} times`);
+}
+
+/** The client cannot tell whether the bytes changed on the way or in the storage of the cluster. */
+export function toDamagedError(path: string): NoClusterError {
+  return new NoClusterError(`the download of ${path} was damaged`, {
+    hint: 'repeat the command; if it fails again, the copy in the cluster is damaged, and the job must run again',
+  });
 }

@@ -2,28 +2,28 @@ import { access, constants, stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import {
   type FoundFile,
-  InvalidBundleError,
   type LocalBundle,
+  InvalidBundleError,
   chooseEntry,
+  findCaseConflicts,
   listFolder,
   packChunks,
   readArchive,
   readBundle,
-  findCaseConflicts,
 } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { getUserFolder } from '@das/platform/basics';
 import type { CodeUpload } from '../client/multipart.js';
-import { sendObjects } from '../client/send-objects.js';
+import { sendObjects } from '../client/upload-object.js';
 import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { findIncludedFiles } from './include.js';
-import { findPackageFiles } from './npm/packages.js';
+import { findPackageFiles } from './npm-packages.js';
 import { checkSentFiles, followLinks } from './private-files.js';
-import { readFileBytes, createUnreadableFileError } from './text.js';
+import { createUnreadableFileError, readFileBytes } from './read-files.js';
 
 export interface CodeOptions {
   readonly include?: readonly string[] | undefined;

@@ -6,7 +6,7 @@ import { type FileItem as SentFile, limits } from '@das/contracts';
 import { toFileAttributes } from '@das/input';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
-import { type NamedObject, sendObjects } from '../client/send-objects.js';
+import { type NamedObject, sendObjects } from '../client/upload-object.js';
 import { UsageError } from '../core/parse.js';
 import type { FileItem, FileOption } from './find-files.js';
 

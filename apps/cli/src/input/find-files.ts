@@ -2,9 +2,8 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { isDynamicPattern } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
-import { matchPattern, splitPattern } from './paths/match-pattern.js';
-import { findRawPaths, nameFile } from './paths/raw-path.js';
-import { type Matches, walkFolder } from './paths/walk-folder.js';
+import { type Matches, matchPattern, splitPattern, walkFolder } from './match-pattern.js';
+import { findRawPaths, nameFile } from './read-files.js';
 
 /** A file of an input. */
 export interface FileItem {

@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { posix, relative, resolve, sep } from 'node:path';
 import { type FoundFile, isOutside, listFolder } from '@das/bundles';
+import { formatShellWords } from '@das/kernel';
 import { glob, isDynamicPattern } from 'tinyglobby';
-import { formatShellWords } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
-import { escapeParentheses } from './paths/match-pattern.js';
+import { escapeParentheses } from './match-pattern.js';
 
 /**
  * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to patterns and within

@@ -5,7 +5,7 @@ import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { type FileOption, type FoundFiles, type TypedFile, findFiles } from './find-files.js';
 import { checkSentFiles } from './private-files.js';
-import { nameFile, withExactBytes } from './paths/raw-path.js';
+import { nameFile, withExactBytes } from './read-files.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */
 const filesMax = 1_000_000;

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { createSpec } from '../commands/run.js';
+import { createSpec } from '../commands/run/run.js';
 import type { ProcessIo } from '../process-io.js';
 import { openInput } from './input.js';
 import { checkSentList, listFiles } from './list-files.js';

@@ -2,10 +2,9 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
 import type { FoundFile } from '@das/bundles';
 import { detectLanguage, limits, optionFields } from '@das/contracts';
-import { resolveLanguage } from '../core/language.js';
-import { getFlagValue, parseJobOptions } from '../core/options.js';
-import { UsageError } from '../core/parse.js';
-import type { PlacementOptions } from '../core/placement.js';
+import { type PlacementOptions, getFlagValue, parseJobOptions } from '../core/options.js';
+import { UsageError, resolveLanguage } from '../core/parse.js';
+import type { ProcessIo } from '../process-io.js';
 import {
   type Code,
   type CodeOptions,
@@ -15,10 +14,9 @@ import {
   openBundle,
   withIncludedFiles,
 } from './code.js';
-import { importsPackages } from './npm/packages.js';
+import { importsPackages } from './npm-packages.js';
 import { checkSentFiles } from './private-files.js';
-import { readFileBytes } from './text.js';
-import type { ProcessIo } from '../process-io.js';
+import { readFileBytes } from './read-files.js';
 
 /** The code of a job, in the form that the API expects. */
 export interface Program {

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { type Variables, variableNameRule, variableNameSchema } from '@das/contracts';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
-import { readFileText } from './text.js';
+import { readFileText } from './read-files.js';
 
 /* No error of this file shows a value or an invalid name, because both may be secrets. */
 

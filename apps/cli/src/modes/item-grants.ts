@@ -1,10 +1,15 @@
 /* Stores the paths that the items of a job name, before the cluster gets the items (ADR 105). */
+import { statSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { type FileItem, limits } from '@das/contracts';
 import { type FormatOptions, InputSummary, readItems } from '@das/input';
-import { limits } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import type { ItemPaths } from '@das/workspace';
+import { yieldTurn } from '@das/platform/basics';
+import { type ItemPaths, toStamp } from '@das/workspace';
 import type { InputPart } from '../client/multipart.js';
+import { UsageError } from '../core/parse.js';
+import type { TypedFile } from '../input/find-files.js';
+import type { FileList } from '../input/list-files.js';
 import type { Draft } from './mode.js';
 
 /** Items beyond this much input grant nothing (bytes), so that a large input is not parsed twice. Their parts run in place. */
@@ -71,5 +76,26 @@ async function grantInput(
       if ((bytes += chunk.length) > inputBytesMax || rest.length > limits.itemBytesMax) return;
     }
     if (isWhole) add(rest.toString());
+  }
+}
+
+/** Number of items in one write to the connection. Other tasks may run between two writes. */
+const linesPerChunk = 256;
+
+/** Yields one JSON line for each file of a job in place. No file is opened. @throws UsageError if a file has disappeared. */
+export async function* readPathItems({ files, option }: FileList): AsyncGenerator<Uint8Array, void> {
+  for (let at = 0; at < files.length; at += linesPerChunk) {
+    const items = files.slice(at, at + linesPerChunk).map((file) => toItem(file, option));
+    yield Buffer.from(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
+    await yieldTurn();
+  }
+}
+
+function toItem({ path, name, typed }: TypedFile, field: string): FileItem {
+  try {
+    const stats = statSync(path, { bigint: true });
+    return { name, bytes: Number(stats.size), path: typed, stamp: toStamp(stats) };
+  } catch (thrown) {
+    throw new UsageError(`${typed} cannot be read (${(thrown as NodeJS.ErrnoException).code})`, { field });
   }
 }

@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import { Fault, type JobOptions, type JobView, api, checkPermittedLimits, limits } from '@das/contracts';
+import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { ProofFolder } from '@das/workspace';
@@ -7,18 +7,18 @@ import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
+import { toCliError } from '../core/cli-errors.js';
 import { formatCount } from '../core/format.js';
+import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
-import { withItemFiles } from '../input/run-line/item-files.js';
-import type { Work } from '../input/run-line/open-values.js';
 import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
-import { listVariableNotes } from '../output/sandbox/variable-notes.js';
+import { withItemFiles } from '../input/run-line/item-files.js';
+import type { Work } from '../input/run-line/open-values.js';
+import type { ProcessIo } from '../process-io.js';
 import { type Draft, type JobMode, type ModeOptions, type OldCommand, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
-import { toCliError } from '../core/cli-errors.js';
-import { UsageError } from '../core/parse.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {
@@ -94,4 +94,23 @@ async function checkCapacity(client: ClusterClient, options: JobOptions, signal:
     const { field } = toCliError({ detail: thrown.message, field: thrown.details.field });
     throw new UsageError(thrown.message, { field, hint: thrown.hint });
   }
+}
+
+/** Variables that a worker or its shell sets, or that describe only the user's session. */
+const ownVariable =
+  /^(DAS_\w+|\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
+
+/** Returns a note if a command reads variables of the user's shell that the job does not get. A shell treats them as empty. */
+function listVariableNotes(text: string, passed: object, env: ProcessIo['env']): string[] {
+  const used = new Set([...text.matchAll(/(?<!\\)\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name));
+  const isAssigned = (name: string): boolean => new RegExp(`\\b(${name}=|(for|read) ${name}\\b)`).test(text);
+  const names = [...used].filter(
+    (name) => Object.hasOwn(env, name) && !Object.hasOwn(passed, name) && !ownVariable.test(name) && !isAssigned(name),
+  );
+  const options = names.map((name) => `--env ${name}`).join(' ');
+  return names.length === 0
+    ? []
+    : [
+        `the command uses $${names.join(', $')}, but jobs do not get the variables of your shell; unless the nodes set them, add ${options}`,
+      ];
 }

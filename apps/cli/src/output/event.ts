@@ -1,4 +1,5 @@
-import type { JobEvent } from '@das/contracts';
+import { type ClusterClient, readPastEvents } from '@das/client';
+import type { JobEvent, JobView } from '@das/contracts';
 import { assertNever, toIsoString } from '@das/kernel';
 import { formatProgress, toJobProgress } from '../core/progress.js';
 
@@ -33,4 +34,14 @@ const describeState = ({ state, failure }: Extract<JobEvent, { event: 'state' }>
 export function parseLogLine(line: string): { node?: string; source?: string; line: string } {
   const [, node, source, text] = /^\[(\S+) ([^\]]+)\] (.*)$/s.exec(line) ?? [];
   return node === undefined || source === undefined || text === undefined ? { line } : { node, source, line: text };
+}
+
+/** Returns the notes that name the items of a job that have run a second time. Only a command in place has them (ADR 102). */
+export async function readRepeatNotes(client: ClusterClient, job: JobView): Promise<string[]> {
+  const notes: string[] = [];
+  if (job.workspace === undefined || job.outputFormat === undefined) return notes;
+  await readPastEvents(client, job.id, (event) => {
+    if (event.event === 'note' && event.namesRepeats === true) notes.push(event.message);
+  });
+  return notes;
 }

@@ -4,17 +4,17 @@ import {
   type Participant,
   type Submission,
   describePart,
+  getMode,
   getOption,
   getOptionName,
   isJobEnded,
+  nameItem,
   optionFields,
   optionUnits,
-  nameItem,
 } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, formatDuration, formatShellWords } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
-import { formatCount, formatDuration, formatNumber, formatShellWords } from '../core/format.js';
-import { withSandboxHint } from './sandbox/sandbox-hint.js';
+import { formatCount, formatNumber } from '../core/format.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
@@ -214,3 +214,19 @@ function formatLimit(limit: string, value: number): string {
 
 const formatItems = ({ state, items: { committed, failed, total, final } }: JobView): string =>
   `${formatNumber(committed)} done, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final || isJobEnded(state) ? '' : ' so far'}`;
+
+const hint =
+  'the job ran in a sandbox, which has only what you send: add --include FILE for a missing file, --env NAME for a variable, or --network';
+
+/** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
+const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED', 'COMMAND_NOT_RUN']);
+
+/** Returns the failure of a job. If the code of a sandbox job has failed, adds what such a job lacks. */
+function withSandboxHint(job: JobView): Failure | undefined {
+  const { failure } = job;
+  if (failure === undefined || getMode(job) === 'inPlace') return failure;
+  // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
+  const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
+  if (hasRemedy || !codes.has(failure.code)) return failure;
+  return { ...failure, hint: [failure.hint, hint].filter(Boolean).join('; ') };
+}

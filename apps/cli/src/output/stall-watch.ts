@@ -1,6 +1,5 @@
 import { type JobEvent, type JobView, type RunningItem, formatRunningItem } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
-import { formatDuration } from '../core/format.js';
+import { type Cancel, type Clock, formatDuration } from '@das/kernel';
 
 /** Time without a finished item after which the first note is shown (ms). */
 const firstMs = 60_000;

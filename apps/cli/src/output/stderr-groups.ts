@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { type JobEvent, describePart } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
+import { toTerminalText } from '../core/format.js';
 import { type LogEvent, findItem } from '../core/progress.js';
-import { toTerminalText } from '../core/terminal-text.js';
 
 /** Limits for the standard error that a command shows. The log of the job has the rest. */
 export const stderrLimits = {

@@ -1,5 +1,4 @@
-import { formatMembers, listElements, listMembers } from './find-value.js';
-import { type Pair, renameField, toFields } from './rows.js';
+import { formatMembers, listElements, listMembers } from './json-text.js';
 
 /** Results with ever new keys would make a table grow quadratically. Further fields share the column `$more`. */
 const columnsMax = 2_000;
@@ -107,4 +106,34 @@ function toResultFields(json: string): Fields {
   const fields = toFields(json, 'result');
   const message = listMembers(fields.get(errorField) ?? '')?.get('message');
   return message === undefined ? fields : fields.set(errorField, message);
+}
+
+/* Combines items and their results to rows. Values stay JSON text, so that numbers keep all digits. */
+
+/** The JSON texts of a result and its item. `item` is undefined if the result belongs to no single item. */
+export interface Pair {
+  readonly item: string | undefined;
+  readonly result: string;
+}
+
+/** Returns the fields of a value. A value that is no object has one field. */
+const toFields = (json: string | undefined, name: string): Fields =>
+  json === undefined ? new Map<string, string>() : (listMembers(json) ?? new Map([[name, json.trim()]]));
+
+/** Returns a name for a field of a result that no other field has. */
+function renameField(name: string, isTaken: (name: string) => boolean): string {
+  while (isTaken(name)) name = `result.${name}`;
+  return name;
+}
+
+/** Returns a line of NDJSON. If the item has a field of the result with another value, the field of the result is called `result.NAME`. */
+export function formatRow({ item, result }: Pair): string {
+  const row = toFields(item, 'item');
+  for (const [name, text] of toFields(result, 'result'))
+    if (row.get(name) !== text)
+      row.set(
+        renameField(name, (taken) => row.has(taken)),
+        text,
+      );
+  return `${formatMembers(row)}\n`;
 }

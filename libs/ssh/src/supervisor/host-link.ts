@@ -1,9 +1,9 @@
 import { machine } from 'node:os';
 import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
-import type { HostView } from '../control/messages.js';
+import type { HostView } from '../control-socket.js';
 import { planReconnection, waitForLinkMs } from '../core/host-rules.js';
-import { Obstacle, type ObstacleKind, explainSilence } from '../core/obstacles.js';
+import { type ObstacleKind, Obstacle, explainSilence } from '../core/obstacles.js';
 import { planPreparation } from '../core/probe.js';
 import { parseLogin } from '../core/targets.js';
 import type { Report } from '../link.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ignoreMissing, tryOr } from '@das/kernel';
 import { StartError, createId, replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
-import { getSshFolder } from '../control/socket.js';
+import { getSshFolder } from '../control-socket.js';
 import { enrolmentSchema } from '../link.js';
 
 const recordSchema = z.object({

@@ -3,12 +3,12 @@ import { type JoinReply, api } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
-import type { Caller, HostView } from '../control/messages.js';
+import type { Caller, HostView } from '../control-socket.js';
 import { type Wish, chooseSlots, mayLogIn } from '../core/host-rules.js';
 import { Obstacle } from '../core/obstacles.js';
 import type { Enrolment } from '../link.js';
 import { admit, findNode, isOverSsh } from './admission.js';
-import { HostLink, type LinkOptions, type LinkState, toObstacle } from './host-link.js';
+import { type LinkOptions, type LinkState, HostLink, toObstacle } from './host-link.js';
 import type { HostRecord } from './host-records.js';
 
 /** The parts that all hosts of a supervisor share. */

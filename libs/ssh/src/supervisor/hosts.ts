@@ -2,10 +2,10 @@ import type { ClusterClient } from '@das/client';
 import { api } from '@das/contracts';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
-import type { Request } from '../control/messages.js';
+import type { Request } from '../control-socket.js';
 import type { Wish } from '../core/host-rules.js';
 import { chooseName, parseLogin } from '../core/targets.js';
-import { Host, type Surroundings } from './host.js';
+import { type Surroundings, Host } from './host.js';
 import { type HostRecords, writeHostRecords } from './host-records.js';
 
 type Connect = Extract<Request, { kind: 'connect' }>;

@@ -4,7 +4,7 @@ import type { Clock } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { type Env, createId } from '@das/platform/basics';
 import pLimit from 'p-limit';
-import type { Prompt } from '../control/messages.js';
+import type { Prompt } from '../control-socket.js';
 import { explainPrompt } from '../core/obstacles.js';
 import { type Target, parseLogin } from '../core/targets.js';
 import { Dialogue } from './dialogue.js';

@@ -8,7 +8,7 @@ import { computePin, requestHttp } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
 import { resolveEndpoint } from '../endpoint.js';
-import { createHomeAgent } from './home-agent.js';
+import { createHomeAgent } from './trust.js';
 
 const token = 'das_abcdefghij_secret';
 let cluster: Authority;

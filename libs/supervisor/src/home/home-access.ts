@@ -1,5 +1,6 @@
-import { chmodSync, existsSync, mkdirSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, closeSync, existsSync, mkdirSync, openSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 
@@ -98,4 +99,30 @@ function statHome(home: string) {
     if (isMissing(thrown)) return undefined;
     throw createHomeUnreadableError(home, thrown);
   }
+}
+
+/** Exit code of `flock -n` if another process has the lock. */
+const lockedExitCode = 1;
+
+/**
+ * Locks a home, and returns the function that releases the lock. Returns undefined if another process has the lock. Unlike a process ID,
+ * the lock is valid in other containers, and on other machines if the file system supports that. The kernel releases it when this process
+ * exits.
+ * Node.js cannot lock files, so the program `flock` does it. The lock belongs to the open file, so it remains after `flock` has exited.
+ * If the program is missing or the file system has no locks, this function succeeds, and only the state file protects the home.
+ * @throws Error of the file system.
+ */
+export function lockHome(home: string): (() => void) | undefined {
+  const file = openSync(join(home, 'lock'), 'a', 0o600);
+  const { status } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', file] });
+  if (status !== lockedExitCode) return () => closeSync(file);
+  closeSync(file);
+  return undefined;
+}
+
+/** Returns true if a process has the lock of the home. @throws Error of the file system. */
+export function isHomeLocked(home: string): boolean {
+  const release = lockHome(home);
+  release?.();
+  return release === undefined;
 }

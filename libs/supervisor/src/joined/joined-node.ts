@@ -1,4 +1,6 @@
 import { X509Certificate } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -7,7 +9,6 @@ import { type Cancel, getErrorMessage, tryOr } from '@das/kernel';
 import { CredentialError, replaceFile } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
 import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '../home/home-record.js';
-import { findLocalAddress } from './local-address.js';
 import { type Access, type Renewed, requestRenewal, toReachableUrls } from './renewal.js';
 
 /** The broker may refuse a credential for up to this time before it expires, because clocks differ (ms). */
@@ -157,5 +158,26 @@ export class JoinedNode {
   #noteOldHosts(thrown: unknown): void {
     if (thrown instanceof CredentialError) throw thrown;
     this.options.note?.(`the certificate lacks a new address until the next start: ${getErrorMessage(thrown)}`);
+  }
+}
+
+/**
+ * Returns the address of this machine at which a host can reach it. To find the address, connects a UDP socket to the host. This selects a
+ * route, but sends no packets. Returns undefined if there is no route to the host.
+ */
+export async function findLocalAddress(host: string, port: number): Promise<string | undefined> {
+  const found = await lookup(host).catch(() => undefined);
+  if (found === undefined) return undefined;
+  const socket = createSocket(found.family === 6 ? 'udp6' : 'udp4');
+  try {
+    return await new Promise<string>((resolve, reject) => {
+      socket.once('error', reject);
+      socket.once('connect', () => resolve(socket.address().address));
+      socket.connect(port, found.address);
+    });
+  } catch {
+    return undefined;
+  } finally {
+    socket.close();
   }
 }

@@ -1,14 +1,13 @@
-import { StartError } from '@das/platform/basics';
-import { createTestFolder } from '@das/testing/folder';
-import { needs } from '@das/testing/run';
-import { connect } from '@nats-io/transport-node';
 import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
+import { StartError } from '@das/platform/basics';
+import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
+import { connect } from '@nats-io/transport-node';
 import { identify } from '../processes/process-identity.js';
-import { type NatsServer, startNatsServer } from './nats.js';
-import { findNatsServer } from './binary.js';
+import { type NatsServer, findNatsServer, startNatsServer } from './nats.js';
 
 describe('startNatsServer', () => {
   needs('nats');

@@ -1,14 +1,21 @@
-import { limits } from '@das/contracts';
-import { getErrorMessage, formatAddress, toLocalHost } from '@das/kernel';
-import { StartError, SystemClock, readEnvironment, createId, sleep } from '@das/platform/basics';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { limits } from '@das/contracts';
+import { formatAddress, getErrorMessage, toLocalHost } from '@das/kernel';
+import {
+  StartError,
+  SystemClock,
+  createId,
+  findProgram,
+  installCommand,
+  readEnvironment,
+  sleep,
+} from '@das/platform/basics';
 import { endProcess } from '../processes/process-identity.js';
-import type { Server } from '../server-watch.js';
-import { findNatsServer } from './binary.js';
-import { findStablePort, readNatsInfo } from './probe.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
+import type { Server } from '../server-watch.js';
+import { findStablePort, readNatsInfo } from './probe.js';
 
 export interface NatsServerOptions {
   /** Folder for the configuration and the log. It is created if it is missing (mode 0700), and is not deleted when the server stops. */
@@ -185,4 +192,13 @@ function formatConfig(
     `log_file: ${text(join(dir, 'nats.log'))}`,
     renderRoutes?.() ?? '',
   ].join('\n');
+}
+
+/** Returns the path of the `nats-server` program. @throws StartError with instructions for installing it. */
+export function findNatsServer(path: string | undefined, further?: readonly string[]): string {
+  const file = findProgram('nats-server', path ?? '', further);
+  if (file !== undefined) return file;
+  throw new StartError('nats-server is not installed', {
+    hint: installCommand,
+  });
 }

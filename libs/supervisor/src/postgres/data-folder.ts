@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
-import { readFile, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { constants, existsSync } from 'node:fs';
+import { open, readFile, rename, rm, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { flushFolder, flushTree } from '@das/durable';
 
 /** Returns the folders of the server in `dir`. `converting` is the `dir` of a second server, which receives the data during a conversion. */
@@ -48,4 +48,58 @@ export async function settleConversion(dir: string): Promise<void> {
   }
   // The server of a killed conversion may still write while it stops.
   await rm(converting, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/**
+ * Removes the file `postmaster.pid` from a data folder that no Postgres uses. The file remains after a crash. If the process ID in it now
+ * belongs to another program, Postgres would refuse to start.
+ * Does nothing on systems other than Linux, because the check requires `/proc`.
+ */
+export async function removeStaleLock(data: string): Promise<void> {
+  if (await hasStaleLock(data)) await rm(join(data, 'postmaster.pid'), { force: true });
+}
+
+/** Returns true if the data folder has a file `postmaster.pid` that names no Postgres of this folder. */
+export async function hasStaleLock(data: string): Promise<boolean> {
+  if (process.platform !== 'linux') return false;
+  const text = await readFile(join(data, 'postmaster.pid'), 'utf8').catch(() => undefined);
+  return text !== undefined && !(await isPostgresOn(Number(text.split('\n')[0]), data));
+}
+
+/** Returns the process ID of the Postgres that uses a data folder, if there is one. */
+export async function findRunningPostgres(data: string): Promise<number | undefined> {
+  const pid = Number.parseInt(await readFile(join(data, 'postmaster.pid'), 'utf8').catch(() => ''));
+  return (await isPostgresOn(pid, data)) ? pid : undefined;
+}
+
+/** Returns true if the process with this ID is a Postgres server that uses the data folder. */
+async function isPostgresOn(pid: number, data: string): Promise<boolean> {
+  if (!Number.isInteger(pid) || pid <= 0) return false;
+  const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+  const [program = '', ...args] = command.split('\0');
+  if (!/^postgres\b/.test(basename(program))) return false;
+  // The working directory of Postgres is its data folder. The path in its arguments is less reliable, because the folder may have been
+  // renamed since the start.
+  const [current, own] = await Promise.all([tryStat(`/proc/${pid}/cwd`), tryStat(data)]);
+  if (current === undefined || own === undefined) return args.includes(data);
+  return current.dev === own.dev && current.ino === own.ino;
+}
+
+const tryStat = (path: string) => stat(path).catch(() => undefined);
+
+const lines = "timezone = 'GMT'\nlog_timezone = 'GMT'\n";
+
+/**
+ * Overrides the time zone that `initdb` has written into a data folder. A downloaded Postgres has no files for time zones, and refuses to
+ * start with an unknown zone in its configuration, even if its command line names another one.
+ */
+export async function useBuiltInTimeZone(data: string): Promise<void> {
+  // The folder can belong to another account than this process.
+  const flags = constants.O_RDWR | constants.O_APPEND | constants.O_NOFOLLOW;
+  const file = await open(join(data, 'postgresql.auto.conf'), flags).catch(() => undefined);
+  try {
+    if (file && !(await file.readFile('utf8')).includes(lines)) await file.appendFile(lines);
+  } finally {
+    await file?.close();
+  }
 }

@@ -6,19 +6,28 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { moveIntoPlace } from '@das/durable';
 import { getErrorMessage } from '@das/kernel';
-import { SystemClock, readEnvironment, createId, replaceFile, sleep } from '@das/platform/basics';
-import { appendLog } from '../processes/log-file.js';
+import { SystemClock, createId, readEnvironment, replaceFile, sleep } from '@das/platform/basics';
 import { freePort } from '../nats/probe.js';
+import { appendLog } from '../processes/log-file.js';
 import { endProcess, hasExited } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
-import { useBuiltInTimeZone } from './time-zone.js';
 import { findPostgres, findPostgresOfVersion, readProgramVersion } from './binaries.js';
-import { listDataFolders, readDataVersion, settleConversion } from './data-folder.js';
-import { removeStaleLock } from './lock.js';
-import { nodeRole, createNodeRoleStatements, superuser } from './role.js';
-import { createListenSettings, createServerSettings } from './settings.js';
+import {
+  listDataFolders,
+  readDataVersion,
+  removeStaleLock,
+  settleConversion,
+  useBuiltInTimeZone,
+} from './data-folder.js';
+import {
+  createListenSettings,
+  createNodeRoleStatements,
+  createServerSettings,
+  nodeRole,
+  superuser,
+} from './settings.js';
 import { socketPort } from './socket-folder.js';
 
 const run = promisify(execFile);

@@ -1,15 +1,14 @@
 import { once } from 'node:events';
-import { type IncomingMessage, STATUS_CODES, type ServerResponse, createServer as createHttpServer } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES, createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, type ListenOptions, type Server, type Socket, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from '../core/routes.js';
-import { BrokerLink, type Servers } from './broker-link.js';
-import { forward } from './forward.js';
+import { type Servers, BrokerLink } from './broker-link.js';
 import { Neighbour } from './neighbour.js';
 import { Newcomers } from './newcomers.js';
-import { type Target, type Uplink, type Via, relayLimits } from './uplink.js';
+import { type Target, type Uplink, type Via, forward, relayLimits } from './uplink.js';
 
 export interface RelayOptions {
   /** Name of the relay in routes: the name of a node. */

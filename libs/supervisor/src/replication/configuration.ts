@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import type { ServerMember, ServerRecord } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
 import { commitSettings, keptWalBytes } from '../core/server-plan.js';
-import { nodeRole, superuser } from '../postgres/role.js';
-import { createServerSettings, loginSeconds } from '../postgres/settings.js';
+import { createServerSettings, loginSeconds, nodeRole, superuser } from '../postgres/settings.js';
 import { type ServerFiles, listAddresses, serverPorts } from '../server-record.js';
 
 /** Without these settings, a standby can neither follow a database nor rewind it. */

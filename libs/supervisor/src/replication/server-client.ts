@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { ServerMember } from '@das/contracts';
+import type { ServerMember, ServerRecord } from '@das/contracts';
 import { getErrorMessage, succeeds } from '@das/kernel';
 import { startHttpRequest } from '@das/platform/basics';
 import { z } from 'zod';
 import type { DatabaseMember, EtcdMember } from '../core/server-plan.js';
+import { type ServerFiles, listAddresses, listServerFiles, serverPorts } from '../server-record.js';
 import { formatUrl } from './configuration.js';
-import { type ServerFiles, serverPorts } from '../server-record.js';
 
 const replyMs = 3_000;
 const switchoverMs = 15_000;
@@ -132,4 +132,16 @@ export class ServerClient {
 
 function toMember({ ID, name, peerURLs, isLearner }: z.infer<typeof membersSchema>['members'][number]): EtcdMember {
   return { id: ID, name, address: new URL(peerURLs[0]).hostname.replace(/^\[|\]$/g, ''), isLearner };
+}
+
+/** Asks all server machines at once whether a majority exists, and which of them has the primary. @throws Error if a certificate is unreadable. */
+export async function checkServers(
+  home: string,
+  record: ServerRecord,
+): Promise<{ hasMajority: boolean; primary: string | undefined }> {
+  const client = await ServerClient.open(listServerFiles(home));
+  const reads = listAddresses(record).map((address) => client.readEtcd([address]));
+  const majority = succeeds(Promise.any(reads));
+  const isPrimary = await Promise.all(record.members.map(({ address }) => client.check(address, 'primary')));
+  return { hasMajority: await majority, primary: record.members[isPrimary.indexOf(true)]?.name };
 }

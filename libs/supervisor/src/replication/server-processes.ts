@@ -1,16 +1,20 @@
-import { existsSync } from 'node:fs';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
+import type { Clock } from '@das/kernel';
 import type { PostgresAccount } from '../postgres/account.js';
-import { findRunningPostgres, removeStaleLock } from '../postgres/lock.js';
-import { signalProcess } from '../processes/process-identity.js';
+import { findRunningPostgres, removeStaleLock } from '../postgres/data-folder.js';
+import { openLog } from '../processes/log-file.js';
+import { endProcess, hasExited, signalProcess } from '../processes/process-identity.js';
+import { createServerEnvironment } from '../processes/server-environment.js';
 import { type ByServer, getServerLog } from '../server-kinds.js';
-import { type WatchOptions, type WatchedServer, watchServer } from '../server-watch.js';
+import { listServerFiles, serverPorts } from '../server-record.js';
+import { type Server, type WatchOptions, type WatchedServer, watchServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';
-import { listServerFiles, serverPorts } from '../server-record.js';
-import { ServerProcess } from './server-process.js';
 
 /** Times after which a program that does not stop is killed (ms). */
 const stopMs = { patroni: 15_000, etcd: 5_000, postgres: 5_000 } as const;
@@ -72,5 +76,48 @@ export class ServerProcesses {
     await process.restart();
     this.running[name] = watchServer(this.home, name, process, this.watch);
     this.watch.onChange();
+  }
+}
+
+interface Program {
+  readonly url: string;
+  readonly logFile: string;
+  readonly clock: Clock;
+  /** Time after SIGTERM until the program is killed (ms). */
+  readonly stopMs: number;
+  /** Returns the command. It is called for each start. */
+  readonly prepare: () => Promise<ReturnType<PostgresAccount['createCommand']>>;
+}
+
+/** etcd or Patroni. A start does not wait until the program is ready, because that can depend on other machines. */
+class ServerProcess implements Server {
+  #child: ChildProcess | undefined;
+
+  constructor(private readonly program: Program) {}
+
+  get url(): string {
+    return this.program.url;
+  }
+  get port(): number {
+    return Number(new URL(this.url).port);
+  }
+  get pid(): number | undefined {
+    return this.#child && !hasExited(this.#child) ? this.#child.pid : undefined;
+  }
+
+  stop(): Promise<void> {
+    return endProcess(this.#child, 'SIGTERM', { clock: this.program.clock, withinMs: this.program.stopMs });
+  }
+  kill(): Promise<void> {
+    return endProcess(this.#child, 'SIGKILL', { clock: this.program.clock, withinMs: this.program.stopMs });
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    const { file, args, ...as } = await this.program.prepare();
+    const log = openLog(this.program.logFile);
+    const env = createServerEnvironment();
+    this.#child = spawn(file, args, { ...as, env, cwd: '/', stdio: ['ignore', log, log], detached: true });
+    await once(this.#child, 'spawn').finally(() => closeSync(log));
   }
 }

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
-import { startCluster } from '../start-cluster.js';
+import { startCluster } from '../cluster.js';
 import { useHomeDatabase } from '../home-database.js';
 
 /** Creates a home with data of Postgres 99, and a folder of programs that only the returned settings name. The programs fail. */

@@ -5,7 +5,7 @@ import type { Authority } from '@das/authority';
 import { type Clock, formatAddress, getErrorMessage, tryOr } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 import { z } from 'zod';
-import { forward } from '../relay/forward.js';
+import { forward } from '../relay/uplink.js';
 
 /** Time in which a client must send its token (ms). */
 const loginMs = 10_000;

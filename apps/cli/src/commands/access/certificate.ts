@@ -1,11 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { type Authority, createClientKeys, issueClientCertificate, loadAuthority } from '@das/authority';
+import { basename, join, resolve } from 'node:path';
+import {
+  type Authority,
+  createClientKeys,
+  createNatsKeys,
+  formatCreds,
+  issueClientCertificate,
+  issueNatsCredential,
+  loadAuthority,
+} from '@das/authority';
 import type { ClusterClient } from '@das/client';
 import { type TokenRecord, api } from '@das/contracts';
 import { createFile } from '@das/durable';
-import { getAuthorityFile } from '@das/supervisor';
-import { resolveHomes } from '../../client/endpoint.js';
+import { getAuthorityFile, resolveHomes } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
@@ -44,7 +51,7 @@ export async function prepareCertificate(
 }
 
 /** Loads the authority of the client's cluster from this machine, for the named option. @throws UsageError if it is not here. */
-export async function loadClusterAuthority(
+async function loadClusterAuthority(
   { io, options }: Context,
   client: ClusterClient,
   option: string,
@@ -57,4 +64,22 @@ export async function loadClusterAuthority(
       hint: 'run the command on the machine that has run `das up`, or set DAS_AUTHORITY',
     });
   return authority;
+}
+
+/** Checks that this machine can issue a NATS credential. Returns its key, and the function that writes it. @throws UsageError. */
+export async function prepareNatsCredential(
+  context: Context,
+  client: ClusterClient,
+  file: string,
+): Promise<{ natsKey: string; write(token: TokenRecord): Promise<void> }> {
+  const authority = await loadClusterAuthority(context, client, '--nats-credential');
+  const path = resolve(context.io.cwd, file);
+  if (existsSync(path)) throw new UsageError(`${path} exists`, { hint: 'move it, or name another file' });
+  const { natsKey, natsSeed } = createNatsKeys();
+  const write = async ({ id: tokenId, expiresAt }: TokenRecord): Promise<void> => {
+    const jwt = await issueNatsCredential(authority, { tokenId, natsKey, expiresAt });
+    await createFile(path, formatCreds(jwt, natsSeed));
+    context.note(`wrote ${file}; the sender is ${tokenId}, and the inbox prefix is _INBOX.client.${tokenId}`);
+  };
+  return { natsKey, write };
 }

@@ -15,9 +15,8 @@ import {
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import { formatCaller, readCaller } from '../../output/cluster/caller.js';
-import { trustLines } from '../../output/cluster/trust-lines.js';
-import { warnOfSecretArgument } from '../../output/secret-words.js';
+import { formatCaller, readCaller, trustLines } from '../../output/cluster/access-lines.js';
+import { warnOfSecretArgument } from '../../output/cluster/command-lines.js';
 
 type LoginContext = Context<Context['options'] & { readonly trust?: boolean }>;
 

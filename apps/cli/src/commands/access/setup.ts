@@ -1,7 +1,13 @@
 import { join, resolve } from 'node:path';
-import { createHome, getAuthorityFile, setUpDeployment, setUpKubernetes, setUpOwnNats } from '@das/supervisor';
-import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
+import {
+  createHome,
+  getAuthorityFile,
+  resolveHomes,
+  setUpDeployment,
+  setUpKubernetes,
+  setUpOwnNats,
+} from '@das/supervisor';
+import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError, createValueError } from '../../core/parse.js';
 
 interface SetupOptions extends GlobalOptions {

@@ -1,11 +1,9 @@
 import { type TokenRecord, api } from '@das/contracts';
-import { toIsoString } from '@das/kernel';
-import type { GlobalOptions } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
-import { formatShellWords, formatTable } from '../../core/format.js';
+import { formatShellWords, toIsoString } from '@das/kernel';
+import type { Context, GlobalOptions } from '../../context.js';
+import { formatTable } from '../../core/format.js';
 import { parseDuration } from '../../core/parse.js';
-import { findOutsideUrl } from '../../output/cluster/join-command.js';
-import { formatWithSecret } from '../../output/secret-words.js';
+import { findOutsideUrl, formatWithSecret } from '../../output/cluster/command-lines.js';
 
 interface CreateOptions extends GlobalOptions {
   readonly scope?: string;
@@ -27,7 +25,7 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const forNats =
     nats === undefined
       ? undefined
-      : await (await import('./nats-credential.js')).prepareNatsCredential(context, client, nats);
+      : await (await import('./certificate.js')).prepareNatsCredential(context, client, nats);
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
   const created = await client.call(api.createToken, { user, scopes, validMs, note, natsKey: forNats?.natsKey });

@@ -1,9 +1,20 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Finding } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import { locateFile } from '@das/kernel/installation';
 import type { Env } from '@das/platform/basics';
-import { type ClusterState, getStateFile, hasStaleLock, isHomeLocked } from '@das/supervisor';
-import type { Finding } from './finding.js';
+import {
+  type ClusterState,
+  checkDiskSpace,
+  diskNeededBytes,
+  freeDiskBytes,
+  getStateFile,
+  hasStaleLock,
+  isHomeLocked,
+} from '@das/supervisor';
+import { findExisting } from '../../output/destination/output-folder.js';
 
 const openFilesMin = 4_096;
 
@@ -39,4 +50,32 @@ export async function findLeftovers(home: string, state: ClusterState | undefine
       `${join(home, 'spool', name)} has output of a former node; start that node again, or delete the folder; its items then run again`,
     );
   return texts.map((says) => warn('leftovers', says));
+}
+
+/** Checks the disk space for the home folder of a cluster. The folder does not have to exist yet. */
+export async function checkDisk(home: string): Promise<Finding[]> {
+  const folder = findExisting(home);
+  const free = await freeDiskBytes(folder);
+  if (free === undefined) return [];
+  const full = await checkDiskSpace(folder);
+  if (full !== undefined) return [{ level: 'fault', what: 'disk', says: full }];
+  const says = `${formatBytes(free)} free for ${home}`;
+  if (free >= diskNeededBytes) return [{ level: 'ok', what: 'disk', says }];
+  return [{ level: 'warning', what: 'disk', says: `${says}; a cluster needs ${formatBytes(diskNeededBytes)}` }];
+}
+
+const clientFolder = locateFile('sdk/python');
+
+/** Returns the line that installs the Python client of this version. The npm package has its wheel, and a clone has its sources. */
+export async function describePythonClient(folder = clientFolder): Promise<Finding[]> {
+  const names = await readdir(folder).catch((): string[] => []);
+  const wheel = names.find((name) => name.endsWith('.whl'));
+  // The container image has neither.
+  if (wheel === undefined && !names.includes('pyproject.toml')) return [];
+  const path = join(folder, wheel ?? '');
+  const word = /^[\w./@+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+  // Debian and others refuse pip outside a virtual environment (PEP 668). The package has no dependencies that could conflict.
+  const outside = 'outside a virtual environment, add --user --break-system-packages';
+  const says = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${word}`;
+  return [{ level: 'ok', what: 'client', says }];
 }

@@ -1,9 +1,8 @@
-import { readHomeRecord } from '@das/supervisor';
-import { resolveOwnHome, resolveToken } from '../../client/endpoint.js';
+import type { Finding } from '@das/contracts';
+import { readHomeRecord, resolveOwnHome, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatErrorAsText } from '../../errors.js';
 import { readCredential } from '../join/enrol.js';
-import type { Finding } from './finding.js';
 
 /** A broker without TCP_NODELAY holds each reply back for 40 ms. */
 const slowRequestMs = 35;

@@ -1,14 +1,12 @@
 import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { type CgroupLimit, type Finding, type NodeView, shortenList } from '@das/contracts';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
-import { getStateFile } from '@das/supervisor';
-import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
-import { resolveHome } from '../../client/endpoint.js';
+import { getStateFile, resolveHome } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { findCopyWarning, findSocketWarning } from '../../output/cluster/copy-warning.js';
-import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
-import type { Finding } from './finding.js';
+import { hasSlots } from '../../output/cluster/start-warnings.js';
 
 const run = promisify(execFile);
 const programTimeoutMs = 5_000;

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { NoClusterError } from '@das/client';
+import { type Finding, api, serverRecordName } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';
 import {
@@ -13,28 +15,23 @@ import {
   isMqttUrl,
   readHomeRecord,
   readState,
+  resolveHome,
+  resolveOwnHome,
 } from '@das/supervisor';
-import { NoClusterError } from '@das/client';
-import { api, serverRecordName } from '@das/contracts';
-import { type GlobalOptions, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
+import type { Context, GlobalOptions } from '../../context.js';
 import type { Trouble } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { findNoexecWarning } from '../../output/cluster/noexec-warning.js';
-import { describeSurvival, listLeaderProblems } from '../cluster.js';
-import type { ClusterView } from '../status/examine-cluster.js';
+import { findNoexecWarning } from '../../output/cluster/start-warnings.js';
 import { examine, hasFault } from '../status/examine.js';
+import { type ClusterView, describeSurvival, listLeaderProblems } from '../status/examine-cluster.js';
 import { describeOwnNodes, loginStep } from '../status/status.js';
 import { formatPrograms, installMissing } from '../up/install-missing.js';
 import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
-import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
-import { describePythonClient } from './doctor-client.js';
-import { checkDisk } from './doctor-disk.js';
-import { checkOpenFiles, checkProxy, findLeftovers } from './doctor-local.js';
+import { checkDisk, checkOpenFiles, checkProxy, describePythonClient, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
+import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkNatsServers, checkNodeVersion } from './doctor-versions.js';
-import type { Finding } from './finding.js';
 
 const run = promisify(execFile);
 const programTimeoutMs = 5_000;

@@ -7,8 +7,8 @@ import { ReadStream } from 'node:tty';
 import { promisify } from 'node:util';
 import { tryOr } from '@das/kernel';
 import type { Caller, Listeners, Prompt } from '@das/ssh';
-import { toTerminalText } from '../../core/terminal-text.js';
 import type { Context } from '../../context.js';
+import { toTerminalText } from '../../core/format.js';
 import type { ProcessIo } from '../../process-io.js';
 
 /** Standard input may carry items, so prompts use the terminal of the process. */

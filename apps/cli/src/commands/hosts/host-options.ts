@@ -1,4 +1,4 @@
-import type { GlobalOptions } from '../../client/endpoint.js';
+import type { GlobalOptions } from '../../context.js';
 
 /** The values of `-S` and `--sshloginfile`. */
 export interface HostOptions extends GlobalOptions {

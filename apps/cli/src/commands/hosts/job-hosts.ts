@@ -1,10 +1,9 @@
 import type { ClusterClient } from '@das/client';
 import { type Hosts, type JobView, api, formatList } from '@das/contracts';
 import { unlessAborted } from '@das/platform/basics';
-import { HostClient, type HostView, type Targets, readHostRecords } from '@das/ssh';
-import type { CliClient } from '../../client/cli-client.js';
-import { findSupervisedHome } from '../../client/find-hosts.js';
-import { listOwnNodes } from '../../client/own-nodes.js';
+import { type HostView, type Targets, HostClient, readHostRecords } from '@das/ssh';
+import { type CliClient, findSupervisedHome } from '../../client/cli-client.js';
+import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { explainIdleHost, listHostNotes } from '../../core/status/host-lines.js';

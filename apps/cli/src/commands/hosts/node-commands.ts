@@ -1,11 +1,11 @@
 import type { ClusterClient } from '@das/client';
 import { withTimeout } from '@das/kernel';
-import { HostClient, type HostView, parseTargets, readHostRecords, splitLogins } from '@das/ssh';
+import { type HostView, HostClient, parseTargets, readHostRecords, splitLogins } from '@das/ssh';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { describeHost } from '../../core/status/host-lines.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { trustLines } from '../../output/cluster/trust-lines.js';
+import { trustLines } from '../../output/cluster/access-lines.js';
 import { describeCaller } from './ask-person.js';
 import { isSettled, requireSupervisedHome } from './job-hosts.js';
 

@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import { findSupervisedHome, hasHosts } from '../../client/find-hosts.js';
+import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { type HostOptions, namesHosts } from './host-options.js';
 import type { JobHosts } from './job-hosts.js';

@@ -5,8 +5,7 @@ import { getErrorMessage } from '@das/kernel';
 import { countCores, createUuid } from '@das/platform/basics';
 import { readQueue, readSlurmJob, toSlurmSettings } from '@das/slurm';
 import type { Context } from '../../context.js';
-import { planLifetime } from '../../core/lifetime.js';
-import { UsageError } from '../../core/parse.js';
+import { UsageError, planLifetime } from '../../core/parse.js';
 import type { StartOptions } from '../up/up-options.js';
 
 /**

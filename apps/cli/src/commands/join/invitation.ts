@@ -4,8 +4,8 @@ import { text } from 'node:stream/consumers';
 import { getErrorMessage } from '@das/kernel';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { warnOfSecretArgument } from '../../output/cluster/command-lines.js';
 import type { StartOptions } from '../up/up-options.js';
-import { warnOfSecretArgument } from '../../output/secret-words.js';
 
 /** The arguments of `das join`. */
 export interface Invitation {

@@ -1,15 +1,21 @@
 import { api, startFields } from '@das/contracts';
 import { computePin } from '@das/platform/basics';
-import { createHome, findLocalAddress, loadServerAdministration, readHomeCa, readServerRecord } from '@das/supervisor';
-import type { Homes } from '../../client/endpoint.js';
+import {
+  type Homes,
+  createHome,
+  findLocalAddress,
+  loadServerAdministration,
+  readHomeCa,
+  readServerRecord,
+} from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { checkServerOptions } from '../up/replicas.js';
+import { listWantedPorts, runCluster } from '../up/up.js';
 import { checkStart } from '../up/up-checks.js';
 import type { StartOptions } from '../up/up-options.js';
-import { listWantedPorts, runCluster } from '../up/up.js';
 import { withCandidate } from './enrol.js';
 import type { Invitation } from './invitation.js';
 import { describeApplicant, openCluster } from './request-credential.js';

@@ -7,22 +7,21 @@ import {
   readHomeRecord,
   readServerRecord,
   readState,
+  resolveHomes,
   signalProcess,
   startCluster,
 } from '@das/supervisor';
-import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
-import { checkNotOwnCluster, confirmOtherCluster } from '../safety/confirm-start.js';
-import { hasSlots } from '../../output/cluster/sandbox-warnings.js';
+import { hasSlots } from '../../output/cluster/start-warnings.js';
+import { checkNotOwnCluster, confirmOtherCluster } from '../up/confirm-start.js';
 import { planPermit, withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
-import { parseRelayOptions } from '../up/relay-options.js';
 import { recallStart } from '../up/saved-start.js';
+import { listWantedPorts, serve, toNodeOptions } from '../up/up.js';
 import { checkSavedBind, checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
-import type { StartOptions } from '../up/up-options.js';
-import { listWantedPorts, serve, toNodeOptions } from '../up/up.js';
+import { type StartOptions, parseRelayOptions } from '../up/up-options.js';
 import { type Stay, planStay, withAllocationHome } from './allocation.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
 import { parseJoinUrl, readInvitation } from './invitation.js';

@@ -1,18 +1,17 @@
 import { type InputOf, api } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
-import { loadServerAdministration, readHomeRecord } from '@das/supervisor';
-import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
-import { findSupervisedHome, hasHosts } from '../../client/find-hosts.js';
-import type { Context } from '../../context.js';
+import { loadServerAdministration, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/supervisor';
+import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
+import type { Context, GlobalOptions } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
+import { trustLines } from '../../output/cluster/access-lines.js';
 import {
   findOutsideUrl,
   formatJoinCommand,
   formatServerCommand,
   isLoopback,
-} from '../../output/cluster/join-command.js';
-import { trustLines } from '../../output/cluster/trust-lines.js';
-import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
+} from '../../output/cluster/command-lines.js';
+import { type ConfirmOptions, confirmLoss } from '../confirm-loss.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
 

@@ -2,9 +2,9 @@ import { NoClusterError, ProblemError } from '@das/client';
 import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import {
+  type Trust,
   PinMismatchError,
   StartError,
-  type Trust,
   createStartWait,
   fetchPinnedCa,
   waitsWithoutLimit,
@@ -12,8 +12,7 @@ import {
 import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { parseRelayOptions } from '../up/relay-options.js';
-import type { StartOptions } from '../up/up-options.js';
+import { type StartOptions, parseRelayOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 
 /** Pause between two tries to join (ms). */

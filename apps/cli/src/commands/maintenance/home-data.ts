@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { readSecretSetting } from '@das/platform/basics';
-import { checkHome, hasPostgresData, useHomeDatabase } from '@das/supervisor';
-import { resolveHomes } from '../../client/endpoint.js';
+import { checkHome, hasPostgresData, resolveHomes, useHomeDatabase } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

@@ -6,11 +6,11 @@ import {
   isAlive,
   readLastLine,
   readState,
+  resolveHome,
   signalProcess,
   waitUntil,
 } from '@das/supervisor';
-import { type GlobalOptions, resolveHome } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
+import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
 type Node = ClusterState['nodes'][number];

@@ -6,7 +6,7 @@ import { findSupervisor, getTokenFile, readHomeRecord, readServerRecord, replace
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
-import { type ConfirmOptions, confirmLoss } from '../safety/confirm-loss.js';
+import { type ConfirmOptions, confirmLoss } from '../confirm-loss.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 

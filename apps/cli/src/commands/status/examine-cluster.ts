@@ -1,10 +1,19 @@
 import { type ClusterClient, ProblemError } from '@das/client';
-import { type JobRow, type ReplyOf, type Survival, api, hasScope, rowLimits, toHttpRequest } from '@das/contracts';
+import {
+  type JobRow,
+  type ReplyOf,
+  type Survival,
+  type getLeader,
+  api,
+  hasScope,
+  rowLimits,
+  toHttpRequest,
+} from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { z } from 'zod';
 import type { ClusterFacts } from '../../core/status/facts.js';
 import type { OpenJobs } from '../../core/status/job-lines.js';
-import { type Caller, readCaller } from '../../output/cluster/caller.js';
+import { type Caller, readCaller } from '../../output/cluster/access-lines.js';
 import { probe } from './probe.js';
 
 /** `das status` reads at most this number of pages of open jobs. */
@@ -86,3 +95,19 @@ async function listOpenJobs(client: ClusterClient, { scopes }: Caller, signal: A
 /** Returns whether a request has failed because of an outage, and not because of the token or the certificate. */
 export const isOutage = (thrown: unknown, signal: AbortSignal): boolean =>
   thrown instanceof ProblemError ? thrown.status >= 500 : signal.aborted;
+
+type LeaderView = ReplyOf<typeof getLeader>;
+
+/** Returns the election problems that the node reported, without duplicates. */
+export const listLeaderProblems = ({ noLeaderReason, configMismatch }: LeaderView): string[] =>
+  [...new Set([noLeaderReason, configMismatch])].flatMap((reason) => (reason === undefined ? [] : [reason]));
+
+/** Returns the primary with its standbys, the verdict, and its reasons. */
+export function describeSurvival({ survives, reasons, primary, standbys }: Survival): string[] {
+  const hasServers = primary !== undefined || standbys.length > 0;
+  return [
+    ...(hasServers ? [`primary ${primary ?? 'local'}, standbys ${standbys.join(', ') || 'none'}`] : []),
+    `survives the loss of one machine: ${survives ? 'yes' : 'no'}`,
+    ...reasons,
+  ];
+}

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
 import {
-  AnnouncedServers,
   type ClusterState,
+  AnnouncedServers,
   checkDiskSpace,
   findSupervisor,
   isAlive,
@@ -11,11 +11,12 @@ import {
   readHomeRecord,
   readServerRecord,
   readState,
+  resolveHome,
+  resolveHomes,
 } from '@das/supervisor';
-import { resolveHome, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { formatHomeCommand } from '../../output/cluster/home-command.js';
 import type { LocalNode, MachineFacts, Probe } from '../../core/status/facts.js';
+import { formatHomeCommand } from '../../output/cluster/command-lines.js';
 import { probe } from './probe.js';
 
 const serverNames = { nats: 'NATS', postgres: 'Postgres', etcd: 'etcd', patroni: 'Patroni' } as const;

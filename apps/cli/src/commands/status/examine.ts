@@ -1,6 +1,5 @@
-import { readHomeRecord } from '@das/supervisor';
+import { readHomeCa, readHomeRecord } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
-import { readHomeCa } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';
 import type { ClusterFacts, MachineFacts, Trouble } from '../../core/status/facts.js';

@@ -1,20 +1,17 @@
 import { formatList, limits } from '@das/contracts';
-import { type ClusterState, isAlive, readState } from '@das/supervisor';
-import { resolveOwnHome } from '../../client/endpoint.js';
-import { hasHosts } from '../../client/find-hosts.js';
+import { type ClusterState, isAlive, readState, resolveOwnHome } from '@das/supervisor';
+import { hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { formatCount } from '../../core/format.js';
+import { formatCount, toTerminalText } from '../../core/format.js';
 import type { MachineFacts, Trouble } from '../../core/status/facts.js';
 import { describeHost } from '../../core/status/host-lines.js';
 import { describeJobs } from '../../core/status/job-lines.js';
-import { toTerminalText } from '../../core/terminal-text.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { formatCaller } from '../../output/cluster/caller.js';
-import { formatSummary } from '../../output/cluster/node-summary.js';
-import { describeSurvival, listLeaderProblems } from '../cluster.js';
+import { formatCaller } from '../../output/cluster/access-lines.js';
+import { formatSummary } from '../../output/cluster/node-lists.js';
 import { formatNodes, listWarnings } from '../nodes.js';
-import type { ClusterView } from './examine-cluster.js';
 import { examine, hasFault } from './examine.js';
+import { type ClusterView, describeSurvival, listLeaderProblems } from './examine-cluster.js';
 
 /** The next step on a machine that has joined, and therefore has no token. */
 export const loginStep =

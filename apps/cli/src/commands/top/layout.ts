@@ -1,7 +1,6 @@
 import type { Alert, ClusterEvent, JobRow, NodeView } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
-import { formatCount, formatDuration, formatNumber, formatTable } from '../../core/format.js';
-import { toTerminalText } from '../../core/terminal-text.js';
+import { formatBytes, formatDuration } from '@das/kernel';
+import { formatCount, formatNumber, formatTable, toTerminalText } from '../../core/format.js';
 
 /** The state of the cluster that `das top` shows. */
 export interface TopView {

@@ -4,7 +4,7 @@ import type { Cluster } from '@das/supervisor';
 import { ProofFolder } from '@das/workspace';
 import type { Context } from '../../context.js';
 import { keepJobsTidy } from '../../modes/tidy.js';
-import { formatJoinCommand } from '../../output/cluster/join-command.js';
+import { formatJoinCommand } from '../../output/cluster/command-lines.js';
 import { connectToOwnCluster } from './idle-stop.js';
 import type { StartOptions } from './up-options.js';
 

@@ -1,27 +1,25 @@
 import { existsSync } from 'node:fs';
 import type { Cancel } from '@das/kernel';
 import {
+  type Homes,
   findSupervisor,
   findUsedLogin,
   getTokenFile,
   readHomeRecord,
   readServerRecord,
   readState,
+  resolveHomes,
   waitUntil,
 } from '@das/supervisor';
-import { type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
-import { warnOfNoexec } from '../../output/cluster/noexec-warning.js';
-import { warnOfWeakSandboxes } from '../../output/cluster/sandbox-warnings.js';
-import { detachedReadyMs } from './detached-start.js';
+import { warnOfNoexec, warnOfWeakSandboxes } from '../../output/cluster/start-warnings.js';
 import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
-import { adaptToPostgres } from './postgres-version.js';
-import { prepareMachine } from './prepare-machine.js';
+import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { withSavedSettings } from './saved-start.js';
 import { findBindWarning, isOwnAddress } from './up-checks.js';
-import { startSupervisor } from './up-detached.js';
+import { detachedReadyMs, startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
 const submitting = ['run', 'exec', 'open', 'node add'];

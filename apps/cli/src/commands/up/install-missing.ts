@@ -3,9 +3,9 @@ import { formatBytes, formatShellWords } from '@das/kernel';
 import { StartError, getInstallFolder, installCommand } from '@das/platform/basics';
 import { type Pin, findPin, installPrograms, listArchives, sumBytes } from '@das/programs';
 import type { Context } from '../../context.js';
-import { ExitError, exitCodes } from '../../errors.js';
 import { drawBar } from '../../core/progress.js';
-import { askUser } from '../safety/confirm-loss.js';
+import { ExitError, exitCodes } from '../../errors.js';
+import { askUser } from '../confirm-loss.js';
 
 /** Returns names of libs/programs/lock.json as a list for a sentence. */
 export const formatPrograms = (names: readonly string[]): string =>

@@ -1,8 +1,8 @@
-import { type ServerRecord, serverAddressSchema, limits } from '@das/contracts';
-import { toLocalHost } from '@das/kernel';
+import { type ServerRecord, limits, serverAddressSchema } from '@das/contracts';
+import { formatShellWords, toLocalHost } from '@das/kernel';
 import { loadServerAdministration, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
-import { formatCount, formatShellWords } from '../../core/format.js';
+import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
 import { isOwnAddress, parsePort } from './up-checks.js';
 import type { StartOptions } from './up-options.js';

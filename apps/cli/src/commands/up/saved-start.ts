@@ -1,7 +1,6 @@
 import { savedOptionsSchema } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
-import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
+import { type Homes, type SavedStart, readHomeRecord, resolveOwnHome, updateHomeRecord } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import {
   describeForgottenData,
@@ -11,8 +10,8 @@ import {
   listRecalled,
   selectSettings,
 } from '../../core/saved-start.js';
-import { isReachable } from '../../output/cluster/join-command.js';
-import { confirmLoss } from '../safety/confirm-loss.js';
+import { isReachable } from '../../output/cluster/command-lines.js';
+import { confirmLoss } from '../confirm-loss.js';
 import type { StartOptions } from './up-options.js';
 
 type Command = keyof Homes;

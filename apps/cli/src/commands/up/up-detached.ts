@@ -1,17 +1,23 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startFields } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { CredentialError, formatProcessTitle } from '@das/platform/basics';
-import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
-import type { Homes } from '../../client/endpoint.js';
+import {
+  type ClusterState,
+  type Homes,
+  createHome,
+  openLog,
+  readState,
+  signalProcess,
+  waitUntil,
+} from '@das/supervisor';
 import { type Context, withPrefix } from '../../context.js';
-import { ExitError, formatErrorAsText, toExitCode, exitCodes } from '../../errors.js';
-import { formatHomeCommand } from '../../output/cluster/home-command.js';
+import { ExitError, exitCodes, formatErrorAsText, toExitCode } from '../../errors.js';
+import { formatHomeCommand } from '../../output/cluster/command-lines.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
-import { detachedReadyMs, waitForStart } from './detached-start.js';
-import { ignoredSignalsVariable } from '../../process-io.js';
+import { type ProcessIo, ignoredSignalsVariable } from '../../process-io.js';
 import type { StartOptions } from './up-options.js';
 
 /** Starts this command again as a background process, and prints the cluster when it is ready. */
@@ -118,4 +124,46 @@ export async function runSupervised<Options extends StartOptions, T>(
     formatErrorAsText(thrown).forEach(stamped.say);
     throw new ExitError(thrown instanceof CredentialError ? exitCodes.refused : toExitCode(thrown));
   }
+}
+
+/** Maximum time until a cluster in the background is ready (ms). After this time, the start is aborted. */
+export const detachedReadyMs = 120_000;
+/**
+ * Maximum time for stopping the cluster after an aborted start (ms). It is longer than the sum of the timeouts of the nodes, NATS and
+ * Postgres.
+ */
+const stopWithinMs = 60_000;
+
+/**
+ * How a start in the background ended: the cluster is `ready`, its process has `exited`, the user `interrupted` the start, or the start
+ * took too long (`late`). After `interrupted` and `late`, the process has been stopped.
+ */
+export type StartOutcome = 'ready' | 'exited' | 'interrupted' | 'late';
+
+type Waiter = Pick<Context, 'clock' | 'say'> & { readonly io: Pick<ProcessIo, 'onInterrupt'> };
+
+/**
+ * Waits until a supervisor reports that its cluster is ready, or that it waits for other server machines. After an interrupt or a timeout, stops the supervisor.
+ * @throws Error if the supervisor does not stop.
+ */
+export async function waitForStart(child: ChildProcess, home: string, context: Waiter): Promise<StartOutcome> {
+  const { io, clock } = context;
+  let [exited, interrupted] = [false, false];
+  child.once('exit', () => (exited = true));
+  // The child process has its own session, so Ctrl-C in the terminal reaches only this process.
+  const removeListener = io.onInterrupt(() => (interrupted = true));
+  const isDone = async (): Promise<boolean> => exited || interrupted || (await isReady(child, home));
+  const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
+  if (exited) return 'exited';
+  if (isInTime && !interrupted) return 'ready';
+  context.say('stopping …');
+  if (child.pid !== undefined) signalProcess(child.pid, 'SIGTERM');
+  if (await waitUntil(async () => exited, { clock, withinMs: stopWithinMs }))
+    return interrupted ? 'interrupted' : 'late';
+  throw new Error(`the cluster in ${home} (pid ${child.pid}) did not stop within ${stopWithinMs / 1000} s`);
+}
+
+async function isReady({ pid }: ChildProcess, home: string): Promise<boolean> {
+  const state = await readState(home);
+  return state?.supervisor.pid === pid && ['ready', 'waiting'].includes(state?.state ?? '');
 }

@@ -9,27 +9,24 @@ import {
   checkHomeIsFree,
   readServerRecord,
   removeState,
+  resolveHomes,
   startCluster,
 } from '@das/supervisor';
-import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
-import { confirmOtherToken, confirmSecondCluster } from '../safety/confirm-start.js';
+import { confirmOtherToken, confirmSecondCluster } from './confirm-start.js';
 import { serveHome } from './home-duties.js';
 import { connectToOwnCluster, countJobs, watchIdleCluster } from './idle-stop.js';
-import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
-import { adaptToPostgres } from './postgres-version.js';
-import { prepareMachine } from './prepare-machine.js';
-import { parseRelayOptions } from './relay-options.js';
+import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { convertHome, withServerOptions } from './replicas.js';
 import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, findBindWarning, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
-import type { StartOptions } from './up-options.js';
+import { type StartOptions, checkMqttChoice, findGossipBind, parseRelayOptions } from './up-options.js';
 
 const nodesMax = 64;
 /** Time for which a stop waits for Slurm (ms). */

@@ -1,4 +1,4 @@
-import { formatShellWords } from '../format.js';
+import { formatShellWords } from '@das/kernel';
 import { createValueError, parseInteger } from '../parse.js';
 import type { AcceptedHabit, Habit } from './habit.js';
 import { type ItemOptions, parseAmount, unescapeText } from './item-options.js';

@@ -1,7 +1,7 @@
 import { formatList, limits } from '@das/contracts';
+import { isLoopbackUrl, restoreTunnel } from '../cli-errors.js';
 import { formatCount } from '../format.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Probe, Trouble } from './facts.js';
-import { isLoopbackUrl, restoreTunnel } from './tunnel.js';
 
 /* Turns the facts of an outage into causes and next steps. A cause hides its consequences, so that the first step is the right one. */
 

@@ -3,7 +3,7 @@
  * text (ADR 29).
  */
 import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts';
-import { formatShellWords } from '../format.js';
+import { formatShellWords } from '@das/kernel';
 import { checkPerl } from '../habits/refused-habits.js';
 import { UsageError } from '../parse.js';
 

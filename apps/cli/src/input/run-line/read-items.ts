@@ -3,7 +3,7 @@ import { type CommandSpec, findWordFields, limits } from '@das/contracts';
 import { InputError, formatGridItems, listMembers, parseGrid } from '@das/input';
 import { UsageError, parseRange } from '../../core/parse.js';
 import type { Upload } from '../input.js';
-import { readLiveItems } from '../pipe/live-items.js';
+import { readLiveItems } from '../live-items.js';
 
 interface Source {
   readonly upload: Upload | undefined;

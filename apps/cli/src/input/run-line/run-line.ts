@@ -1,11 +1,12 @@
 /* Turns the arguments of `das run` into a script or a command, and its items (ADR 94). */
+import { extname } from 'node:path';
+import { detectLanguage } from '@das/contracts';
+import { UsageError } from '../../core/parse.js';
 import { type TypedList, splitLists } from '../../core/syntax/lists.js';
 import { createLateFlagError } from '../../core/syntax/mark-command.js';
 import { type ItemUse, isPlain, namesItem } from '../../core/syntax/placeholders.js';
-import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
-import type { CommandOptions } from '../program.js';
-import { separateScript } from '../separate-script.js';
+import { type CommandOptions, programs } from '../program.js';
 import { checkFirstProgram, isProgramFile, isScript } from './first-word.js';
 import type { PlaceOptions } from './place-items.js';
 
@@ -99,3 +100,34 @@ function checkSingleRun(words: readonly string[], { stdinFlag }: ItemUse): void 
   if (stdinFlag === undefined && !namesItem(words.join(' '), 'shell')) return;
   throw new UsageError('the command has no items', { hint: 'add ::: ITEM…, or pipe lines into das run' });
 }
+
+interface Given {
+  readonly input?: readonly string[];
+  readonly files?: readonly string[];
+  readonly command?: string | true;
+}
+
+/**
+ * Finds the script among the arguments after `--input` or `--files`. These options take all arguments that follow them, because a shell may
+ * have replaced a pattern by many file names. In `--input a.txt b.txt job.py`, the last argument is the script.
+ * @throws UsageError if it is not clear which argument is the script.
+ */
+export function separateScript(
+  words: readonly string[],
+  { input, files, command }: Given,
+): Pick<Given, 'input' | 'files'> & { words: readonly string[] } {
+  const [option, given] = files === undefined ? ['input', input] : ['files', files];
+  if (given === undefined || given.length < 2 || words.length > 0 || command !== undefined)
+    return { words, ...(given && { [option]: given }) };
+  const scripts = given.flatMap((word, at) => (at > 0 && isScriptName(word) ? [at] : []));
+  const [at = given.length - 1] = scripts;
+  if (scripts.length > 1 || (scripts.length === 0 && given.length > 2))
+    throw new UsageError(`it is not clear which argument after --${option} is the script`, {
+      field: 'SCRIPT',
+      expected: `the script first: das run SCRIPT --${option} FILE…`,
+    });
+  return { [option]: given.slice(0, at), words: given.slice(at) };
+}
+
+const isScriptName = (name: string): boolean =>
+  detectLanguage(name) !== undefined || programs.has(extname(name).toLowerCase());

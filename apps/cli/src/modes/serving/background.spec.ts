@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { ProofFolder, toWorkspaceId } from '@das/workspace';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
-import { takeServiceLock } from './service-lock.js';
+import { takeServiceLock } from './served-job.js';
 
 const stub = StubCluster.forTests();
 let key: string;

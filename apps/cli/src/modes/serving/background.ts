@@ -5,17 +5,14 @@ import type { ClusterClient } from '@das/client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
-import { readHomeRecord } from '@das/supervisor';
+import { readHomeRecord, resolveHomes } from '@das/supervisor';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
-import { CliClient } from '../../client/cli-client.js';
-import { resolveHomes } from '../../client/endpoint.js';
-import { listOwnNodes } from '../../client/own-nodes.js';
-import { hasHosts } from '../../client/find-hosts.js';
+import { CliClient, hasHosts } from '../../client/cli-client.js';
+import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
-import { isLoopback, isReachable } from '../../output/cluster/join-command.js';
+import { isLoopback, isReachable } from '../../output/cluster/command-lines.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
-import type { ServedJob } from './served-job.js';
-import { takeServiceLock } from './service-lock.js';
+import { type ServedJob, takeServiceLock } from './served-job.js';
 
 /** Time limit of a request that decides whether a service is started (ms). */
 const askMs = 2_000;

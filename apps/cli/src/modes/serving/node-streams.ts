@@ -1,7 +1,6 @@
 import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
 import { dialUpgrade, sleep } from '@das/platform/basics';
-import { FileService, StreamKey, StreamServer, toRefusedReply } from '@das/workspace';
-import { formatCopyNote } from './copy-notes.js';
+import { FileService, StreamKey, StreamServer, shortenPath, toRefusedReply } from '@das/workspace';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 
 type Offer = FilePollReply['offers'][number];
@@ -86,4 +85,22 @@ export class NodeStreams {
       );
     this.#noted.add(node);
   }
+}
+
+/** The access of a node that begins to run a job on a copy. */
+interface CopyStart {
+  readonly node: string;
+  readonly workFolders: readonly string[];
+}
+
+/** `--files` can grant many folders, which would hide the message. */
+const foldersShownMax = 3;
+
+/** Returns the note that announces a node, with the folders that it can change. */
+export function formatCopyNote({ node, workFolders }: CopyStart, home: string): string {
+  const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
+  const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
+  const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
+  const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
+  return `${node} can now run items. It can read your software, settings and variables, and the paths in your command. It can change the paths that items name${writes}.`;
 }

@@ -1,8 +1,7 @@
 import { api, filePollReplySchema, workspaceKeyHeader } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { NodeStreams } from './node-streams.js';
-import { type ServedJob, isFinalError, retryMs } from './served-job.js';
-import { takeServiceLock } from './service-lock.js';
+import { type ServedJob, isFinalError, retryMs, takeServiceLock } from './served-job.js';
 
 /** Interval at which a process tries to get the lock of another service (ms). */
 const lockRetryMs = 250;

@@ -1,4 +1,7 @@
+import { createHash } from 'node:crypto';
+import { createServer } from 'node:net';
 import { type ClusterClient, ProblemError } from '@das/client';
+import type { Cancel } from '@das/kernel';
 import type { Proof, ProofFolder } from '@das/workspace';
 
 /** Pause after a request has failed on all nodes (ms). */
@@ -17,4 +20,20 @@ export interface ServedJob {
   /** Whether the user trusts the cluster. Otherwise the service refuses every request. */
   readonly isTrusted: boolean;
   readonly note: (message: string) => void;
+}
+
+/**
+ * Makes this process the only file service of a job. Returns the function that releases the lock, or undefined if another process has it.
+ * The lock is an abstract socket, so it ends with its process and leaves no file. Its name comes from the key, which other users do not know.
+ * @throws the error of the system.
+ */
+export function takeServiceLock(key: string): Promise<Cancel | undefined> {
+  const name = createHash('sha256').update(`file service ${key}`).digest('hex');
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy());
+    server.on('error', (error: NodeJS.ErrnoException) =>
+      error.code === 'EADDRINUSE' ? resolve(undefined) : reject(error),
+    );
+    server.listen(`\0das-files-${name}`, () => resolve(() => void server.close()));
+  });
 }

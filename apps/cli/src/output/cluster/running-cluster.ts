@@ -1,14 +1,12 @@
 import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { isPortFree, readServerRecord } from '@das/supervisor';
+import { isPortFree, readServerRecord, resolveEndpoint } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
-import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
-import { type Reach, findOutsideUrl, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
-import type { Context } from '../../context.js';
-import { warnOfNoexec } from './noexec-warning.js';
-import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
-import { trustLines } from './trust-lines.js';
+import type { Context, GlobalOptions } from '../../context.js';
+import { trustLines } from './access-lines.js';
+import { type Reach, findOutsideUrl, formatJoinCommand, formatServerCommand, isReachable } from './command-lines.js';
+import { repeatSandboxWarning, warnOfNoexec, warnOfWeakSandboxes } from './start-warnings.js';
 
 type StartOptions = GlobalOptions & Omit<Reach, 'settings'> & { readonly supervised?: boolean };
 

@@ -5,9 +5,9 @@ import { finished, pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { flushFolder } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
-import { parseOutputName } from '../../core/output-name.js';
-import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
-import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
+import { parseOutputName } from '../../core/parse.js';
+import { type ProcessIo, OutputError, toOutputError } from '../../process-io.js';
+import { type FreshFile, cannotReplaceFile, createFreshFile, discard } from './fresh-file.js';
 
 /** The destination of a result. */
 export interface Destination {

@@ -1,13 +1,17 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/client';
 import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
-import type { GlobalOptions } from '../../client/endpoint.js';
-import type { Context } from '../../context.js';
+import type { Context, GlobalOptions } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
-import { parseOutputName } from '../../core/output-name.js';
-import { BatchWriter, type Write } from './batch-writer.js';
-import { type Decoration, ItemPrinter, type ReadObject } from './item-printer.js';
-import { createItemReader } from './item-texts.js';
+import { parseOutputName } from '../../core/parse.js';
+import {
+  type Decoration,
+  type ReadObject,
+  type Write,
+  BatchWriter,
+  ItemPrinter,
+  createItemReader,
+} from './item-printer.js';
 import { LivePrinter } from './live-printer.js';
 
 export interface PrintOptions extends GlobalOptions, HabitOptions {

@@ -5,8 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { type CommandOutcome, countOutputBytes, outputStreams, readOutputBytes } from '@das/contracts';
 import { ignoreMissing } from '@das/kernel';
-import { type JoblogEntry, formatJoblogLine, joblogHeader } from '../../core/output/joblog.js';
-import type { ResultPaths } from '../../core/output/result-paths.js';
+import { type JoblogEntry, type ResultPaths, formatJoblogLine, joblogHeader } from '../../core/habits/habit-files.js';
 import { type ProcessIo, toOutputError } from '../../process-io.js';
 import type { ReadObject } from './item-printer.js';
 

@@ -1,6 +1,13 @@
-import { type CommandOutcome, type OutputStream, outputStreams, readOutputBytes } from '@das/contracts';
-import { createTagger } from '../../core/output/tag-lines.js';
-import type { BatchWriter } from './batch-writer.js';
+import { type ClusterClient, readWithFailover } from '@das/client';
+import {
+  type CommandOutcome,
+  type OutputStream,
+  api,
+  outputStreams,
+  readOutputBytes,
+  splitPages,
+} from '@das/contracts';
+import { createTagger } from '../../core/habits/tag-lines.js';
 
 export type ReadObject = (sha256: string) => AsyncIterable<Uint8Array>;
 
@@ -78,4 +85,55 @@ export class ItemPrinter {
         );
     await this.writer.flush();
   }
+}
+
+export type Write = (bytes: Uint8Array) => Promise<void>;
+
+/** Short pieces are written together, up to this size (bytes). A write for each item would cost more than a short item. */
+const batchBytes = 64 * 1024;
+
+/** Writes to two streams in the order of the calls. A stream without a destination is dropped. */
+export class BatchWriter {
+  #stream: OutputStream = 'stdout';
+  #pieces: Uint8Array[] = [];
+  #bytes = 0;
+
+  constructor(readonly into: Partial<Record<OutputStream, Write | undefined>>) {}
+
+  async write(stream: OutputStream, bytes: Uint8Array): Promise<void> {
+    if (this.into[stream] === undefined || bytes.length === 0) return;
+    if (stream !== this.#stream) await this.flush();
+    this.#stream = stream;
+    this.#pieces.push(bytes);
+    if ((this.#bytes += bytes.length) >= batchBytes) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    const [first, ...more] = this.#pieces;
+    [this.#pieces, this.#bytes] = [[], 0];
+    if (first !== undefined)
+      await this.into[this.#stream]?.(more.length === 0 ? first : Buffer.concat([first, ...more]));
+  }
+}
+
+/** Number of items in one request. An item can have 1 MiB. */
+const itemsPerRequest = 200;
+
+/** Returns a function that reads the JSON text of an item. It is fast for the items that follow one that was read. */
+export function createItemReader(
+  client: ClusterClient,
+  job: string,
+  signal: AbortSignal,
+): (item: number) => Promise<string> {
+  let known: { readonly from: number; readonly texts: readonly string[] } = { from: 0, texts: [] };
+  return async (item) => {
+    const text = known.texts[item - known.from];
+    if (text !== undefined) return text;
+    const texts: string[] = [];
+    const body = readWithFailover(client, api.getItems, { job, from: item, limit: itemsPerRequest }, { signal });
+    for await (const lines of splitPages(body)) texts.push(...lines);
+    known = { from: item, texts };
+    if (texts[0] === undefined) throw new Error(`job ${job} has no item ${item + 1}`);
+    return texts[0];
+  };
 }

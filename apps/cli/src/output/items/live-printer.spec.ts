@@ -1,7 +1,6 @@
 import type { JobEvent } from '@das/contracts';
 import { FakeClock } from '@das/testing';
-import { BatchWriter } from './batch-writer.js';
-import { ItemPrinter } from './item-printer.js';
+import { BatchWriter, ItemPrinter } from './item-printer.js';
 import { LivePrinter } from './live-printer.js';
 
 function setUp(keepsOrder = false) {

@@ -2,11 +2,15 @@
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import { type CommandOutcome, type CommandSpec, type JobView, skippedRangesMax } from '@das/contracts';
 import type { Context } from '../../context.js';
+import {
+  type ResultPaths,
+  listLoggedRanges,
+  nameResultFiles,
+  nameResultFolder,
+} from '../../core/habits/habit-files.js';
 import { unescapeText } from '../../core/habits/item-options.js';
+import { createTagger } from '../../core/habits/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
-import { listLoggedRanges } from '../../core/output/joblog.js';
-import { type ResultPaths, nameResultFiles, nameResultFolder } from '../../core/output/result-paths.js';
-import { createTagger } from '../../core/output/tag-lines.js';
 import { UsageError } from '../../core/parse.js';
 import type { HabitPrinting, PrintOptions } from './command-results.js';
 import { JoblogFile, readJoblog, saveResult, toJoblogEntry } from './item-files.js';

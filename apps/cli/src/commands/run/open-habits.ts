@@ -1,0 +1,83 @@
+import type { CommandSpec, Submission } from '@das/contracts';
+import { UsageError, parseOutputName } from '../../core/parse.js';
+import { type Program, isCommand } from '../../input/program.js';
+import { describeCommand } from '../../input/run-line/place-items.js';
+import type { PrintContext } from '../../output/items/command-results.js';
+import type { OutputHabits } from '../../output/items/output-habits.js';
+import type { InputOptions } from './open-input.js';
+
+type HabitContext = PrintContext & { readonly options: { readonly detach?: boolean; readonly outputFormat?: string } };
+
+const findSet = (flags: Readonly<Record<string, unknown>>): string | undefined =>
+  Object.keys(flags).find((flag) => flags[flag] !== undefined);
+
+/** Returns undefined unless an option of GNU parallel shapes the output. @throws UsageError, OutputError. */
+export async function openHabits(context: HabitContext, isRetry = false): Promise<OutputHabits | undefined> {
+  const { tagString, verbose, traces, lineBuffer, joblog, resultsDir, ...own } = context.options;
+  const ofBytes = findSet({
+    '--tag': tagString,
+    '-v': verbose,
+    '-t': traces,
+    '--line-buffer': lineBuffer,
+    '--results': resultsDir,
+  });
+  const habit = ofBytes ?? findSet({ '--joblog': joblog });
+  if (habit === undefined) return undefined;
+  const forms = {
+    '--json': own.json,
+    '--with-items': own.withItems,
+    '--unordered': own.unordered,
+    'a table': parseOutputName(own.output).table,
+  };
+  const other = findSet({
+    '--detach': own.detach,
+    'output-format=json': own.outputFormat === 'json' || undefined,
+    ...(ofBytes && forms),
+  });
+  if (other !== undefined && isRetry)
+    return void context.note(`with ${other}, the retry does not use ${habit} of the old job`);
+  if (other !== undefined)
+    throw new UsageError(`${habit} cannot be combined with ${other}`, { hint: 'omit one of them' });
+  return (await import('../../output/items/output-habits.js')).OutputHabits.open(context, isRetry);
+}
+
+/** Returns the program as a command, because only a command has the output that the habits shape. @throws UsageError. */
+export function requireCommand(program: Program): Program {
+  if (isCommand(program)) return program;
+  if (program.fallback !== undefined) return program.fallback;
+  throw new UsageError('these options of GNU parallel apply only to a command, not to a script with functions', {
+    hint: 'omit them, or name the interpreter: das run python3 FILE',
+  });
+}
+
+/** Adds what the habits need from the cluster. @throws UsageError. */
+export function withHabits(program: Program, habits: OutputHabits): Program {
+  return { ...program, spec: withCommandFields(program.spec, habits.prepare(describeCommand(program))) };
+}
+
+export function withCommandFields(spec: Program['spec'], fields: Partial<CommandSpec> | undefined): Program['spec'] {
+  return fields === undefined ? spec : { ...spec, command: { ...(spec['command'] as object), ...fields } };
+}
+
+/** Returns the option that tells `--results` to which lists the values of a group belong. */
+export function countGroupedLists({ itemOptions = {}, lists }: InputOptions): { groupedLists?: number } {
+  const { groupSize, lineCount, grouping } = itemOptions;
+  return (groupSize ?? lineCount ?? grouping) === undefined ? {} : { groupedLists: lists?.length ?? 1 };
+}
+
+/** Prepares the habits of a retry for its command, and returns the fields that its request needs. @throws UsageError. */
+export function prepareRetry(
+  habits: OutputHabits,
+  { code, command }: Submission,
+  program: Program | undefined,
+): Partial<CommandSpec> {
+  const old = {
+    ...command,
+    run: command?.run ?? 'shell',
+    text: (command?.run === 'file' ? code?.filename : code?.text) ?? '',
+  };
+  const { timed, live } = habits.prepare(
+    program && isCommand(program) ? { ...describeCommand(program), values: old.values } : old,
+  );
+  return { timed, live };
+}

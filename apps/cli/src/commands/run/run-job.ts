@@ -1,0 +1,238 @@
+import type { ClusterClient } from '@das/client';
+import type { Hosts, JobView } from '@das/contracts';
+import { formatShellWords } from '@das/kernel';
+import { withJobHint } from '../../client/cli-client.js';
+import { withWaitNotes } from '../../client/wait-notes.js';
+import type { Context } from '../../context.js';
+import type { HabitOptions } from '../../core/habits/habit.js';
+import type { PlacementOptions } from '../../core/options.js';
+import { ExitError, exitCodes } from '../../errors.js';
+import type { Upload } from '../../input/input.js';
+import type { FolderOptions } from '../../input/node-paths.js';
+import type { VariableOptions } from '../../input/variables.js';
+import type { Draft, JobMode, ModeOptions } from '../../modes/mode.js';
+import { CommandResults, printsBytes } from '../../output/items/command-results.js';
+import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
+import type { OutputHabits } from '../../output/items/output-habits.js';
+import { formatMixedResults, formatNextSteps } from '../../output/job.js';
+import { JobAnnouncer } from '../../output/opening.js';
+import { deliverFiles, saveFiles } from '../files.js';
+import type { HostOptions } from '../hosts/host-options.js';
+import { openJobHosts } from '../hosts/open-hosts.js';
+import { checkUnordered, copyResults, listRowNotes, printFollowed } from '../results.js';
+import { formatResumeCommand } from '../resume.js';
+import { RunInterrupt } from '../run-interrupt.js';
+import { watchJob } from '../watch-job.js';
+import type { InputOptions } from './open-input.js';
+import { runPipe } from './run-pipe.js';
+
+export interface RunOptions
+  extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions, HabitOptions, HostOptions {
+  readonly habitNotes?: readonly string[];
+  readonly param?: readonly string[];
+  readonly venv?: string;
+  readonly detach?: boolean;
+  readonly output?: string;
+  readonly outputDir?: string;
+  readonly overwrite?: boolean;
+  readonly withItems?: boolean;
+  readonly unordered?: boolean;
+  readonly watch?: boolean;
+}
+
+type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly habits?: OutputHabits | undefined };
+
+/** A job that the cluster has accepted, and the input that this process has opened for it. */
+export interface Submitted {
+  readonly job: JobView;
+  readonly upload?: Upload | undefined;
+}
+
+/** One job, from its submission to its result. Ctrl-C cancels it. Call {@link open}, {@link submit} and {@link complete}. */
+export class JobRun {
+  readonly interrupt: RunInterrupt;
+  /** The newest state of the job. Undefined until the cluster has accepted it. */
+  #job: JobView | undefined;
+  #hostOption: Hosts | undefined;
+  #announcer: JobAnnouncer | undefined;
+  /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
+  readonly #stop = new AbortController();
+  readonly #removeListener: () => void;
+
+  private constructor(
+    readonly context: RunContext,
+    private readonly client: ClusterClient,
+    private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
+  ) {
+    this.interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.say });
+    this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
+  }
+
+  /** Connects to the cluster and to the hosts. `hostNames` are the hosts of the job that a retry continues. */
+  static async open(given: RunContext, hostNames?: readonly string[]): Promise<JobRun> {
+    const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
+    const client = await context.createClient();
+    const hosts = await openJobHosts(context, client, { names: hostNames });
+    const run = new JobRun(context, client, hosts);
+    try {
+      run.#hostOption = hosts && (await run.interrupt.waitFor(hosts.toOption()));
+      return run;
+    } catch (thrown) {
+      await run.#close();
+      throw thrown;
+    }
+  }
+
+  /** Sends the job to the cluster. After a refusal, it can be called again. */
+  submit(draft: Draft): Promise<JobView> {
+    const { context, client, interrupt } = this;
+    const spec = { ...draft.spec, ...(this.#hostOption && { hosts: this.#hostOption }) };
+    return interrupt.waitFor(context.mode.submit(client, { ...draft, spec }, interrupt));
+  }
+
+  /** Waits for the submission, prints the progress and the result, and closes everything. @throws ExitError unless the job succeeds. */
+  async complete(submitting: Promise<Submitted>): Promise<void> {
+    const { context, client, interrupt } = this;
+    try {
+      const { job, upload } = await withWaitNotes({ client }, submitting);
+      this.#job = job;
+      interrupt.onAccepted(job.id);
+      for (const note of listNotes(job, context.options)) context.note(note);
+      if (context.options.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
+      else await withJobHint(job.id, this.#follow(job, upload), formatResumeCommand(job.id, context.options));
+    } catch (thrown) {
+      throw interrupt.explain(thrown);
+    } finally {
+      await this.#close();
+    }
+  }
+
+  /** Waits for the logins, whose prompts need this terminal. Returns false if the person has cancelled the job. */
+  async #mayDetach(): Promise<boolean> {
+    await this.hosts?.waitForLogins(this.interrupt.pressed);
+    return !this.interrupt.cancelled;
+  }
+
+  /** Prints the progress and the results while the job runs, and then the rest. */
+  async #follow(job: JobView, upload: Upload | undefined): Promise<void> {
+    const { context, client, interrupt } = this;
+    // The cluster has not seen what the person gave, if this process has cut it into items.
+    this.#announcer = new JobAnnouncer(context, upload?.isCut === true ? { ...job, input: undefined } : job);
+    const signal = AbortSignal.any([interrupt.signal, this.#stop.signal]);
+    const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;
+    const printing = startPrinting({ ...context, upload }, client, job, signal, results);
+    const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
+    const watching = watchJob(context, client, job, watch);
+    const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
+    await this.#recordEnd(ended);
+    await this.#printEnd(ended, await printing, results);
+  }
+
+  async #recordEnd(ended: JobView): Promise<void> {
+    // Nothing is left to cancel. Ctrl-C now only stops the output of the result.
+    this.#removeListener();
+    this.#job = ended;
+    await this.hosts?.finishPrompts(this.interrupt.pressed);
+    await this.context.mode.recordEnd(ended, this.context.clock.now());
+  }
+
+  async #printEnd(ended: JobView, rest: PrintedRest, results: CommandResults | undefined): Promise<void> {
+    const { context, client, interrupt } = this;
+    if (rest instanceof Error) throw explainOutputFailure(ended, rest);
+    if (ended.state === 'succeeded') await rest?.(ended);
+    await this.hosts?.noteIdleHosts(client, ended);
+    this.#announcer?.printOutcome(ended);
+    await finish(context, client, ended, interrupt.cancelled, results);
+    // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
+    if (ended.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+  }
+
+  async #close(): Promise<void> {
+    this.#removeListener();
+    this.interrupt.close();
+    this.#announcer?.opening.close();
+    this.#stop.abort();
+    await this.hosts?.close();
+    if (this.#job !== undefined) await this.context.mode.leave(this.#job);
+  }
+
+  #handleSignal(received: NodeJS.Signals | undefined): void {
+    const [job, { habits, options }] = [this.#job, this.context];
+    // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
+    if (received === 'SIGHUP' && job?.open === undefined && habits?.writesFiles !== true)
+      this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
+    else this.interrupt.press();
+  }
+}
+
+/** The function that prints the rest if the job succeeds, or the reason why the output of a command has failed. */
+type PrintedRest = ((ended: JobView) => Promise<void>) | Error | void;
+
+/** Prints the results that appear while the job runs. */
+async function startPrinting(
+  context: RunContext & Pick<Submitted, 'upload'>,
+  client: ClusterClient,
+  job: JobView,
+  signal: AbortSignal,
+  results: CommandResults | undefined,
+): Promise<PrintedRest> {
+  const piping = job.open && runPipe(context, client, job, signal, results);
+  if (results === undefined)
+    return piping ?? (context.options.follow === true ? printFollowed(context, client, job, signal) : undefined);
+  const writers = [results.writeFiles(signal), piping ?? results.follow(signal)];
+  return (await Promise.all(writers.map((writing) => cancelAtOutputFailure(client, job, writing)))).find(Boolean);
+}
+
+/** Returns what the user must know about a job that was just accepted. */
+function listNotes(job: JobView, options: RunOptions): string[] {
+  const mixed = formatMixedResults(job);
+  return [
+    ...(job.notes ?? []),
+    ...listRowNotes(job, options),
+    ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
+    ...(options.detach === true && (options.output ?? options.outputDir ?? options.withItems) !== undefined
+      ? [`--detach downloads nothing; to wait and download, run: ${formatResumeCommand(job.id, options)}`]
+      : []),
+  ];
+}
+
+async function finish(
+  context: Context<RunOptions>,
+  client: ClusterClient,
+  job: JobView,
+  interrupted: boolean,
+  results: CommandResults | undefined,
+): Promise<void> {
+  const { options } = context;
+  // A cancelled job continues with `das retry`, so its beginning must not replace a complete file.
+  if (results?.isStreamed === false && (job.state !== 'cancelled' || (options.output ?? '-') === '-'))
+    await copyResults(context, client, job, options.output);
+  if (job.state === 'succeeded') {
+    if (job.items.failed > 0)
+      context.report(undefined, `note: to see which items failed and why, run: das failures ${job.id}`);
+    await deliverFiles(context, job, options.outputDir);
+    if (results !== undefined || (options.follow === true && (options.output ?? '-') === '-')) return;
+    if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
+    return copyResults(context, client, job, options.output);
+  }
+  if (job.state === 'failed') context.report(undefined, ...formatNextSteps(job, options.outputDir));
+  // --watch cancels a job only in order to start a newer one.
+  if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
+  throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
+}
+
+/** Says how a cancelled job can continue, and downloads the files of its finished items. */
+async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {
+  const { output, outputDir, overwrite } = context.options;
+  const words = [
+    ...['das', 'retry', job.id],
+    ...(output === undefined ? [] : ['--output', output]),
+    ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
+    ...(overwrite === true ? ['--overwrite'] : []),
+  ];
+  // A job cannot continue if the cancellation came before all of its items were known.
+  if (job.items.final) context.note(`finished items are kept; continue the job with: ${formatShellWords(words)}`);
+  if (job.items.final && output === undefined && context.io.isOutputTerminal !== true)
+    context.note('that command prints the whole output again, so redirect it in the same way');
+  if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
+}

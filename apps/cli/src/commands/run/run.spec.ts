@@ -1,0 +1,28 @@
+import { StubCluster } from '../../testing/stub-cluster.js';
+
+const stub = StubCluster.forTests();
+
+it.each([
+  ['--cpus', '3'],
+  ['--gpus', '1'],
+  ['--memory', '2G'],
+])('refuses %s %s before it sends files, if no node has that much', async (flag, value) => {
+  const limits = { memoryBytes: 2 ** 30, fileBytes: 1, scratchBytes: 1, processes: 1 };
+  const nodes = [{ name: 'a', state: 'alive', slots: 2, limits }];
+  stub.routes['GET /v1/nodes'] = (_, response) => response.end(JSON.stringify({ nodes }));
+  const { code, err } = await stub.das([
+    'run',
+    '--command',
+    'true',
+    '--include',
+    'job.py',
+    '--range',
+    '0:1',
+    flag,
+    value,
+  ]);
+  expect([code, err, stub.requests.at(-1)]).toEqual([2, expect.stringContaining(`field: ${flag}`), '/v1/nodes']);
+});
+
+it('suggests --read for an included file outside of the folder', async () =>
+  expect((await stub.das(['run', 'job.py', '--include', '/srv/a'])).err).toContain('--read /srv/a'));

@@ -1,0 +1,137 @@
+import { type Command, CommanderError, Option } from 'commander';
+import type { Bind } from '../context.js';
+import { execFields } from '../core/options.js';
+import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
+
+const exitCodesHelp = `
+Exit codes: 0 succeeded, 1 failed, 2 invalid arguments or input, 130 cancelled.
+Ctrl-C cancels the job. After the job has ended, Ctrl-C only stops printing the result.
+If the terminal closes, das exits with 129 and the job continues. \`das results\` waits for it again.
+If the reader of the result closes the pipe (| head), a command that still runs is cancelled. The exit code is then 141.`;
+
+const execCodesHelp = `
+Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.
+Ctrl-C stops the command.`;
+
+const watchFlags = {
+  code: {
+    '--watch':
+      'keep the job in sync with its script or folder: each change cancels the job and runs it again, until Ctrl-C; .dasignore must list files that the job writes there',
+  },
+};
+
+const detachFlags = { results: { '--detach': 'submit the job, print its ID and exit' } };
+
+/** Defines the commands that submit a job. */
+export function addSubmitCommands(program: Command, bound: Bind): void {
+  const common = {
+    '--command [text]':
+      'shell text to which no item is appended, or a program with unchanged arguments: --command -- PROGRAM ARGUMENT…',
+    '--dry-run': 'print the commands, the number of items, the nodes and what would be sent; run nothing',
+  };
+  const input = {
+    '--line-by-line': 'write the items as lines to the standard input of the command, which prints one line for each',
+    '--sample <n>': 'run only the first n items, as a trial that `das jobs` does not list',
+  };
+  const run = addJobOptions(program.command('run [script] [arguments...]'), [
+    inputFlags,
+    { common, input },
+    scriptFlags,
+    watchFlags,
+    detachFlags,
+  ])
+    .usage('[options] COMMAND… [::: ITEM…]…  |  SCRIPT [options] [::: ITEM…]…')
+    .summary('run a script, a program or a command')
+    .description(
+      'Run a command for each item, as GNU parallel does: {} stands for the item, which is otherwise appended. Options come before the command. ' +
+        'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
+        'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
+    )
+    .addHelpText('after', exitCodesHelp);
+  const loadWatch = async () => (await import('../commands/run/watch.js')).watch;
+  const loadRun = async () => (await import('../commands/run/run.js')).run;
+  run.action(bound(() => (run.getOptionValue('watch') === true ? loadWatch() : loadRun())));
+  addShortHelp(run);
+  addRetryCommand(program, bound);
+  addExecCommand(program, bound);
+}
+
+function addExecCommand(program: Command, bound: Bind): void {
+  const execCommand = program
+    .command('exec <program...>')
+    .summary('run a command once, on one node or on each')
+    .description(
+      'Run a command once. Its output appears while it runs. It is never started twice, even if its node is lost: das exec --node node-2 -- df -h',
+    )
+    .option(
+      '--each',
+      'run the command on each available node that matches --node and --label; each output line begins with the name of its node',
+    )
+    .option(
+      '--include <path>',
+      'with --sandbox or --each: file, folder or quoted pattern below the current folder to send with the command; can be repeated',
+      collect,
+    )
+    .option(
+      '--stdin',
+      'send standard input to the cluster, and then start the command with it (default: empty standard input)',
+    )
+    .option('--grace <time>', 'time between SIGTERM and SIGKILL when the command is stopped, up to 10m (default: 10s)')
+    .option('--detach', 'print the ID of the job and exit; `das logs -f ID` shows the output')
+    .showHelpAfterError('(put -- before the program: das exec -- ls -l)')
+    .addHelpText('after', execCodesHelp)
+    .action(bound(async () => (await import('../commands/exec.js')).exec));
+  addJobOptions(execCommand, [], execFields);
+}
+
+function addRetryCommand(program: Command, bound: Bind): void {
+  const common = {
+    '--script <file>': 'corrected script, folder or archive (default: the code of the old job)',
+    '--command <text>': 'corrected shell command',
+    '--all': 'run all items again, also those that succeeded',
+  };
+  addJobOptions(program.command('retry <id>'), [{ common }, scriptFlags, detachFlags])
+    .summary('run the failed items of a job again')
+    .description(
+      'Run the items that failed or never ran in an ended job, and print the complete result. ' +
+        'Also continues a cancelled job. The items come from the old job, and so do all options that you do not specify.',
+    )
+    .addHelpText('after', exitCodesHelp)
+    .action(bound(async () => (await import('../commands/retry.js')).retry));
+}
+
+/** The text of `das run -h`. It fits on a screen of 24 lines and 80 columns. */
+const shortHelp = `Usage: das run [flags] COMMAND [::: ITEM...]
+       das run SCRIPT [flags] [::: ITEM...]
+
+  das run gzip -k ::: *.txt                 one process for each item
+  ls *.png | das run 'convert {} {.}.jpg'   each line is an item
+  das run job.py --range 0:1000             calls map(item) of the script
+
+{} is the item, {.} without extension, {/} without folder, {#} its number.
+
+  --input FILE...       items are the lines or rows of these files
+  --range A:B           items are the integers from A to B-1
+  --param NAME=VALUE    parameter of the script
+  -o, --output FILE     write the result to a file; .csv gets a table
+  --dry-run             show what would run, and run nothing
+  --resume              skip the items that have succeeded before
+  --timeout TIME        time limit for one item, such as 10m
+  -j, --jobs N          run N items at once (default: one for each core)
+  -S, --sshlogin HOSTS  also use these machines; they need only SSH
+  --include PATH[:rw]   let other machines read this path, or also change it
+  --sandbox             give the items only what you send
+  --detach              print the ID of the job and exit
+
+das run --help shows all our flags. Those of GNU parallel work too: --tag, -0, …
+`;
+
+/** Lets `das run -h` print the short text. `--help` still prints everything. */
+const addShortHelp = (command: Command): Command =>
+  command
+    .helpOption('--help', 'show this help; -h shows the common flags')
+    .addOption(new Option('-h').hideHelp())
+    .on('option:h', () => {
+      command.configureOutput().writeOut?.(shortHelp);
+      throw new CommanderError(0, 'commander.helpDisplayed', '(outputHelp)');
+    });

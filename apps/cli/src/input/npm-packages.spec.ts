@@ -1,0 +1,81 @@
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { findIncludedFiles } from './include.js';
+import { findPackageFiles } from './npm-packages.js';
+
+let root: string;
+beforeEach(() => void (root = createTestFolder()));
+
+function write(path: string, text = ''): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+}
+
+const install = (folder: string, needs: readonly string[] = []): void =>
+  write(
+    `${folder}/package.json`,
+    JSON.stringify({ folder, dependencies: Object.fromEntries(needs.map((name) => [name, '*'])) }),
+  );
+
+/** Returns the folder on disk for each package of the bundle. The first of the sources in `app` is the script. */
+async function findLayout(sources: Record<string, string>): Promise<Record<string, string>> {
+  for (const [path, text] of Object.entries(sources)) write(`app/${path}`, text);
+  const files = Object.keys(sources).map((path) => ({ path, full: join(root, 'app', path) }));
+  const found = await findPackageFiles(files[0]!, files, root);
+  return Object.fromEntries(
+    found.map(({ path, full }) => [dirname(path), JSON.parse(readFileSync(full, 'utf8')).folder]),
+  );
+}
+
+describe('the npm packages of a script', () => {
+  it('are those that it imports at run time, also through its modules', async () => {
+    const used = ['@s/a', 'b', 'c', 'd', 'e'];
+    for (const name of [...used, 'fs', 'das', 'types', 'comment', 'test']) install(`node_modules/${name}`);
+    const layout = await findLayout({
+      'job.ts': `import {\n a } from '@s/a/sub'; import "b"; import type { T } from 'types'; import './lib/x.js';
+        // import 'comment';
+        import fs from 'fs'; import das from 'das'; await import('c'); require('absent');`,
+      'lib/x.ts': "export * from 'd'; import e = require('e'); import '../job';",
+      'job.spec.ts': "import 'test';",
+    });
+    expect(Object.keys(layout).sort()).toEqual(used.map((name) => `node_modules/${name}`));
+  });
+
+  it('come from the nearest folder, and each gets its own version of a dependency', async () => {
+    install('app/node_modules/a');
+    install('app/lib/node_modules/a');
+    install('node_modules/a');
+    install('node_modules/b', ['a', 'c', 'absent']);
+    install('node_modules/c', ['b']);
+    expect(
+      await findLayout({ 'job.js': "import 'b'; import 'a'; import './lib'", 'lib/index.js': "import 'a'" }),
+    ).toEqual({
+      'node_modules/a': 'app/node_modules/a',
+      'lib/node_modules/a': 'app/lib/node_modules/a',
+      'node_modules/b': 'node_modules/b',
+      'node_modules/b/node_modules/a': 'node_modules/a',
+      'node_modules/c': 'node_modules/c',
+    });
+  });
+
+  it('may be links, as with pnpm', async () => {
+    install('store/a/node_modules/a', ['b']);
+    install('store/b');
+    for (const name of ['.env', '.das/token', '.git/config']) write(`store/b/${name}`, 'secret');
+    mkdirSync(join(root, 'node_modules'));
+    symlinkSync(join(root, 'store/a/node_modules/a'), join(root, 'node_modules/a'));
+    symlinkSync(join(root, 'store/b'), join(root, 'store/a/node_modules/b'));
+    expect(await findLayout({ 'job.js': "require('a')" })).toEqual({
+      'node_modules/a': 'store/a/node_modules/a',
+      'node_modules/b': 'store/b',
+    });
+  });
+
+  it('can be named in --include, although the default rules exclude them', async () => {
+    const sent = ['node_modules/a/index.js', 'node_modules/a/node_modules/b/index.js'];
+    for (const path of [...sent, 'node_modules/a/.env', 'node_modules/c/index.js']) write(path);
+    symlinkSync('missing', join(root, 'unrelated'));
+    expect((await findIncludedFiles(root, ['node_modules/a'])).map(({ path }) => path).sort()).toEqual(sent);
+  });
+});
