@@ -13,7 +13,7 @@ import {
   replyToPings,
 } from '@das/platform';
 import { nodeConfig, sortByStartOrder } from './config.js';
-import { type Environment, type RunningNode, notifySupervisor, onParentExit, waitForDatabase } from './control.js';
+import { type RunningNode, notifySupervisor, onParentExit, waitForDatabase } from './control.js';
 import { keepOwnCredential } from './own-credential.js';
 import { serviceFlag } from './service-process.js';
 import { startInProcess } from './single.js';
@@ -58,7 +58,7 @@ const stopTimeoutMs = 12_000;
  * - 1: The node could not start, failed unexpectedly, or has lost its credential.
  * - 2: A setting is invalid.
  */
-export async function runNode(env: Environment): Promise<void> {
+export async function runNode(env: Env): Promise<void> {
   // If the supervisor exits before this node, it was killed. Then NATS and Postgres also stop, because the supervisor had started them.
   // Without them, this node cannot stop in an orderly way, so it exits immediately.
   onParentExit(() => process.exit(exitFailed));
@@ -83,7 +83,7 @@ export async function runNode(env: Environment): Promise<void> {
   process.exit(0);
 }
 
-async function startNode(env: Environment, database: Promise<void> | undefined): Promise<RunningNode> {
+async function startNode(env: Env, database: Promise<void> | undefined): Promise<RunningNode> {
   const common = loadConfig(commonConfig, env);
   checkPorts(env);
   const { DAS_NODE_PROCESSES, DAS_NODE_SERVICES } = loadConfig(nodeConfig, env);

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import {
   type CommonConfig,
+  type Env,
   type Logger,
   ConfigError,
   CredentialFile,
@@ -12,10 +13,9 @@ import {
   readCredential,
   writeCredential,
 } from '@das/platform';
-import type { Environment } from './control.js';
 
 /** If the node has the authority, writes its credential and renews it until the process exits. @throws ConfigError; StartError; Fault. */
-export async function keepOwnCredential(config: CommonConfig, env: Environment, log: Logger): Promise<void> {
+export async function keepOwnCredential(config: CommonConfig, env: Env, log: Logger): Promise<void> {
   const [path, authority] = [getCredentialPath(config), config.DAS_AUTHORITY];
   if (authority === undefined || path === undefined) return;
   const write = () => writeOwnCredential(config, env, { path, authority });
@@ -25,7 +25,7 @@ export async function keepOwnCredential(config: CommonConfig, env: Environment, 
 
 async function writeOwnCredential(
   config: CommonConfig,
-  env: Environment,
+  env: Env,
   { path, authority }: { path: string; authority: string },
 ): Promise<void> {
   const variablesKey = loadVariablesKey(config);

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
-import { type ServiceName, CredentialError, frozenAfterMs, watchChild } from '@das/platform';
+import { type Env, type ServiceName, CredentialError, frozenAfterMs, watchChild } from '@das/platform';
 import { formatProcessTitle } from '@das/platform/basics';
-import { type Environment, type Notice, notifySupervisor } from './control.js';
+import { type Notice, notifySupervisor } from './control.js';
 
 /** Pause before a service is restarted after its first crash (ms). The pause doubles with each further crash. */
 const pauseFirstMs = 250;
@@ -24,7 +24,7 @@ export const serviceFlag = '--service';
 export interface ServiceProcessOptions {
   readonly name: ServiceName;
   readonly program: string;
-  readonly env: Environment;
+  readonly env: Env;
   readonly pidFile: string;
   readonly clock: Clock;
   /** Receives log messages. */

@@ -1,4 +1,5 @@
 import {
+  type Env,
   type RunningService,
   type ServiceName,
   ConfigError,
@@ -7,7 +8,7 @@ import {
   startService,
 } from '@das/platform';
 import { loadService } from './composition.js';
-import { type Environment, type RunningNode, notifySupervisor } from './control.js';
+import { type RunningNode, notifySupervisor } from './control.js';
 
 /**
  * Starts the services in this process, one after the other. If a service cannot start, closes the services that have already started.
@@ -17,7 +18,7 @@ import { type Environment, type RunningNode, notifySupervisor } from './control.
  */
 export async function startInProcess(
   names: readonly ServiceName[],
-  env: Environment,
+  env: Env,
   database?: Promise<void>,
   onRefused?: (error: CredentialError) => void,
 ): Promise<RunningNode> {
@@ -46,7 +47,7 @@ const onBrokers = (addresses: readonly string[]): void => void notifySupervisor(
 
 async function startNamed(
   name: ServiceName,
-  env: Environment,
+  env: Env,
   onRefused?: (error: CredentialError) => void,
 ): Promise<RunningService> {
   try {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
-import type { CredentialError, ServiceName } from '@das/platform';
-import type { Environment, RunningNode } from './control.js';
+import type { CredentialError, Env, ServiceName } from '@das/platform';
+import type { RunningNode } from './control.js';
 import { ServiceProcess } from './service-process.js';
 
 export interface SplitOptions {
@@ -18,7 +18,7 @@ export interface SplitOptions {
  */
 export async function startSplit(
   names: readonly ServiceName[],
-  env: Environment,
+  env: Env,
   { node, home, clock, note, onRefused }: SplitOptions,
 ): Promise<RunningNode> {
   // Each process runs the same program as this one. Environment variables determine which service it runs.

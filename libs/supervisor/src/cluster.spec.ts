@@ -1,7 +1,6 @@
 // @tier always
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
@@ -20,6 +19,8 @@ import { waitUntil } from './wait-until.js';
 
 /** A program that replaces a node. It reports its environment in reply to every request, and exits when the supervisor disconnects. */
 const program = `
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 let requests = 0;
 const say = (notice) => new Promise((done) => process.send(notice, done));
 process.on('disconnect', () => process.exit(1));

@@ -9,13 +9,13 @@ interface ServerKind {
   readonly stopSignal: 'INT' | 'TERM';
 }
 
-/** The servers that a supervisor can run. The state file, the reaper and the rotation of logs follow this table. */
+/** The servers that a supervisor can run. The state file, the reaper, the rotation of logs and `das status` follow this table. */
 export const serverKinds = {
   nats: { title: 'NATS', log: 'nats/nats.log', stopSignal: 'TERM' },
   // SIGINT requests a fast shutdown. After SIGTERM, Postgres would wait until its clients disconnect.
   postgres: { title: 'Postgres', log: 'postgres/postgres.log', stopSignal: 'INT' },
   etcd: { title: 'etcd', log: 'log/etcd.log', stopSignal: 'TERM' },
-  patroni: { title: 'patroni', log: 'log/patroni.log', stopSignal: 'TERM' },
+  patroni: { title: 'Patroni', log: 'log/patroni.log', stopSignal: 'TERM' },
 } as const satisfies Record<string, ServerKind>;
 
 export type ServerName = keyof typeof serverKinds;

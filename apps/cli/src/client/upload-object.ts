@@ -6,6 +6,7 @@ import { type ClusterClient, type RequestOptions, ProblemError } from '@das/clie
 import { type HttpRequest, api, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import { UsageError } from '../core/parse.js';
+import { hasCode } from '../errors.js';
 import { startRequest } from './cli-client.js';
 
 /** A file, or bytes in memory, that are sent as an object. */
@@ -115,7 +116,7 @@ export async function sendObjects(
   const sent = { files: 0, bytes: 0 };
   const send = async (file: NamedObject): Promise<void> => {
     await uploadObject(client, file, signal).catch((thrown: unknown) => {
-      if (!(thrown instanceof ProblemError) || thrown.problem.code !== 'OBJECT_MISMATCH') throw thrown;
+      if (!hasCode(thrown, 'OBJECT_MISMATCH')) throw thrown;
       throw new UsageError(`${file.name} changed while it was being sent`, { field, hint: 'run the command again' });
     });
     sent.files += 1;

@@ -1,9 +1,9 @@
 import { text } from 'node:stream/consumers';
-import { ProblemError } from '@das/client';
 import { api, policyNames } from '@das/contracts';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
 import { createValueError } from '../core/parse.js';
+import { hasCode } from '../errors.js';
 import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 
 const createNameError = (given: string, names: readonly string[]): Error =>
@@ -39,7 +39,7 @@ export async function setPolicy(
   const value = typed === '-' ? (await text(context.io.stdin)).trim() : typed;
   const client = await context.createClient();
   const set = await client.call(api.setPolicy, { name, value }).catch(async (thrown: unknown) => {
-    if (!(thrown instanceof ProblemError) || thrown.problem.code !== 'DELETION_UNCONFIRMED') throw thrown;
+    if (!hasCode(thrown, 'DELETION_UNCONFIRMED')) throw thrown;
     await confirmLoss(context, thrown.problem.detail);
     return client.call(api.setPolicy, { name, value, mayDelete: true });
   });

@@ -6,6 +6,7 @@ import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das
 import { type OutputFile, api } from '@das/contracts';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
+import { hasCode } from '../errors.js';
 import { toOutputError } from '../process-io.js';
 import { toPartPath } from './download-plan.js';
 
@@ -88,7 +89,7 @@ export async function continueOnNextNode(client: ClusterClient): Promise<void> {
 
 /** Names the file whose bytes the cluster lacks. Returns other errors unchanged. */
 export function explainMissing(error: unknown, path: string): unknown {
-  if (!(error instanceof ProblemError) || error.problem.code !== 'OBJECT_NOT_FOUND') return error;
+  if (!hasCode(error, 'OBJECT_NOT_FOUND')) return error;
   return new ProblemError({
     ...error.problem,
     detail: `the cluster no longer has the content of ${path}`,

@@ -193,7 +193,7 @@ async function withScript(
 }
 
 /** Calls `action`. If the bundle is invalid, throws a UsageError. */
-async function withUsageError<T>(shown: string, action: () => Promise<T>, field = 'SCRIPT'): Promise<T> {
+export async function withUsageError<T>(shown: string, action: () => Promise<T>, field = 'SCRIPT'): Promise<T> {
   try {
     return await action();
   } catch (thrown) {

@@ -1,14 +1,15 @@
 /* Makes sure that a retry or `--resume` repeats no item that an earlier job has finished. */
-import { type ClusterClient, ProblemError } from '@das/client';
+import type { ClusterClient } from '@das/client';
 import { type JobView, type Range, api, isJobEnded } from '@das/contracts';
 import { type FoundJournal, listBegunItems, parseJournal, subtractRanges } from '@das/execution';
 import { type ListedRecord, type ProofFolder, endProof } from '@das/workspace';
 import { UsageError } from '../core/parse.js';
+import { hasCode } from '../errors.js';
 
 /** Returns undefined if the job was deleted. */
 const findJob = (client: ClusterClient, job: string): Promise<JobView | undefined> =>
   client.call(api.getJob, { job }).catch((thrown: unknown) => {
-    if (thrown instanceof ProblemError && thrown.problem.code === 'JOB_NOT_FOUND') return undefined;
+    if (hasCode(thrown, 'JOB_NOT_FOUND')) return undefined;
     throw thrown;
   });
 

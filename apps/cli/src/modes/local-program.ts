@@ -1,10 +1,10 @@
 import { constants } from 'node:fs';
 import { access, open, readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { InvalidBundleError, chooseEntry, isOutside } from '@das/bundles';
+import { chooseEntry, isOutside } from '@das/bundles';
 import { bundleLanguages, languageExtensions } from '@das/contracts';
 import { UsageError } from '../core/parse.js';
-import { checkCodeOptions, isFolder } from '../input/code.js';
+import { checkCodeOptions, isFolder, withUsageError } from '../input/code.js';
 import { checkSentFiles } from '../input/private-files.js';
 import {
   type CommandOptions,
@@ -72,10 +72,5 @@ async function findEntry(shown: string, folder: string, { entry, language }: Com
   if (entry !== undefined) return join(entry);
   const languages = bundleLanguages.filter((one) => one === (language ?? one));
   const extensions = languages.flatMap((one) => languageExtensions[one].map((ending) => `.${ending}`));
-  try {
-    return chooseEntry(await readdir(folder), undefined, extensions);
-  } catch (thrown) {
-    if (!(thrown instanceof InvalidBundleError)) throw thrown;
-    throw new UsageError(`${shown}: ${thrown.message}`, { field: 'SCRIPT', expected: thrown.expected });
-  }
+  return withUsageError(shown, async () => chooseEntry(await readdir(folder), undefined, extensions));
 }

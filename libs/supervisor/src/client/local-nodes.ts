@@ -11,14 +11,26 @@ const idleMs = 5_000;
 const checkMs = 1_000;
 
 /**
- * Connects only to the running nodes of a local cluster. Without TLS, nothing else identifies a node: after it has stopped, any user of this
- * machine can open its port and wait for the token.
+ * Creates an agent that connects only to the running nodes of a local cluster. Without TLS, nothing else identifies a node: after it has
+ * stopped, any user of this machine can open its port and wait for the token.
  */
+export function createLocalAgent(runsAt: (port: number) => Promise<boolean>): Agent {
+  const open = async (options: TcpNetConnectOpts): Promise<Socket> => {
+    if (await runsAt(Number(options.port))) return connect(options);
+    throw Object.assign(new Error('the node has stopped'), { code: 'ECONNREFUSED' });
+  };
+  const createConnection = (options: TcpNetConnectOpts, done: (error: unknown, socket?: Socket) => void): void =>
+    void open(options).then((socket) => done(null, socket), done);
+  return Object.assign(new Agent({ keepAlive: true, timeout: idleMs }), { createConnection });
+}
+
+/** Returns whether one of the URLs has this port. */
+export const hasPort = (urls: readonly string[], port: number): boolean =>
+  urls.some((url) => Number(new URL(url).port || 80) === port);
+
+/** The running nodes of a local cluster, for a client that does not read the home. */
 export class LocalNodes {
-  readonly agent: Agent = Object.assign(new Agent({ keepAlive: true, timeout: idleMs }), {
-    createConnection: (options: TcpNetConnectOpts, done: (error: unknown, socket?: Socket) => void): void =>
-      void this.#connect(options).then((socket) => done(null, socket), done),
-  });
+  readonly agent = createLocalAgent((port) => this.#check(port));
   /** Stops the checks of the processes. */
   readonly close: Cancel;
   #asking: Promise<Processes> | undefined;
@@ -33,12 +45,10 @@ export class LocalNodes {
     this.close = () => clearInterval(timer);
   }
 
-  async #connect(options: TcpNetConnectOpts): Promise<Socket> {
-    const port = Number(options.port);
+  async #check(port: number): Promise<boolean> {
     // A node that has restarted has another process.
     if (!this.#runsAt(port)) this.processes = await (this.#asking ??= this.#askOnce());
-    if (this.#runsAt(port)) return connect(options);
-    throw Object.assign(new Error('the node has stopped'), { code: 'ECONNREFUSED' });
+    return this.#runsAt(port);
   }
 
   #askOnce(): Promise<Processes> {
@@ -47,7 +57,7 @@ export class LocalNodes {
 
   #runsAt(port: number): boolean {
     this.#forgetEnded();
-    return Object.keys(this.processes).some((url) => Number(new URL(url).port || 80) === port);
+    return hasPort(Object.keys(this.processes), port);
   }
 
   #forgetEnded(): void {

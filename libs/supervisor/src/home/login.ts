@@ -61,9 +61,9 @@ interface Contact {
 
 /** Every server can claim the ID `cluster`. So it counts only together with a name that the connection proves: a pin or an address. */
 const trustedSchema = z.array(z.object({ cluster: z.string(), name: z.string() }));
-const fileName = 'trusted.json';
+const trustName = 'trusted.json';
 
-const getFile = (env: Env): string => join(dirname(getLoginFile(env)), fileName);
+const getTrustFile = (env: Env): string => join(dirname(getLoginFile(env)), trustName);
 
 /** Returns the pin of the CA if every connection checks it, and otherwise the addresses. */
 export const listProvenNames = ({ urls, ca }: Contact): readonly string[] =>
@@ -71,9 +71,9 @@ export const listProvenNames = ({ urls, ca }: Contact): readonly string[] =>
 
 /** A missing or damaged file trusts no cluster. */
 async function readTrusted(env: Env): Promise<z.infer<typeof trustedSchema>> {
-  const text = await readFile(getFile(env), 'utf8').catch(() => undefined);
+  const text = await readFile(getTrustFile(env), 'utf8').catch(() => undefined);
   if (text === undefined) return [];
-  checkHome(dirname(getFile(env)));
+  checkHome(dirname(getTrustFile(env)));
   return tryOr(() => trustedSchema.parse(JSON.parse(text)), []);
 }
 
@@ -88,8 +88,8 @@ export async function storeTrust(env: Env, contact: Contact, cluster: string): P
   const names = listProvenNames(contact);
   const others = (await readTrusted(env)).filter(({ name }) => !names.includes(name));
   const all = [...others, ...names.map((name) => ({ cluster, name }))];
-  await writePrivateFile(env, fileName, `${JSON.stringify(all, undefined, 2)}\n`);
+  await writePrivateFile(env, trustName, `${JSON.stringify(all, undefined, 2)}\n`);
 }
 
 /** Forgets all clusters of {@link storeTrust}. */
-export const removeTrust = (env: Env): Promise<void> => rm(getFile(env), { force: true });
+export const removeTrust = (env: Env): Promise<void> => rm(getTrustFile(env), { force: true });

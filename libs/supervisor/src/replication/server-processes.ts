@@ -11,7 +11,7 @@ import { endProcess, hasExited, signalProcess } from '../processes/process-ident
 import { createServerEnvironment } from '../processes/server-environment.js';
 import { type ByServer, getServerLog } from '../server-kinds.js';
 import { listServerFiles, serverPorts } from '../server-record.js';
-import { type Server, type WatchOptions, type WatchedServer, watchServer } from '../server-watch.js';
+import { type Server, type WatchOptions, WatchedServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';
@@ -66,15 +66,16 @@ export class ServerProcesses {
   async #start(name: 'etcd' | 'patroni', address: string, listArguments: () => Promise<string[]>): Promise<void> {
     if (this.running[name]) return;
     const { programs, account } = this.tools;
+    const logFile = getServerLog(this.home, name);
     const process = new ServerProcess({
       url: formatUrl(address, serverPorts[name]),
-      logFile: getServerLog(this.home, name),
+      logFile,
       clock: this.watch.clock,
       stopMs: stopMs[name],
       prepare: async () => account.createCommand(programs[name], await listArguments()),
     });
     await process.restart();
-    this.running[name] = watchServer(this.home, name, process, this.watch);
+    this.running[name] = new WatchedServer(name, process, this.watch, logFile);
     this.watch.onChange();
   }
 }

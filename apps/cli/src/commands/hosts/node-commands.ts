@@ -14,7 +14,7 @@ const listMs = 2_000;
 
 /** `das node add HOST…`: connects the hosts, and saves them for all jobs. Exits with 1 if one of them is not ready. */
 export async function addHosts(context: Context, _: string, all: readonly string[]): Promise<void> {
-  const { io, clock, note } = context;
+  const { clock, note } = context;
   const entries = all.flatMap(splitLogins);
   const { targets } = parseTargets(entries, 'HOST');
   if (targets.length === 0 || entries.some((entry) => /^(\d+\/)?:$/.test(entry)))
@@ -39,7 +39,7 @@ export async function addHosts(context: Context, _: string, all: readonly string
 
 /** Revokes the node of a host, and deletes its files there. Returns false if `given` is neither the name nor the login of a host. */
 export async function removeHost(context: Context, client: ClusterClient, given: string): Promise<boolean> {
-  const { io, clock } = context;
+  const { clock } = context;
   const home = requireSupervisedHome(client);
   const { hosts } = await readHostRecords(home);
   const login = given.replace(/^\d+\//, '');

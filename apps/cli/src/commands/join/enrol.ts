@@ -1,7 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { ProblemError } from '@das/client';
 import {
   type JoinReply,
   type NodeCredential,
@@ -22,6 +21,7 @@ import {
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { hasCode } from '../../errors.js';
 import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 import { requestCredential } from './request-credential.js';
@@ -39,9 +39,6 @@ type Candidate = z.infer<typeof candidateSchema>;
 const getFile = (home: string, name: string): string => join(home, 'credentials', `${name}.json`);
 /** The name of a node contains no dot. */
 const candidateName = 'next.keys';
-
-const hasCode = (thrown: unknown, code: ProblemError['problem']['code']): boolean =>
-  thrown instanceof ProblemError && thrown.problem.code === code;
 
 const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined> =>
   readFile(file, 'utf8')

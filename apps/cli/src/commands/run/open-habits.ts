@@ -41,7 +41,7 @@ export async function openHabits(context: HabitContext, isRetry = false): Promis
   return (await import('../../output/items/output-habits.js')).OutputHabits.open(context, isRetry);
 }
 
-/** Returns the program as a command, because only a command has the output that the habits shape. @throws UsageError. */
+/** Returns the program as a command, because the options of GNU parallel apply only to commands. @throws UsageError. */
 export function requireCommand(program: Program): Program {
   if (isCommand(program)) return program;
   if (program.fallback !== undefined) return program.fallback;

@@ -10,6 +10,7 @@ import { type Lists, openScriptLists } from '../../input/run-line/open-lists.js'
 import { type Work, openPipeBlocks, openValues } from '../../input/run-line/open-values.js';
 import { describeCommand, placeItems, watchPlaceholders } from '../../input/run-line/place-items.js';
 import { isReadOnce, readAllItems, readFieldNames } from '../../input/run-line/read-items.js';
+import { requireCommand } from './open-habits.js';
 import { type InputOptions, awaitPipe, openLiveInput, openStandardInput, watchPipe } from './open-input.js';
 
 type InputContext = Context<InputOptions>;
@@ -33,10 +34,7 @@ export async function openWork(context: InputContext, program: Program, named: N
   if (!isCommand(program)) {
     if (named.lists ? hasOnly(itemOptions, listOptions) && colsep === undefined : hasOnly(itemOptions, ['headerLines']))
       return { program, upload: named.lists ? await openScriptLists(named.lists, itemOptions) : named.upload };
-    if (program.fallback !== undefined) return openWork(context, program.fallback, named);
-    throw new UsageError('these options of GNU parallel apply only to a command, not to a script with functions', {
-      hint: 'omit them, or name the interpreter: das run python3 FILE',
-    });
+    return openWork(context, requireCommand(program), named);
   }
   const isNamed = (named.upload ?? range ?? grid) !== undefined;
   if (itemUse !== undefined && !isNamed && !readsOwnFormat(context.options)) return openLines(context, program, named);

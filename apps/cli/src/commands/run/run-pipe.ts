@@ -1,7 +1,8 @@
 import type { Readable } from 'node:stream';
-import { type ClusterClient, Condition, JobFeeder, ProblemError, abandonJob, followCompletedLines } from '@das/client';
+import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLines } from '@das/client';
 import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../../context.js';
+import { hasCode } from '../../errors.js';
 import { type FormatFlags, type Upload, parseFormat } from '../../input/input.js';
 import { liveInput, readLiveItems } from '../../input/live-items.js';
 import type { JobMode } from '../../modes/mode.js';
@@ -84,7 +85,7 @@ class Pipe {
     try {
       await Promise.race([this.#addAll().then(() => this.#feeder.seal()), failed]);
     } catch (thrown) {
-      if (!(thrown instanceof ProblemError && thrown.problem.code === 'JOB_CLOSED')) throw thrown;
+      if (!hasCode(thrown, 'JOB_CLOSED')) throw thrown;
       // The caller reports a job that was cancelled or has failed. A job that was sealed by others must not look complete.
       const { state } = await this.client.call(api.getJob, { job: this.job.id }, { signal: this.signal });
       if (state !== 'cancelled' && state !== 'failed') throw thrown;

@@ -13,13 +13,13 @@ import {
   readState,
   resolveHome,
   resolveHomes,
+  serverKinds,
+  serverNames,
 } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import type { LocalNode, MachineFacts, Probe } from '../../core/status/facts.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';
 import { probe } from './probe.js';
-
-const serverNames = { nats: 'NATS', postgres: 'Postgres', etcd: 'etcd', patroni: 'Patroni' } as const;
 
 /**
  * Collects what the supervisor of this machine has recorded, and tries to reach the machines that it needs. Takes at most some seconds.
@@ -74,8 +74,8 @@ async function examineNode(home: string, node: ClusterState['nodes'][number]): P
 }
 
 async function listDownServers(state: ClusterState): Promise<MachineFacts['downServers']> {
-  const checks = Object.entries(serverNames).map(async ([key, name]) => {
-    const server = state[key as keyof typeof serverNames];
+  const checks = serverNames.map(async (key) => {
+    const [server, name] = [state[key], serverKinds[key].title];
     return server?.logFile === undefined || (await isRunning(server)) ? [] : [{ name, logFile: server.logFile }];
   });
   return (await Promise.all(checks)).flat();

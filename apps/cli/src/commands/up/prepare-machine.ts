@@ -1,3 +1,4 @@
+import { succeeds } from '@das/kernel';
 import {
   type Env,
   StartError,
@@ -95,12 +96,6 @@ async function hasPython(path: string, further: readonly string[]): Promise<bool
   // Any Python is enough here. The one of the system comes first, because the PATH may lead to a slow wrapper, such as that of pyenv.
   return (await isFound('')) || isFound(path);
 }
-
-const succeeds = (search: Promise<unknown>): Promise<boolean> =>
-  search.then(
-    () => true,
-    () => false,
-  );
 
 /**
  * Converts the database of a stopped home, if its major version of Postgres is not the one to use (ADR 93).

@@ -103,18 +103,7 @@ function canRun(name: string, { cwd, env, callerVariables }: Place): boolean {
   return ofTheShell.has(name) || isFunction || findShellProgram(name, cwd, env['PATH']) !== undefined;
 }
 
-function examine(word: string, { cwd }: Place): Stats | undefined {
-  try {
-    return statSync(resolve(cwd, word));
-  } catch {
-    return undefined;
-  }
-}
+const examine = (word: string, { cwd }: Place): Stats | undefined =>
+  tryOr(() => statSync(resolve(cwd, word)), undefined);
 
-function listNames(folder: string, { cwd }: Place): string[] {
-  try {
-    return readdirSync(resolve(cwd, folder));
-  } catch {
-    return [];
-  }
-}
+const listNames = (folder: string, { cwd }: Place): string[] => tryOr(() => readdirSync(resolve(cwd, folder)), []);
