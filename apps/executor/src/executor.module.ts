@@ -17,13 +17,11 @@ import { LockClient, StoreClient, findPageServer } from '@das/store-client';
 import { Module } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
 import { JobLogs } from './attempts/job-logs.js';
-import { TermFile } from './terms/term-file.js';
-import { TermGuard } from './terms/term-guard.js';
+import { TermFile, TermGuard } from './term-guard.js';
 import { ExecutorSettings, getNodeRecordFile, getScratchFolder, getSpoolFolder } from './config.js';
 import { ExecutorController } from './executor.controller.js';
-import { EPOCH } from './epoch.js';
+import { EPOCH, NodeRecord } from './node-record.js';
 import { ExecutorService } from './executor.service.js';
-import { NodeRecord } from './node-record.js';
 import { FileSpool } from './files/file-spool.js';
 import { Outbox } from './output/outbox.js';
 

@@ -20,18 +20,16 @@ import { countCores } from '@das/platform/basics';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
 import { ExecutorSettings, getSpoolFolder } from './config.js';
-import { SupervisorReports, describeNodeRequests } from './running/supervisor-link.js';
-import { EPOCH } from './epoch.js';
+import { RetirementWatch, SupervisorReports, describeNodeRequests } from './supervisor-link.js';
+import { EPOCH, NodeRecord } from './node-record.js';
 import { ExecutorShell } from './attempts/attempt-manager.js';
 import { PendingOutputMonitor } from './output/pending-output-monitor.js';
 import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
-import { NodeRecord } from './node-record.js';
 import { Outbox } from './output/outbox.js';
-import { RetirementWatch } from './attempts/retirement-watch.js';
-import { RunningItems } from './running/running-items.js';
+import { RunningItems } from './running-items.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
-import { TermGuard } from './terms/term-guard.js';
+import { TermGuard } from './term-guard.js';
 
 const exitFailed = 1;
 /** Time in which the parts of a node that stops commit, after their items have ended (ms). Output that is not sent by then goes to disk. */

@@ -1,8 +1,11 @@
-import { mkdirSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statfsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import process from 'node:process';
 import { limits } from '@das/contracts';
-import type { NodeLimits } from '@das/sandbox';
+import { type NodeLimits, listGpuAccess } from '@das/sandbox';
+import type { ServiceContext } from '@das/platform';
+import { findGpus } from '@das/platform/basics';
+import { GpuAllocator } from '@das/workers';
 import type { ExecutorConfig } from './config.js';
 
 const mib = 1024 * 1024;
@@ -52,3 +55,15 @@ export function toNodeLimits(config: LimitSettings, machine: Machine): NodeLimit
 }
 
 const toMb = (bytes: number): number => Math.floor(bytes / mib);
+
+/** Finds the GPUs of this node, and warns if their devices are missing. @throws ConfigError. */
+export async function openGpus({ env, log }: Pick<ServiceContext, 'env' | 'log'>): Promise<GpuAllocator> {
+  const gpus = await findGpus(env, (message) => log.warn({}, message));
+  const missing = listGpuAccess(gpus).devices.filter((path) => !existsSync(path));
+  if (missing.length > 0)
+    log.warn(
+      { missing },
+      `CUDA will fail in scripts, because devices are missing: ${missing.join(', ')}; run nvidia-modprobe -u -c 0`,
+    );
+  return new GpuAllocator(gpus);
+}

@@ -31,8 +31,7 @@ import { type ServiceContext, isInPod } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
 import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
-import { openGpus } from './gpus.js';
-import { readNodeLimits } from './node-limits.js';
+import { openGpus, readNodeLimits } from './node-limits.js';
 import { checkSharedFolders, openFolderAccess } from './shared-folders.js';
 
 type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId' | 'log'>;

@@ -10,7 +10,14 @@ export {
   countInState,
   createExecutor,
 } from './core/executor-state.js';
-export { AttemptReporter } from './core/attempt-reporter.js';
+export {
+  AttemptReporter,
+  heartbeatMs,
+  mustRefuseByReport,
+  termReadMs,
+  toJobEndedEvent,
+  toNodeAttempt,
+} from './core/messages.js';
 export {
   type AttemptReport,
   type Commit,
@@ -19,20 +26,30 @@ export {
   findQuietCode,
   toAttemptReport,
 } from './core/commit.js';
-export { heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from './core/messages.js';
 export { describePendingOutput } from './core/pending-output.js';
 export {
   type PartOutcome,
+  blockedMs,
+  countDoneItems,
+  divideRest,
+  findKeptAttempt,
   retryOnlyCrash,
   toCrashOutcome,
-  toSharedCrashOutcome,
-  divideRest,
-  countDoneItems,
   toPartOutcome,
+  toRecallOutcome,
+  toSharedCrashOutcome,
   toStoppedOutcome,
 } from './core/outcome.js';
-export { blockedMs, findKeptAttempt, toRecallOutcome } from './core/recall.js';
-export { type FilledRow, type Rows, MapRows, PairRows, StepRows, rowBytes } from './core/rows.js';
+export {
+  type FilledRow,
+  MapRows,
+  PairRows,
+  type Rows,
+  StepRows,
+  countFittingRows,
+  rowBytes,
+  rowsPerMessageMax,
+} from './core/rows.js';
 export {
   type SpoolBounds,
   type SpoolEffect,
@@ -48,9 +65,8 @@ export {
   countSpooledFiles,
 } from './core/spool.js';
 export { type AttemptPhase, PhaseTimer } from './core/phase-timer.js';
-export { countFittingRows, rowsPerMessageMax } from './core/row-messages.js';
-export { type FoundFile, type SpoolFile, toSpoolName } from './spool/spool-files.js';
-export { FolderSpool } from './spool/folder-spool.js';
+export { type FoundFile, type SpoolFile, toSpoolName } from './spool-file.js';
+export { FolderSpool } from './folder-spool.js';
 export { decideRetirement } from './core/retirement.js';
 export {
   type Accepted,
@@ -70,4 +86,4 @@ export {
   subtractRanges,
 } from './core/journal/recovery.js';
 
-export { type Inheritance, type RecordedPart, findInheritance } from './core/recorded-part.js';
+export { type Inheritance, type RecordedPart, findInheritance } from './core/journal/recorded-part.js';

@@ -1,15 +1,20 @@
 export { formatProcessTitle } from '@das/platform/basics';
-export { type NodeLimits } from './core/node-limits.js';
+export type {
+  Command,
+  Exit,
+  JobAccess,
+  LaunchContext,
+  LaunchedProcess,
+  Launcher,
+  NodeLimits,
+} from './launch/launcher.js';
 export { type WorkerGpu, listGpuAccess } from './core/gpu-access.js';
-export { type Exit } from './core/exit.js';
 export { InterpreterMissingError, NoSandboxError, NotStartedError } from './launch/errors.js';
-export type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from './launch/launcher.js';
 export { type Sandbox, type SandboxChoice, openSandbox } from './modes/sandbox.js';
 export { drainEventLoop } from './launch/drain-event-loop.js';
-export { WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
+export { type GroupLimits, type LimitHits, WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
 export { type FoundPython, findPython } from './modes/find-python.js';
-export { removeFolder } from './launch/remove-folder.js';
-export { Scratch } from './launch/scratch.js';
+export { Scratch, removeFolder } from './launch/scratch.js';
 export {
   type PythonModule,
   compileModules,
@@ -18,13 +23,13 @@ export {
   readSandboxModules,
 } from './launch/program-files.js';
 export {
+  createLibraryEnvironment,
+  createScriptEnvironment,
+  createThreadEnvironment,
+  createWorkerMarks,
   pythonHashSeed,
   pythonOptions,
-  createScriptEnvironment,
-  createWorkerMarks,
-  createThreadEnvironment,
 } from './launch/script-environment.js';
-export { type GroupLimits, type LimitHits } from './launch/worker-reaper.js';
 export {
   isMissing,
   resolveLinks,
@@ -33,16 +38,14 @@ export {
   type VisiblePath,
 } from './modes/visible-path.js';
 export { BubblewrapSandbox } from './modes/bubblewrap.js';
-export { DirectLauncher } from './launch/direct-launcher.js';
+export { DirectLauncher, spawnProcess } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { LandlockSandbox } from './modes/landlock.js';
-export { createLibraryEnvironment } from './launch/library-path.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
 export { ownPaths, workerHome } from './core/bwrap-args.js';
 export { openExactly } from './launch/open-exactly.js';
 export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';
 export { type ToolSandbox, runTool } from './launch/run-tool.js';
-export { spawnProcess } from './launch/spawn-process.js';
 export { formatLauncherInstall, withNamespaceLauncher } from './launch/namespace-launcher.js';
 export { podRemedy, suggestProcFix } from './core/refusals.js';

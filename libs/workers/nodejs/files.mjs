@@ -3,16 +3,18 @@ import {
   chmodSync,
   closeSync,
   existsSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readFileSync,
   readSync,
+  rmSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { removeFolder } from './remove-folder.mjs';
+import { spawnSync } from 'node:child_process';
 
 /** Folder for small files. The worker creates such a file only if the script uses its path. */
 const smallFolder = '.das-files';
@@ -93,5 +95,19 @@ export class Files {
     } finally {
       closeSync(descriptor);
     }
+  }
+}
+
+/**
+ * Deletes a folder as far as possible, and returns whether it is gone. Node.js cannot delete folders that are read-only, or nested deeper
+ * than the longest path. For these, the programs of the system are used: POSIX requires `rm` to descend to any depth.
+ */
+export function removeFolder(path) {
+  try {
+    rmSync(path, { recursive: true, force: true });
+    return true;
+  } catch {
+    spawnSync('/bin/sh', ['-c', 'chmod -R u+rwx "$0"; rm -rf "$0"', path], { cwd: '/', stdio: 'ignore' });
+    return lstatSync(path, { throwIfNoEntry: false }) === undefined;
   }
 }

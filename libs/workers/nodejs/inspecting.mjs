@@ -1,5 +1,5 @@
 /** Parses a script without running it. Returns which functions of a job (`map`, `reduce` …) it exports, or its first syntax error. */
-import { definedAmong } from './functions.mjs';
+import { definedAmong } from './script.mjs';
 import { evaluated, isTypeScript, needTypeScript, withoutTypes } from './typescript.mjs';
 
 const textChars = 300;

@@ -1,7 +1,7 @@
 /** The folder for files that a script writes, if the job returns them. Each item has its own empty working directory. */
 import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
-import { removeFolder } from './remove-folder.mjs';
+import { removeFolder } from './files.mjs';
 
 /** Returns the name and the path of each entry at the top level of a bundle. */
 export const listBundle = (folder) =>
@@ -69,5 +69,24 @@ export class OutputFolder {
 
   end() {
     process.chdir(this.#home);
+  }
+}
+
+/** Finds files that a script has left in its first working directory. They are deleted with the worker. */
+export class LeftFiles {
+  #folder = process.cwd();
+  // The user account of the worker possibly cannot access the folder by its absolute path.
+  #known = new Set(readdirSync('.'));
+
+  /** Returns the name of one new file or folder, or undefined. Hidden files, temporary files, empty folders and links do not count. */
+  find() {
+    const hasContent = (entry) =>
+      entry.isFile() || (entry.isDirectory() && readdirSync(join(this.#folder, entry.name)).length > 0);
+    const isLeft = (entry) => !this.#known.has(entry.name) && !/^(\.|tmp)/.test(entry.name) && hasContent(entry);
+    try {
+      return readdirSync(this.#folder, { withFileTypes: true }).find(isLeft)?.name;
+    } catch {
+      return undefined;
+    }
   }
 }

@@ -1,6 +1,6 @@
 /** Runs the items of a part that overlap. The mapper for one item at a time reports the outcomes. */
 import { decodeLines, linesOf } from './encode.mjs';
-import { LeftFiles } from './left-files.mjs';
+import { LeftFiles } from './output-folder.mjs';
 import { Mapper, textOf } from './mapping.mjs';
 import { Overlap } from './overlap.mjs';
 import { collected, isGenerator } from './script.mjs';

@@ -1,5 +1,4 @@
 /** The user's script. A worker loads it once, and calls its functions with the arguments that they expect. */
-import { functionNames } from './functions.mjs';
 import { loadModules } from './modules.mjs';
 import { ExitRequest, describe } from './failures.mjs';
 import { Files } from './files.mjs';
@@ -7,6 +6,12 @@ import { makeObjects } from './objects.mjs';
 import { findOutputDir } from './output-folder.mjs';
 import { LockError, LockLost, LockTimeout } from './locks.mjs';
 import { Fail, Retry } from './retrying.mjs';
+
+/** The names of the functions that a job can define. */
+const functionNames = ['split', 'map', 'combine', 'reduce', 'gather', 'main'];
+
+/** Returns an object with all {@link functionNames}. A value is true if the script exports a function under that name. */
+export const definedAmong = (names) => Object.fromEntries(functionNames.map((name) => [name, names.has(name)]));
 
 /** The script lacks a function that the part needs. The part would fail on every node, so it is not tried again. */
 export class Missing extends Error {}

@@ -1,3 +1,4 @@
+export { listAncestors, shortenPath } from './core/path-names.js';
 export { toStamp, toTypedPath } from './core/paths.js';
 export { Habits } from './core/copies/habits.js';
 export { LinkMeter } from './core/copies/link-meter.js';
@@ -10,11 +11,10 @@ export {
   selectNeighbours,
 } from './core/copies/packs.js';
 export { hasOwnZone } from './core/copies/zones.js';
-export { listAncestors, shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type Proof, type ProvenCode, findForgery } from './core/proof.js';
 export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
-export { listStateFolders } from './core/replay/state-folders.js';
+export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
 export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';

@@ -8,7 +8,7 @@ import {
   formatDroppedNotice,
   newLogBudget,
 } from '@das/workers';
-import type { MaskedStream, SecretMask } from '../variables/secret-mask.js';
+import type { MaskedStream, SecretMask } from '../script-variables.js';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
 import { Upload } from '../files/upload.js';

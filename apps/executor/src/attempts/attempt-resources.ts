@@ -28,16 +28,15 @@ import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
-import { InputFiles } from '../files/input-files.js';
+import { InputFiles, connectForInput } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
-import { connectForInput } from '../files/connect-for-input.js';
 import { readNodeLimits } from '../node-limits.js';
-import { OutputBudget } from '../output/output-budget.js';
-import { StartTimes } from '../rate/start-times.js';
+import { OutputBudget } from '../output/output.js';
+import { StartTimes } from './start-times.js';
 import { ScriptWorkers } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
-import { ScriptVariables } from '../variables/script-variables.js';
+import { ScriptVariables } from '../script-variables.js';
 
 /** Interval at which old claims of commands are deleted (ms). See {@link CommandClaims}. */
 const claimsEveryMs = 3_600_000;

@@ -10,12 +10,11 @@ import { drainEventLoop } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { ExecutorShell } from './attempt-manager.js';
-import { RefusedError } from '../output/output.js';
+import { OutputBudget, RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
-import { noMask } from '../variables/secret-mask.js';
+import { noMask } from '../script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { sendCommit } from '../output/commit-sender.js';
-import { OutputBudget } from '../output/output-budget.js';
 import { JobLogs, endMs } from './job-logs.js';
 
 const job = parseJobId('j');

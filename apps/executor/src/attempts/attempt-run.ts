@@ -3,7 +3,7 @@ import type { Commit } from '@das/execution';
 import { waitUnlessStopped } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
 import type { FinishedAttempt } from '../output/pending-commit.js';
-import type { WorkingAttempt } from '../running/running-items.js';
+import type { WorkingAttempt } from '../running-items.js';
 import type { AttemptContext } from './attempt-context.js';
 import { AttemptScope } from './attempt-scope.js';
 import type { CopyAttempt, Slot } from './parts/copy-attempt.js';

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@das/kernel';
 import type { PooledWorker, RuntimeWorker } from '@das/workers';
-import type { StartPermits } from '../rate/start-times.js';
+import type { StartPermits } from './start-times.js';
 
 /** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
 const reportMs = 400;

@@ -1,9 +1,14 @@
+import { chown, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Commit } from '@das/execution';
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type PooledWorker, WorkerExitedError, createImportTimeoutFailure } from '@das/workers';
+import { type PooledWorker, type ScriptJob, WorkerExitedError, createImportTimeoutFailure } from '@das/workers';
+import type { JobSpec } from '@das/contracts';
 import { FolderWatch } from '../files/folder-watch.js';
+import type { LoadedCode } from '../code/job-code.js';
+import { outputFolder } from '../files/collect-files.js';
+import type { InputFiles } from '../files/input-files.js';
 import type { AttemptScope, Runner } from './attempt-scope.js';
-import { bindScript } from './worker-folders.js';
 
 /** Before the first part of a worker: applies the limits of the job, and imports the script. */
 export function withScript(inner: Runner): Runner {
@@ -42,4 +47,53 @@ async function loadScript(scope: AttemptScope, worker: PooledWorker): Promise<Co
   } finally {
     cancel();
   }
+}
+
+/**
+ * Returns the script of a job, with the paths that its folders have inside the sandbox of the worker. `files` is undefined if the items of
+ * the job are not files.
+ * @throws NotStartedError.
+ */
+async function bindScript(
+  worker: PooledWorker,
+  spec: JobSpec,
+  code: LoadedCode,
+  files: InputFiles | undefined,
+): Promise<Omit<ScriptJob, 'node' | 'limits'>> {
+  const { job, language, filename, params, exactParams, command } = spec;
+  const folders = await bindFolders(worker, code);
+  worker.codeFolder = folders.folder;
+  return {
+    job,
+    language,
+    filename,
+    text: code.text,
+    params,
+    exactParams,
+    command,
+    fields: spec.fields,
+    strictJson: spec.options.strictJson,
+    ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
+    ...folders,
+    ...(files !== undefined && { files: await files.open(worker) }),
+  };
+}
+
+/** Returns the paths of the code directories inside the sandbox. @throws NotStartedError. */
+async function bindFolders(
+  { process }: PooledWorker,
+  { folder, packages }: Pick<LoadedCode, 'folder' | 'packages'>,
+): Promise<Pick<LoadedCode, 'folder' | 'packages'>> {
+  return {
+    ...(folder !== undefined && { folder: await process.bind(folder, 'code') }),
+    ...(packages !== undefined && { packages: await process.bind(packages, 'packages') }),
+  };
+}
+
+/** Creates the folder for the files that the script writes. Returns its path inside the sandbox. @throws NotStartedError. */
+async function bindOutput({ process, place: { folder, account } }: PooledWorker): Promise<string> {
+  const output = join(folder, outputFolder);
+  await mkdir(output, { mode: 0o700 });
+  if (account !== undefined) await chown(output, account.uid, account.gid);
+  return process.bind(output, 'output');
 }

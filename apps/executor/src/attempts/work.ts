@@ -11,7 +11,7 @@ import {
 import type { Commit } from '@das/execution';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
 import type { Overlap, Pages, PooledWorker, RunResult, Work, WorkerJournal } from '@das/workers';
-import { createObjectPages, createOutputPages } from '../store/pages.js';
+import { createObjectPages, createOutputPages } from './store-pages.js';
 import type { AttemptScope } from './attempt-scope.js';
 import { startedItemsMax } from './parts/part-commits.js';
 

@@ -1,13 +1,12 @@
-import type { LimitKind, PooledWorker, Work } from '@das/workers';
+import type { LimitKind, PooledWorker, RuntimeWorker, Work } from '@das/workers';
 import type { Cancel, Clock } from '@das/kernel';
-import { watchItemTime } from './item-time-watch.js';
-import { importing, watchProgress } from './progress-watch.js';
 
 /** The reason why the executor stopped a worker. */
 export type StopReason = 'importing' | 'stuck' | LimitKind;
 
 /** Minimum timeout for the import of a script (ms). The timeout of a job can be shorter, because it is chosen for the run time of an item. */
 const importMsMin = 60_000;
+const checkMsMax = 1_000;
 
 /** Stops the worker of one attempt when it reaches a time limit, and stores the reason. */
 export class WorkerStopper {
@@ -77,4 +76,79 @@ export class WorkerStopper {
   async readLimitHits(): Promise<{ readonly memory: boolean; readonly processes: boolean }> {
     return (await this.#worker?.readLimitHits()) ?? { memory: false, processes: false };
   }
+}
+
+/** If the time between two checks exceeds the interval by this factor, the node and its workers were probably suspended. */
+const suspensionFactor = 2;
+
+/**
+ * Pass this object to {@link watchProgress} to limit the time of an import. An import reports no progress, so the position of this object
+ * never changes.
+ */
+const importing = { readPosition: () => ({ item: undefined, counter: 0 }), waitsForUs: false };
+
+/**
+ * Calls `stuck` once if the worker makes no progress for `timeoutMs`. Time does not count while the worker waits for this node, while
+ * `isWaiting` returns true, or while the node is suspended.
+ */
+export function watchProgress(
+  worker: Pick<RuntimeWorker, 'readPosition' | 'waitsForUs'>,
+  clock: Clock,
+  timeoutMs: number,
+  onStuck: () => void,
+  isWaiting = (): boolean => false,
+): Cancel {
+  let last = worker.readPosition();
+  let since: number = clock.monotonic();
+  let checkedMs = since;
+  const checkMs = Math.min(checkMsMax, timeoutMs / 4);
+  const cancel = clock.callEvery(checkMs, () => {
+    const now = worker.readPosition();
+    const nowMs = clock.monotonic();
+    const gapMs = nowMs - checkedMs;
+    checkedMs = nowMs;
+    if (gapMs > suspensionFactor * checkMs) since += gapMs;
+    const moved = now.item !== last.item || now.counter !== last.counter;
+    if (moved || worker.waitsForUs || isWaiting()) {
+      last = now;
+      since = nowMs;
+    } else if (nowMs - since >= timeoutMs) {
+      cancel();
+      onStuck();
+    }
+  });
+  return cancel;
+}
+
+/** An item can exceed its limit by two checks: one until the executor sees its start, and one until it sees the excess. */
+const checksPerLimit = 20;
+
+/**
+ * Calls `onExceeded` once if the worker stays at one item for `itemMs`. Code that reads items in advance can return their results together,
+ * so it gets this time for each item that it has read and not answered. Time does not count while the worker waits for this node, or while
+ * `isWaiting` returns true.
+ */
+export function watchItemTime(
+  worker: Pick<RuntimeWorker, 'readPosition' | 'waitsForUs'>,
+  clock: Clock,
+  itemMs: number,
+  onExceeded: (item: number | undefined) => void,
+  isWaiting: () => boolean,
+): Cancel {
+  let last = worker.readPosition();
+  let checkedMs: number = clock.monotonic();
+  let ranMs = 0;
+  const cancel = clock.callEvery(Math.min(checkMsMax, itemMs / checksPerLimit), () => {
+    const position = worker.readPosition();
+    const { item, startedUpTo = 0 } = position;
+    const nowMs = clock.monotonic();
+    // After a failure, a command starts again with fewer items. The time of the failed process was not the time of its first item.
+    if (item !== last.item || startedUpTo < (last.startedUpTo ?? 0)) ranMs = 0;
+    else if (!worker.waitsForUs && !isWaiting()) ranMs += nowMs - checkedMs;
+    [last, checkedMs] = [position, nowMs];
+    if (ranMs < itemMs * Math.max(1, startedUpTo - (item ?? startedUpTo))) return;
+    cancel();
+    onExceeded(item);
+  });
+  return cancel;
 }

@@ -17,11 +17,10 @@ import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/worke
 import { type SoftwareUser, type View, type ViewChange, listStateFolders, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
 import type { CopyJob } from './copy-job.js';
-import { holdChanges } from './held-changes.js';
+import { holdChanges, returnChanges } from './return-changes.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
 import { encodeResults, recoverResults } from './recorded-results.js';
-import { returnChanges } from './return-changes.js';
 import { ServiceLine, isRefusal } from './service-line.js';
 import type { WaitMeter } from './wait-meter.js';
 import { WorkerSource } from './worker-source.js';

@@ -2,7 +2,7 @@ import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
 import type { Inheritance, RecordedPart } from '@das/execution';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
-import type { SecretMask } from '../variables/secret-mask.js';
+import type { SecretMask } from '../script-variables.js';
 
 /** All that differs between a sandbox, a job in place and a copy on one node. */
 export interface JobEnvironment {

@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
 import { type Proof, combineVariables, fitProcessLimits, readProcessSettings } from '@das/workspace';
-import { SecretMask, noMask } from '../variables/secret-mask.js';
+import { SecretMask, noMask } from '../script-variables.js';
 import type { JobEnvironment } from './environment.js';
 
 export interface OwnContext {

@@ -1,12 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BundleFile } from '@das/bundles';
-import { Fault, type SandboxMode } from '@das/contracts';
+import { type ErrorCode, Fault, type SandboxMode, readObjectPage } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { ObjectCache, type ObjectClient, type ObjectLease } from '@das/objects';
+import { type DirectPages, ObjectCache, ObjectClient, type ObjectLease } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
 import { removeFolder } from '@das/sandbox';
 import { NodeIncompatibleError, type Page, type Pages, type PooledWorker } from '@das/workers';
+import type { StoreClient } from '@das/store-client';
 import { type ExecutorConfig, cacheBytesMax, getCodeCacheFolder } from '../config.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
 import type { OpenedObject } from './script-objects.js';
@@ -130,4 +131,44 @@ function toBundleError(name: string, fault: Fault): Error {
   if (fault.code === 'OBJECT_NOT_FOUND') return new Fault('CODE_NOT_FOUND', message, { hint });
   if (fault.code === 'OBJECT_DAMAGED') return new Fault('CODE_CORRUPT', message, { hint });
   return fault.code === 'CODE_INVALID' ? new Fault(fault.code, message, { hint }) : fault;
+}
+
+/**
+ * Maximum time for which an attempt waits for the object storage, by the code of the fault (ms). After REQUEST_TIMEOUT, the attempt waits
+ * longer, because the storage may only be busy.
+ */
+const waitMs: Partial<Record<ErrorCode, number>> = { OBJECTS_UNAVAILABLE: 2_000, REQUEST_TIMEOUT: 20_000 };
+
+/**
+ * Returns a client that reads the code and the input files of attempts. While the database is unavailable, each request waits. If only the
+ * object storage is unavailable, a request throws NodeIncompatibleError after {@link waitMs}, so that other jobs can use the slot.
+ */
+export function connectForInput(
+  { clock, createId }: Pick<ServiceContext, 'clock' | 'createId'>,
+  store: StoreClient,
+  signal: AbortSignal,
+  direct?: DirectPages,
+): ObjectClient {
+  // Time of the first failed request since the last successful one. All requests share this time, so that they give up together.
+  let failingSince: number | undefined;
+  return new ObjectClient(
+    async (operation, body, raw) => {
+      const isRead = operation.name === readObjectPage.name;
+      const endIfAway = ({ code, message }: Fault): void => {
+        if (!isRead || waitMs[code] === undefined) return;
+        failingSince ??= clock.monotonic();
+        if (clock.monotonic() - failingSince < waitMs[code]) return;
+        throw new NodeIncompatibleError(
+          'OBJECTS_UNAVAILABLE',
+          message,
+          'the job continues when the storage is available again',
+        );
+      };
+      const reply = await store.askUntilReply(operation, body, signal, raw, endIfAway);
+      if (isRead) failingSince = undefined;
+      return reply;
+    },
+    createId,
+    direct,
+  );
 }

@@ -1,10 +1,25 @@
-import { type Operation, type OutputRow, commitPart, stageOutput } from '@das/contracts';
-import { type CommitResult, countFittingRows, createFatalCommit } from '@das/execution';
+import { type Assignment, type Operation, type OutputRow, commitPart, stageOutput } from '@das/contracts';
+import { type AttemptKey, type CommitResult, countFittingRows, createFatalCommit } from '@das/execution';
 import { withSpan } from '@das/platform';
 import type { StoreClient } from '@das/store-client';
-import { createRefusalFailure, isPermanent } from '../store/store-faults.js';
+import { createRefusalFailure, isPermanent } from './store-faults.js';
 import type { FinishedAttempt, PendingCommit, PendingCommitHeader } from './pending-commit.js';
-import type { SpooledFiles } from './spooled-files.js';
+
+/** The output files that wait on disk. */
+export interface SpooledFiles {
+  /** Total size of the files (bytes). */
+  readonly bytes: number;
+  /** Returns whether files of the attempt wait on disk. */
+  has(key: AttemptKey): boolean;
+  /** Finds the files that are on disk from before a restart. Deletes the files of attempts that are not in `kept`. */
+  open(kept: Iterable<AttemptKey>): Promise<void>;
+  /**
+   * Stores the files of an attempt as objects. With `signal`, repeats each failed request, and calls `onFailed`.
+   * @throws Fault, for example because the storage is unavailable.
+   */
+  send(assignment: Assignment, signal?: AbortSignal, onFailed?: () => void): Promise<void>;
+  remove(key: AttemptKey): Promise<void>;
+}
 
 /** Sends a request to the store. It decides whether a request without a reply is repeated. */
 type Ask = <Request, Reply>(

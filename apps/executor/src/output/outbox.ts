@@ -21,11 +21,10 @@ import {
 } from '@das/execution';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
-import { sendCommit, sendUntilReply } from './commit-sender.js';
+import { type SpooledFiles, sendCommit, sendUntilReply } from './commit-sender.js';
 import { RefusedError } from './output.js';
 import { type FinishedAttempt, encodePendingCommit } from './pending-commit.js';
-import { isJobEndedFault } from '../store/store-faults.js';
-import type { SpooledFiles } from './spooled-files.js';
+import { isJobEndedFault } from './store-faults.js';
 import { StoredOutputs } from './stored-outputs.js';
 
 /** Time after which a commit without a reply is written to disk (ms). A reply normally takes 2 to 20 ms. */

@@ -4,8 +4,7 @@ import { StepRows } from '@das/execution';
 import { type PartId, parseJobId } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import { flushPromises } from '@das/testing';
-import { OutputBudget } from './output-budget.js';
-import { Output, RefusedError } from './output.js';
+import { Output, OutputBudget, RefusedError } from './output.js';
 
 describe('the output of an attempt', () => {
   const attempt = { job: parseJobId('j'), generation: 1, part: 'gather:0-1' as PartId, attempt: 1 };

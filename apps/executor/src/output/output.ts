@@ -2,7 +2,6 @@ import type { StoreClient } from '@das/store-client';
 import { type AttemptRef, type OutputRow, stageOutput } from '@das/contracts';
 import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/execution';
 import { DasError } from '@das/kernel';
-import type { OutputBudget } from './output-budget.js';
 
 /** The rows of one message, and their bytes. */
 interface RowBatch {
@@ -147,3 +146,30 @@ const toBatch = (filled: readonly FilledRow[]): RowBatch => ({
   rows: filled.map(({ row }) => row),
   raw: Buffer.concat(filled.flatMap(({ chunks }) => chunks)),
 });
+
+/** Counts the output that is buffered in memory. */
+export class OutputBudget {
+  #bytes = 0;
+  #full = false;
+
+  constructor(
+    readonly bytesMax: number,
+    private readonly onChange: (full: boolean) => void,
+  ) {}
+
+  get full(): boolean {
+    return this.#full;
+  }
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Adds the size of new output to the total. A negative number subtracts output that was stored or discarded. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    const full = this.#bytes > this.bytesMax;
+    if (full === this.#full) return;
+    this.#full = full;
+    this.onChange(full);
+  }
+}

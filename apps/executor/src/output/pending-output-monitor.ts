@@ -1,7 +1,7 @@
 import type { PendingOutput } from '@das/contracts';
 import { describePendingOutput } from '@das/execution';
 import type { Logger } from '@das/platform';
-import type { OutputBudget } from './output-budget.js';
+import type { OutputBudget } from './output.js';
 import type { Outbox } from './outbox.js';
 
 /**

@@ -1,8 +1,7 @@
 import type { Assignment, AttemptFinished, CommitReply, CommitRequest, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { AttemptReporter } from './attempt-reporter.js';
+import { AttemptReporter, mustRefuseByReport, toNodeAttempt } from './messages.js';
 import { toAttemptReport } from './commit.js';
-import { mustRefuseByReport, toNodeAttempt } from './messages.js';
 
 const assignment = { job: 'job-1', generation: 1, attempt: 1 } as Assignment;
 const report = (request: object, reply: object) =>

@@ -1,6 +1,8 @@
-import type { BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
-import type { Attempt } from './attempt.js';
+import type { Assignment, AttemptFinished, BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
+import { type NodeId, deleteOldest } from '@das/kernel';
+import type { Attempt, AttemptKey } from './attempt.js';
 import type { ExecutorEvent, Verdict } from './executor-state.js';
+import type { AttemptReport } from './commit.js';
 
 /** Interval of the heartbeats of an executor (ms). */
 export const heartbeatMs = 1_000;
@@ -30,4 +32,42 @@ export function toNodeAttempt(
   const { job, generation, part, attempt, slots, jobSlot } = assignment;
   const phase = state === 'queued' || state === 'running' ? state : 'committing';
   return { job, generation, part, attempt, phase, ...progress, slot, slots, jobSlot };
+}
+
+/**
+ * Number of recent reports to keep. If a leader assigns an attempt that has already ended, the reporter sends the report of this attempt
+ * again.
+ */
+const reportsMax = 1_024;
+/** Maximum length of the reason for a returned attempt (characters). */
+const reasonCharsMax = 200;
+
+/** Reports to the leader how attempts ended. */
+export class AttemptReporter {
+  readonly #reports = new Map<AttemptKey, AttemptFinished>();
+
+  constructor(
+    private readonly node: NodeId,
+    private readonly publish: (finished: AttemptFinished) => void,
+  ) {}
+
+  tell(key: AttemptKey, { job, generation, part, attempt, kind }: Assignment, report: AttemptReport): void {
+    const reason = report.outcome === 'abandoned' &&
+      report.reason && { reason: report.reason.slice(0, reasonCharsMax) };
+    const finished = {
+      attempt: { job, generation, part, attempt },
+      kind,
+      node: this.node,
+      ...report,
+      ...reason,
+    };
+    this.#reports.set(key, finished);
+    deleteOldest(this.#reports, reportsMax);
+    this.publish(finished);
+  }
+
+  repeat(key: AttemptKey): void {
+    const finished = this.#reports.get(key);
+    if (finished !== undefined) this.publish(finished);
+  }
 }

@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
 import fc from 'fast-check';
-import { type FilledRow, MapRows, PairRows, StepRows, rowBytes } from './rows.js';
+import { type FilledRow, MapRows, PairRows, StepRows, countFittingRows, rowBytes, rowsPerMessageMax } from './rows.js';
 
 const bytes = (length: number, fill = 1): Uint8Array => new Uint8Array(length).fill(fill);
 const shown = ({ row }: FilledRow): string =>
@@ -108,4 +108,14 @@ describe('the rows of a step', () => {
     expect(rows.finish().map(shown)).toEqual([`reduce 0 [4,5) 2: ${limits.pageBytesMax}`, 'reduce 0 [4,5) 3: 1']);
     expect(rows.finish()).toEqual([]);
   });
+});
+
+const half = limits.pageBytesMax / 2;
+
+it.each([
+  ['the rows that fill a page', [half, half, 1], 2],
+  ['the first row, even if it is too large', [3 * half, 1], 1],
+  ['a limited number of small rows', Array<number>(rowsPerMessageMax + 1).fill(1), rowsPerMessageMax],
+])('a message to the store contains %s', (_, sizes, expected) => {
+  expect(countFittingRows(sizes.map((bytes) => ({ bytes })))).toBe(expected);
 });

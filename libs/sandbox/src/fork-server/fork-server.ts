@@ -8,21 +8,17 @@ import type { Writable } from 'node:stream';
 import { type Clock, tryOr } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
-import type { NodeLimits } from '../core/node-limits.js';
-import type { Exit } from '../core/exit.js';
+import type { Exit, LaunchedProcess, MountTarget, NodeLimits } from '../launch/launcher.js';
 import { workerMounts } from '../core/bwrap-args.js';
-import { pythonHashSeed, pythonOptions } from '../launch/script-environment.js';
+import { createLibraryEnvironment, pythonHashSeed, pythonOptions } from '../launch/script-environment.js';
 import { openExactly } from '../launch/open-exactly.js';
-import { spawnProcess } from '../launch/spawn-process.js';
+import { spawnProcess } from '../launch/direct-launcher.js';
 import { drainEventLoop } from '../launch/drain-event-loop.js';
 import { NotStartedError } from '../launch/errors.js';
-import type { MountTarget, LaunchedProcess } from '../launch/launcher.js';
 import type { SandboxInit } from './forked-process.js';
-import { PendingForks } from './pending-forks.js';
-import { SandboxInitRequests } from './pending-mounts.js';
+import { PendingForks, SandboxInitRequests } from './pending-requests.js';
 import { ForkServerSockets } from './fork-server-sockets.js';
 import { type PythonModule, readForkServerSource } from '../launch/program-files.js';
-import { createLibraryEnvironment } from '../launch/library-path.js';
 
 const noticeSchema = z.union([
   z.object({ forked: z.string(), pid: z.int().min(1) }),

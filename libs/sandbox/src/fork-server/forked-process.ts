@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import process from 'node:process';
-import type { Exit } from '../core/exit.js';
-import type { MountTarget, LaunchedProcess } from '../launch/launcher.js';
+import type { Exit, LaunchedProcess, MountTarget } from '../launch/launcher.js';
 import type { StreamKind } from './fork-server-sockets.js';
 
 export type Streams = Readonly<Record<StreamKind, Socket>>;

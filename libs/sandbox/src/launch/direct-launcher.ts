@@ -1,9 +1,9 @@
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import process from 'node:process';
 import type { Duplex, Readable } from 'node:stream';
-import type { Exit } from '../core/exit.js';
-import type { Command, LaunchedProcess, Launcher, LaunchContext } from './launcher.js';
-import { spawnProcess } from './spawn-process.js';
+import { getErrorMessage } from '@das/kernel';
+import type { Command, Exit, LaunchContext, LaunchedProcess, Launcher } from './launcher.js';
+import { NotStartedError } from './errors.js';
 
 /**
  * Starts processes without a sandbox. Each process gets its own process group. It runs as the user in `context.account`, if there is one.
@@ -49,5 +49,29 @@ class DirectProcess implements LaunchedProcess {
     } catch {
       // The signal cannot be sent, because no process of the group is left.
     }
+  }
+}
+
+/**
+ * Starts a process and returns it with all requested streams. `spawn` alone can return a failed process without streams.
+ * @throws NotStartedError. After an error, no process is left.
+ */
+export async function spawnProcess(
+  file: string,
+  args: readonly string[],
+  options: SpawnOptions,
+): Promise<ChildProcess> {
+  const child = trySpawn(file, args, options);
+  const failed = new Promise<Error>((resolve) => child.on('error', resolve));
+  if (child.pid === undefined) throw new NotStartedError(getErrorMessage(await failed));
+  return child;
+}
+
+/** Starts a process. Some errors are thrown immediately, as a NotStartedError. The process emits the other errors later. */
+function trySpawn(file: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  try {
+    return spawn(file, [...args], options);
+  } catch (error) {
+    throw new NotStartedError(getErrorMessage(error));
   }
 }

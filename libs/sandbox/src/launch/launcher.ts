@@ -1,10 +1,21 @@
 import type { Readable, Duplex } from 'node:stream';
+import type { PermittedLimits } from '@das/contracts';
 import type { SharedFolders } from '../core/bwrap-args.js';
-import type { NodeLimits } from '../core/node-limits.js';
 import type { WorkerGpu } from '../core/gpu-access.js';
 import type { JobFolders } from '../core/job-folders.js';
-import type { Exit } from '../core/exit.js';
 import type { PythonModule } from './program-files.js';
+
+/** The limits of every worker of a node. The limits of a job cannot be higher. */
+export interface NodeLimits extends Readonly<PermittedLimits> {
+  /** The limits for all workers of the node together (bytes). */
+  readonly total: { readonly memoryBytes: number; readonly diskBytes: number };
+}
+
+/** How a process ended. Either `code` or `signal` is set, and the other one is null. */
+export interface Exit {
+  readonly code: number | null;
+  readonly signal: string | null;
+}
 
 /** The program to start. */
 export interface Command {

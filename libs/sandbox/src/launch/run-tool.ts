@@ -1,5 +1,4 @@
-import type { NodeLimits } from '../core/node-limits.js';
-import type { Command, LaunchContext, LaunchedProcess, Launcher } from './launcher.js';
+import type { Command, LaunchContext, LaunchedProcess, Launcher, NodeLimits } from './launcher.js';
 import type { Scratch } from './scratch.js';
 import type { WorkerReaper } from './worker-reaper.js';
 

@@ -1,6 +1,6 @@
-import { dirname } from 'node:path';
+import { delimiter, dirname, isAbsolute, resolve } from 'node:path';
+import { readEnvironment } from '@das/platform/basics';
 import type { Command, LaunchContext } from './launcher.js';
-import { createLibraryEnvironment } from './library-path.js';
 
 /**
  * Sets the same hash seed on all nodes, so that `hash()` returns the same value for a text in all Python processes. A job cannot have its
@@ -59,3 +59,19 @@ export const createScriptEnvironment = (interpreter: string, place: LaunchContex
   TMPDIR: place.folder,
   ...createWorkerMarks(place),
 });
+
+/**
+ * Returns the folders in LD_LIBRARY_PATH of this process. Programs outside of the system's folders, for example from `module load`, cannot
+ * start without them. Omits relative entries, because they would refer to the folder of a script.
+ */
+export const listLibraryFolders = (): string[] =>
+  (readEnvironment()['LD_LIBRARY_PATH'] ?? '')
+    .split(delimiter)
+    .filter((path) => isAbsolute(path))
+    .map((path) => resolve(path));
+
+/** Returns the variable that passes {@link listLibraryFolders} to a child process, or no variable if there are no such folders. */
+export function createLibraryEnvironment(): Record<string, string> {
+  const folders = listLibraryFolders();
+  return folders.length === 0 ? {} : { LD_LIBRARY_PATH: folders.join(delimiter) };
+}

@@ -5,10 +5,10 @@ import { type CgroupLimit, type ProcessLimits, cgroupLimitsSchema } from '@das/c
 import type { Clock } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
-import type { NodeLimits } from '../core/node-limits.js';
+import type { NodeLimits } from './launcher.js';
 import { NotStartedError } from './errors.js';
 import { reaperPath } from './program-files.js';
-import { createLibraryEnvironment } from './library-path.js';
+import { createLibraryEnvironment } from './script-environment.js';
 
 const counts = { memory: z.int(), processes: z.int() };
 const replySchema = z.union([

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
 import { InterpreterMissingError } from '../launch/errors.js';
-import { createLibraryEnvironment, listLibraryFolders } from '../launch/library-path.js';
+import { createLibraryEnvironment, listLibraryFolders } from '../launch/script-environment.js';
 
 export interface FoundPython {
   readonly path: string;

@@ -9,10 +9,9 @@ import { NoSandboxError } from '../launch/errors.js';
 import type { Launcher } from '../launch/launcher.js';
 import type { FoundPython } from './find-python.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
-import { withHomeLinks } from './home-links.js';
+import { systemPaths, withHomeLinks } from './system-folders.js';
 import { LandlockSandbox } from './landlock.js';
 import { BubblewrapSandbox } from './bubblewrap.js';
-import { systemPaths } from './system-folders.js';
 
 export type SandboxChoice = SandboxMode | 'auto';
 

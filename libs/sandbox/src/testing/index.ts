@@ -1,4 +1,4 @@
-import type { NodeLimits } from '../core/node-limits.js';
+import type { NodeLimits } from '../launch/launcher.js';
 
 const mib = 1024 * 1024;
 

@@ -3,15 +3,18 @@ job."""
 
 from __future__ import annotations
 
+import contextlib
+import os
 import signal
 from itertools import count
+
+from das_sandbox.limits import adopt_orphans
 
 from . import failures
 from .failures import Limit
 from .files import open_files
 from .in_place import enter_folder
 from .journal import Journal
-from .orphans import Orphans
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
@@ -147,3 +150,19 @@ class Command:
 def failed(reason: Exception | str) -> JsonObject:
     by_limit = failures.by_limit(reason.kind) if isinstance(reason, Limit) else None
     return by_limit or {'code': 'COMMAND_FAILED', 'message': failures.scrub(str(reason))}
+
+
+class Orphans:
+    """The processes that the items of a command leave running on a copy. The files of a part return when the part
+    ends, so it waits for these processes."""
+
+    def __init__(self, head: JsonObject) -> None:
+        self._are_awaited = bool(head.get('workspace', {}).get('isCopy'))
+        if self._are_awaited:
+            adopt_orphans()
+
+    def wait(self) -> None:
+        """Returns when all descendants of this process have ended. No item may be running."""
+        with contextlib.suppress(ChildProcessError):
+            while self._are_awaited:
+                os.wait()

@@ -6,8 +6,8 @@ import os
 import re
 from functools import partial
 
+from .encode import format_typed, parse_typed
 from .files import File
-from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -8,9 +8,8 @@ from binascii import b2a_base64
 
 from . import failures
 from .channel import U32, Channel, Message
-from .encode import decode_lines, encode, to_bytes
+from .encode import decode_lines, encode, format_typed, parse_typed, to_bytes
 from .reporting import Full
-from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -20,13 +20,12 @@ from .command import Command
 from .encode import limit_results, numbers, report_replaced
 from .in_place import adopt_variables
 from .inspecting import inspect
-from .left_files import LeftFiles
 from .loading import load
 from .locks import Locks
 from .mapping import Mapper
-from .reporting import Full
 from .once import run_once
-from .output_folder import OutputFolder
+from .output_folder import LeftFiles, OutputFolder
+from .reporting import Full
 from .script import Script
 from .splitting import Differs, split
 from .stacks import Stacks

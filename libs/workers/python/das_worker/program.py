@@ -11,10 +11,10 @@ import signal
 
 from das_sandbox.limits import format_cpu_limit
 
+from .encode import format_typed, parse_typed
 from .in_place import find_code_folder, read_first_line, read_shebang
 from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
 from .plain_command import expand_plain, parse_plain
-from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

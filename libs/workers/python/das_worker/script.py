@@ -12,8 +12,7 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
-from .home_imports import avoid_listing_home
-from .in_place import enter_folder, find_code_folder
+from .in_place import avoid_listing_home, enter_folder, find_code_folder
 from .output_folder import find_output_dir
 
 TYPE_CHECKING = False

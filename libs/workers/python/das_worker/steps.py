@@ -3,8 +3,8 @@ merged in the order of their keys instead."""
 
 from __future__ import annotations
 
-from .channel import Channel, Message
 from . import failures
+from .channel import Channel, Message
 from .convert import unpack_table
 from .encode import check_result, decode_lines, encode, to_bytes
 from .keys import canonical, order

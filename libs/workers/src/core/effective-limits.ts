@@ -1,7 +1,14 @@
 import { type NodeLimitName, type ResourceLimits, limits, nodeLimitNames } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import { logLimits } from './log-limits.js';
 import type { NodeLimits } from '@das/sandbox';
+
+/** Limits for the log output of one attempt. If lines are dropped, a final line contains their number. */
+export const logLimits = {
+  lineCharsMax: 8_000,
+  charsPerAttemptMax: 1_000_000,
+  linesPerAttemptMax: 20_000,
+  linesPerSecondMax: 4_000,
+} as const;
 
 /** The limits that apply to one job on one node. */
 export interface EffectiveLimits extends LimitValues {

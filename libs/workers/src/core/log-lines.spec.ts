@@ -1,5 +1,5 @@
 import { type LogBudget, admitLines, cutLines, formatDroppedNotice, newLogBudget } from './log-lines.js';
-import { logLimits } from './log-limits.js';
+import { logLimits } from './effective-limits.js';
 
 describe('cutLines', () => {
   it('splits text at line ends, independently of its chunks', () => {

@@ -1,5 +1,4 @@
-import type { EffectiveLimits } from './effective-limits.js';
-import { logLimits } from './log-limits.js';
+import { type EffectiveLimits, logLimits } from './effective-limits.js';
 
 /** Counts the log output of one attempt. Immutable: `admitLines` returns a new object. */
 export interface LogBudget {

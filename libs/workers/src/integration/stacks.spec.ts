@@ -3,7 +3,7 @@ import { needs } from '@das/testing/run';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import { measureMemory, takeWorkerStack } from '../pool/worker-stack.js';
 import type { ScriptText } from '../ports/script.js';
-import { readProcessTable } from '../stacks/processes.js';
+import { readProcessTable } from '../pool/process-table.js';
 import { plainCommand } from '../testing/limited.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
 import { type WorkerBench, workerBench } from '../testing/worker-bench.js';

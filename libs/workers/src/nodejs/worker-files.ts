@@ -14,10 +14,8 @@ const modules = [
   'encode',
   'failures',
   'files',
-  'functions',
   'inspecting',
   'keys',
-  'left-files',
   'locks',
   'mapping',
   'modules',
@@ -27,7 +25,6 @@ const modules = [
   'overlap-items',
   'pairs',
   'prints',
-  'remove-folder',
   'retrying',
   'script',
   'sources',
@@ -37,7 +34,6 @@ const modules = [
   'state',
   'steps',
   'typescript',
-  'waits',
 ] as const;
 
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');

@@ -2,8 +2,7 @@ import { type JobAccess, NotStartedError } from '@das/sandbox';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
 import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
-import { type StartOptions, startWorker } from './start-worker.js';
-import { withStartupError } from './startup-error.js';
+import { type StartOptions, startWorker, withStartupError } from './start-worker.js';
 
 export interface PoolOptions extends StartOptions {
   readonly slots: number;

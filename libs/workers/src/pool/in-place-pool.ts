@@ -1,6 +1,6 @@
 import type { Language } from '@das/contracts';
 import { DirectLauncher, type Launcher } from '@das/sandbox';
-import type { InPlaceRuntimes, OwnInterpreter } from '../in-place/runtimes.js';
+import type { InPlaceRuntimes, OwnInterpreter } from './in-place-runtimes.js';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Runtime } from '../ports/runtime.js';
 import type { Inspection, ScriptText } from '../ports/script.js';

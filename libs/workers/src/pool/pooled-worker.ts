@@ -5,7 +5,7 @@ import type { Clock } from '@das/kernel';
 import type { Exit, GroupLimits, LaunchContext, LaunchedProcess, LimitHits } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
-import type { WorkerQuestions } from '../stacks/worker-questions.js';
+import type { WorkerQuestions } from './worker-questions.js';
 
 export type LogStream = 'stdout' | 'stderr';
 export type LogListener = (stream: LogStream, text: string) => void;

@@ -1,7 +1,6 @@
 import { NotStartedError } from '@das/sandbox';
 import { WorkerExitedError } from '../ports/errors.js';
-import { withStartupError } from './startup-error.js';
-import { type StartOptions, startWorker } from './start-worker.js';
+import { type StartOptions, startWorker, withStartupError } from './start-worker.js';
 
 /** A worker that was started as a test must reply within this time (ms). */
 const probeMs = 30_000;

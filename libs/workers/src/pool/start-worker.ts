@@ -12,7 +12,7 @@ import {
 } from '@das/sandbox';
 import type { ProcessLimits } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
-import { WorkerQuestions } from '../stacks/worker-questions.js';
+import { WorkerQuestions } from './worker-questions.js';
 import { PooledWorker } from './pooled-worker.js';
 
 export interface StartOptions {
@@ -105,4 +105,27 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
 /** Runs all steps of the clean-up after a worker. If a step fails, reports the error and continues with the next step. */
 async function cleanUp(steps: ReadonlyArray<() => Promise<void>>, onFault: StartOptions['onFault']): Promise<void> {
   for (const step of steps) await step().catch(onFault);
+}
+
+const outputChars = 2_000;
+
+/**
+ * Runs `begin`, which sends the first requests to a worker. If `begin` fails, kills the worker and throws an error with the last line that
+ * the worker has printed. This line is more helpful than an exit code.
+ * @throws NotStartedError. After this error, no process or folder of the worker is left.
+ */
+export async function withStartupError(worker: PooledWorker, begin: () => Promise<unknown>): Promise<void> {
+  let output = '';
+  worker.onPrint = (_stream, text) => (output = (output + text).slice(-outputChars));
+  try {
+    await begin();
+  } catch (error) {
+    worker.kill();
+    // When this promise resolves, all output of the worker was read.
+    await worker.gone;
+    const lastLine = output.trim().split('\n').at(-1) ?? '';
+    throw new NotStartedError(lastLine === '' ? getErrorMessage(error) : lastLine, { cause: error });
+  } finally {
+    worker.onPrint = undefined;
+  }
 }

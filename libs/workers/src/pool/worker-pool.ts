@@ -2,7 +2,7 @@ import type { Cancel } from '@das/kernel';
 import { type IdleWorker, pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
 import { type JobFolders, NotStartedError } from '@das/sandbox';
 import type { Inspection, ScriptText } from '../ports/script.js';
-import { checkPythonVersion } from '../python/python-version.js';
+import { checkPythonVersion } from '../python/python-runtime.js';
 import {
   FreshWorkers,
   type OwnStart,

@@ -2,7 +2,7 @@ import type { Language } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
-import { checkPythonVersion } from '../python/python-version.js';
+import { checkPythonVersion } from '../python/python-runtime.js';
 import type { StartFailures } from './fresh-workers.js';
 import type { InPlaceBinding, InPlacePool } from './in-place-pool.js';
 import type { PooledWorker } from './pooled-worker.js';

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatBytes } from '@das/kernel';
 import type { ScriptText } from '../ports/script.js';
-import { type ProcessTable, findWorker, listDescendants, sumMemory } from '../stacks/processes.js';
-import type { WorkerReply } from '../stacks/worker-questions.js';
+import { type ProcessTable, findWorker, listDescendants, sumMemory } from './process-table.js';
+import type { WorkerReply } from './worker-questions.js';
 import type { PooledWorker } from './pooled-worker.js';
 
 /** Returns the resident memory of a worker and its child processes (bytes), or undefined if the table lacks the worker. */

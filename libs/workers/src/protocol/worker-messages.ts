@@ -118,7 +118,7 @@ export type WorkerMessage = {
   [T in WorkerMessageType]: { readonly type: T; readonly body: Body<T> };
 }[WorkerMessageType];
 
-const rows = Object.entries<{ letter: string; bytesMax: number; decode(payload: Buffer): unknown }>(workerMessages);
+const rows = Object.entries<{ letter: string; bytesMax: number; decode: (payload: Buffer) => unknown }>(workerMessages);
 const rowsByLetter = new Map(rows.map(([type, { letter, decode }]) => [letter, { type, decode }]));
 export const bytesMaxByLetter = new Map(rows.map(([, { letter, bytesMax }]) => [letter, bytesMax]));
 

@@ -8,6 +8,7 @@ import {
   type PythonModule,
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
+import { NodeIncompatibleError } from '../ports/errors.js';
 import { readBootstrapSource, getWorkerModules } from './worker-files.js';
 import { PythonWorker } from './python-worker.js';
 import { openStateFile } from '../protocol/state-file.js';
@@ -38,4 +39,17 @@ export class PythonRuntime implements Runtime {
     const { limits, account } = place;
     return new PythonWorker(process, stateFile, { modules, limits, ownAccount: account !== undefined });
   }
+}
+
+/**
+ * Checks that the version of an interpreter, such as `3.11.2`, is the `required` one, such as `3.11`.
+ * @throws NodeIncompatibleError.
+ */
+export function checkPythonVersion(actual: string | undefined, required: string | undefined): void {
+  if (required === undefined || actual?.startsWith(`${required}.`) === true) return;
+  throw new NodeIncompatibleError(
+    'PYTHON_UNAVAILABLE',
+    `the script would run with Python ${actual ?? 'of an unknown version'}, not ${required}`,
+    `choose an environment with Python ${required} (--set venv), or start a node with that version (DAS_PYTHON)`,
+  );
 }

@@ -11,7 +11,7 @@ import { findCredentials } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
 import { readProject } from './find-software.js';
 import { tryRead } from './read-stamps.js';
-import { readUser } from './read-user.js';
+import { readUser } from './read-place.js';
 import { type LinkResolver, resolveLinks } from './resolve-links.js';
 
 /** Some places of a job, by their roles. */

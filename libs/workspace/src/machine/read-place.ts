@@ -1,9 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
-import { hostname } from 'node:os';
+import { hostname, userInfo } from 'node:os';
+import process from 'node:process';
+import { tryOr } from '@das/kernel';
 import type { Inode, NodePlace, Place } from '../core/places.js';
 import { parseProcessLimits } from '../core/process-limits.js';
 import type { Proof } from '../core/proof.js';
+import type { User } from '../core/copies/accounts.js';
 
 /** The types of statfs(2) for file systems that several hosts mount. */
 const networkTypes: ReadonlySet<number> = new Set(
@@ -58,4 +61,11 @@ export async function readNodePlace(folder: string): Promise<NodePlace> {
 export function readProcessSettings(): Pick<Proof, 'umask' | 'limits'> {
   const umask = /^Umask:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? '022';
   return { umask: Number.parseInt(umask, 8), limits: parseProcessLimits(readText('/proc/self/limits')) };
+}
+
+/** Describes the user of this process. In a container, the user can lack an account. */
+export function readUser(): User {
+  const ids = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+  const { username, homedir, shell } = tryOr(() => userInfo(), { username: `${ids.uid}`, homedir: '/', shell: '' });
+  return { ...ids, name: username, home: homedir, shell: shell ?? '' };
 }

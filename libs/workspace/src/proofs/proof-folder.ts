@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { type Stats, constants } from 'node:fs';
+import { type Stats, constants, existsSync, linkSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
-import { createFile, replaceFile } from '@das/durable';
+import { createFile, createFileSync, replaceFile } from '@das/durable';
 import { ignoreMissing, tryOr } from '@das/kernel';
-import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
+import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
@@ -168,4 +168,26 @@ export class ProofFolder {
       await file.close();
     }
   }
+}
+
+/**
+ * Returns the secret from which this user's file services derive the versions of files. It stays the same for all jobs, so that nodes can keep
+ * their caches. @throws file system errors.
+ */
+export function readSalt(proofs: ProofFolder): string {
+  const file = join(proofs.path, 'salt');
+  if (!existsSync(file)) {
+    mkdirSync(proofs.path, { recursive: true, mode: 0o700 });
+    // Another service must not read an incomplete salt.
+    const fresh = `${file}.${createId()}`;
+    try {
+      createFileSync(fresh, createWorkspaceKey());
+      linkSync(fresh, file);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    } finally {
+      rmSync(fresh, { force: true });
+    }
+  }
+  return readFileSync(file, 'utf8');
 }

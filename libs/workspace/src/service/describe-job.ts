@@ -9,7 +9,7 @@ import type { PathRules } from '../core/copies/zones.js';
 import type { Proof } from '../core/proof.js';
 import { selectCopyVariables } from '../core/variables.js';
 import { tryRead } from '../machine/read-stamps.js';
-import { readUser } from '../machine/read-user.js';
+import { readUser } from '../machine/read-place.js';
 
 /** Describes a job for the nodes that run it on a copy. @throws file system errors. */
 export function describeJob(proof: Proof, salt: string, rules: PathRules): CopySettings {

@@ -5,7 +5,7 @@ import type { FileEntry, PathFacts } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { decideAccess } from '../core/copies/zones.js';
 import { searchedBytesMax } from '../machine/find-credentials.js';
-import { readUser } from '../machine/read-user.js';
+import { readUser } from '../machine/read-place.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
 import { type Finding, type Walker, pathErrors, withWalker } from './walker.js';

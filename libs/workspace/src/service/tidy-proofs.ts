@@ -1,5 +1,4 @@
-import type { JobNote } from '../core/proof.js';
-import { canAskFor, isAbandoned } from '../core/tidy.js';
+import { type JobNote, canAskFor, isAbandoned } from '../core/proof.js';
 import type { ProofFolder, Shelf } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { endProof } from './returns.js';

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { tryOr } from '@das/kernel';
-import { ViewEndedError } from './errors.js';
+import { ViewEndedError } from './ports.js';
 import type { Notice, Reply, Request, Start } from './messages.js';
 
 /** The socket to the daemon or to the init of a view, with one JSON message in each line. */

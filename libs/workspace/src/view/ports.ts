@@ -1,4 +1,7 @@
 import type { CopyRefusal, FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts';
+import { DasError } from '@das/kernel';
+import { NotStartedError } from '@das/sandbox';
+import type { StartFailure } from './messages.js';
 
 /** The names of a folder, or the name of the error with which the submitter could not list it. */
 export type Listing = { readonly names: ReadonlyMap<string, PathFacts> } | { readonly error: string };
@@ -58,4 +61,21 @@ export interface View {
   beginPart(): Promise<void>;
   /** Calls `refuse` first if the changes cannot be returned, for example because a file is still open for writing. */
   endPart(): Promise<PartWrites>;
+}
+
+/** The worker has exited. Its view has ended with it, and the changes of its part are lost. */
+export class ViewEndedError extends DasError {
+  readonly code = 'EXECUTION_VIEW_ENDED';
+  readonly retryable = true;
+  constructor() {
+    super('the worker has exited, so the files of its part are lost');
+  }
+}
+
+/** A view could not be mounted, or its program could not be started. No process is left. */
+export class ViewStartError extends NotStartedError {
+  constructor(readonly failure: StartFailure) {
+    const isCommand = failure.step === 'program' || failure.step === 'folder';
+    super(isCommand ? failure.message : `its view cannot be mounted (${failure.step}): ${failure.message}`);
+  }
 }

@@ -7,9 +7,8 @@ import { promisify } from 'node:util';
 import type { CopySettings } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type NodeLimits, createLibraryEnvironment, reaperPath, removeFolder } from '@das/sandbox';
-import { ViewStartError } from './errors.js';
+import { type ViewSource, ViewStartError } from './ports.js';
 import { type NodeUser, type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
-import type { ViewSource } from './ports.js';
 import { ViewLauncher } from './view-launcher.js';
 
 const settings: CopySettings = {

@@ -18,9 +18,8 @@ import {
   formatProcessTitle,
 } from '@das/sandbox';
 import { Connection } from './connection.js';
-import { ViewStartError } from './errors.js';
+import { type PartWrites, type View, type ViewSource, ViewStartError, noWrites } from './ports.js';
 import type { Bytecode, Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
-import { type PartWrites, type View, type ViewSource, noWrites } from './ports.js';
 import { listTempFiles } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
 

@@ -8,8 +8,7 @@ import { FakeClock, isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { LocalSource } from '../testing/local-source.js';
 import { ViewBench, python } from '../testing/view-bench.js';
-import { ViewEndedError } from './errors.js';
-import type { SoftwareUser, ViewSource } from './ports.js';
+import { type SoftwareUser, ViewEndedError, type ViewSource } from './ports.js';
 import { softwareIdleMs } from './software-view.js';
 import { SoftwareViews } from './software-views.js';
 

@@ -9,7 +9,7 @@ import { NotStartedError } from '@das/sandbox';
 import { isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { type NodeKind, ViewBench, hostUid, python } from '../testing/view-bench.js';
-import { ViewEndedError } from './errors.js';
+import { ViewEndedError } from './ports.js';
 import { hidesSockets, probeView } from './probe-view.js';
 
 let bench: ViewBench;

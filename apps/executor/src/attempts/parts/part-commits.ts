@@ -37,7 +37,7 @@ import type { OutputFilesError } from '../../files/collect-files.js';
 import { createCommandFailure, createLostFailure } from '../../commands/command-failures.js';
 import { RefusedError } from '../../output/output.js';
 import { OutputLimit } from '../../output/output-limit.js';
-import { createRefusalFailure } from '../../store/store-faults.js';
+import { createRefusalFailure } from '../../output/store-faults.js';
 import { NothingFinishedError } from '../early-finish.js';
 import { withWiderRetry } from '../job-limits.js';
 import type { PartContext, RunDetails } from './part-context.js';

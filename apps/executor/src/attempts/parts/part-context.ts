@@ -5,8 +5,8 @@ import type { EffectiveLimits, LimitKind } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { ItemOutputs } from '../../commands/item-outputs.js';
 import type { ScriptObjects } from '../../files/script-objects.js';
-import type { OutputBudget } from '../../output/output-budget.js';
-import type { StartPermits } from '../../rate/start-times.js';
+import type { OutputBudget } from '../../output/output.js';
+import type { StartPermits } from '../start-times.js';
 import type { AttemptLocks } from '../attempt-locks.js';
 import type { StopReason } from '../worker-stopper.js';
 

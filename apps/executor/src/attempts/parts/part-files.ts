@@ -2,8 +2,7 @@ import { type Assignment, type JobSpec, nameItem } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/execution';
-import { OutputFilesError } from '../../files/collect-files.js';
-import { type DiscardReason, formatDiscarded } from '../../files/discarded-files.js';
+import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
 import type { AttemptContext } from '../attempt-context.js';
 import type { PartRun } from './part-run.js';
 

@@ -1,7 +1,7 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { Pages, PooledWorker } from '@das/workers';
 import type { FilePages } from '../../files/file-pages.js';
-import { ItemPages } from '../../store/pages.js';
+import { ItemPages } from '../store-pages.js';
 import type { AttemptContext } from '../attempt-context.js';
 
 /** The items of one attempt, and their files. */

@@ -1,11 +1,10 @@
 import type { Assignment } from '@das/contracts';
-import { type Commit, type CommitResult, findKeptAttempt } from '@das/execution';
-import type { Clock } from '@das/kernel';
+import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/execution';
+import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
-import type { PooledWorker, RunResult, Work, WorkSink } from '@das/workers';
+import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
 import type { PartAttempt } from './part-attempt.js';
 import type { PartRun } from './part-run.js';
-import { type Blockage, watchSlice } from './slice-watch.js';
 
 /** Receives the reply to a commit that divides a running part. Without `kept`, no attempt continues, and the run must be stopped. */
 export type DivisionListener = (divided: Assignment, result: CommitResult, kept: Assignment | undefined) => void;
@@ -78,4 +77,43 @@ export class PartRecall {
       requestObject: (call) => this.current.part.requestObject(call),
     };
   }
+}
+
+const checkMs = 100;
+
+/** A worker whose time slice has ended, and which has not moved for {@link blockedMs}. It starts no further item of its part. */
+export interface Blockage {
+  /** The end of the items that the worker has begun. */
+  readonly begunUpTo: number;
+  /** The time of the last check before the worker's last move. So no time of the blocking item counts for the items before it. */
+  readonly sinceMs: number;
+}
+
+/**
+ * Calls `onBlocked` regularly while an item blocks the worker after its time slice of `runMs`. Must be called before the worker gets the
+ * part. The slice counts from the time at which the worker shows that it has begun, so it never ends earlier here than in the worker.
+ */
+export function watchSlice(
+  worker: Pick<RuntimeWorker, 'readPosition' | 'waitsForUs'>,
+  clock: Clock,
+  runMs: number,
+  onBlocked: (blockage: Blockage) => void,
+): Cancel {
+  const before = worker.readPosition().counter;
+  let last: ReturnType<RuntimeWorker['readPosition']> | undefined;
+  let sliceEndMs: number | undefined;
+  let sinceMs = 0;
+  return clock.callEvery(checkMs, () => {
+    const nowMs = clock.monotonic();
+    const position = worker.readPosition();
+    const { item, counter, startedUpTo } = position;
+    if (counter === before || item === undefined) return;
+    sliceEndMs ??= clock.monotonic() + runMs;
+    // A worker that takes several items at once still starts the items whose input or permit it has requested.
+    const mayStart = startedUpTo !== undefined && worker.waitsForUs;
+    if (mayStart || item !== last?.item || startedUpTo !== last.startedUpTo) sinceMs = nowMs;
+    last = position;
+    if (nowMs >= sliceEndMs && nowMs - sinceMs >= blockedMs)
+      onBlocked({ begunUpTo: startedUpTo ?? item + 1, sinceMs: sinceMs - checkMs });
+  });
 }

@@ -35,7 +35,7 @@ import {
 } from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { isRefusal } from '../../copies/service-line.js';
-import { isPermanent } from '../../store/store-faults.js';
+import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';

@@ -3,8 +3,7 @@ import { getName, getParent } from '../path-names.js';
 import { type Disk, type DiskEntry, RefusalError } from './dry-run.js';
 import { explainFailure } from './failure.js';
 import { planReplay } from './plan.js';
-import { listStateFolders } from './state-folders.js';
-import { type Step, divideIntoBatches } from './steps.js';
+import { type Step, divideIntoBatches, listStateFolders } from './steps.js';
 
 const folder = { kind: 'folder' } as const;
 const entries: Record<string, Partial<DiskEntry>> = {

@@ -1,0 +1,139 @@
+import type { Failure, JobSpec, Variables } from '@das/contracts';
+import { type Env, type SecretBox, StartError } from '@das/platform';
+import { NodeIncompatibleError } from '@das/workers';
+
+/** The environment variables that a script gets, and the mask that hides their values. */
+export interface OpenedVariables {
+  readonly env?: Variables;
+  readonly mask: SecretMask;
+}
+
+/** Combines the variables of a job with the variables that this node passes to all jobs. */
+export class ScriptVariables {
+  readonly #ofNode: Variables;
+
+  /** `names`: the variables of `env` that all jobs get. @throws StartError if one of them is not set. */
+  constructor(
+    names: readonly string[],
+    env: Env,
+    private readonly box: SecretBox | undefined,
+  ) {
+    const values = names.map((name) => {
+      const value = env[name];
+      if (value !== undefined) return [name, value] as const;
+      throw new StartError(`the node must pass ${name} to jobs (--env), but this variable is not set`, {
+        hint: `export ${name}, or start the node without it (--reset forgets the options of the last start)`,
+      });
+    });
+    this.#ofNode = Object.fromEntries(values);
+  }
+
+  /** A variable of the job replaces one of the node. @throws NodeIncompatibleError if this node cannot decrypt the values. */
+  open({ job, sealedEnv }: Pick<JobSpec, 'job' | 'sealedEnv'>): OpenedVariables {
+    const text = sealedEnv === undefined ? '{}' : this.box?.open(job, sealedEnv);
+    if (text === undefined)
+      throw new NodeIncompatibleError(
+        'NODE_NONE_FITS',
+        'the variables of the job were encrypted with another token than that of this node',
+        'give all nodes the same token, and submit the job again with --env',
+      );
+    const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };
+    const values = Object.values(env);
+    return values.length === 0 ? { mask: noMask } : { env, mask: new SecretMask(values) };
+  }
+}
+
+/** Shorter values are not hidden. Otherwise a variable like DEBUG=1 would make the log unreadable. */
+const secretCharsMin = 6;
+/** Workers shorten the texts of a failure, possibly in the middle of a value. So every piece of this length is hidden there. */
+const pieceChars = 12;
+const replacement = '***';
+
+type Span = readonly [from: number, to: number];
+
+/** Replaces secrets in a text that arrives in chunks. */
+export interface MaskedStream {
+  /** Returns the text that can be shown now. The end of an incomplete line is held back, because a secret may begin in it. */
+  add(chunk: string): string;
+  /** Returns the text that was held back. */
+  end(): string;
+}
+
+/** Hides the values of variables in what a script prints or raises by accident. It cannot stop a script that encodes them. */
+export class SecretMask {
+  readonly #secrets: readonly string[];
+  #pieces: ReadonlySet<string> | undefined;
+
+  constructor(values: readonly string[]) {
+    // Logs consist of lines, so each line of a value is a secret of its own.
+    const lines = values.flatMap((value) => value.split(/[\r\n]/)).map((line) => line.trim());
+    this.#secrets = [...new Set(lines.filter((line) => line.length >= secretCharsMin).flatMap(listSpellings))];
+  }
+
+  /** With `latin1`, each character of a chunk stands for one byte. */
+  createStream(encoding: 'utf8' | 'latin1' = 'utf8'): MaskedStream {
+    const secrets = this.#secrets.map((secret) => Buffer.from(secret).toString(encoding));
+    if (secrets.length === 0) return { add: (chunk) => chunk, end: () => '' };
+    const heldMax = Math.max(...secrets.map(({ length }) => length)) - 1;
+    let held = '';
+    const release = (text: string, cut: number): string => {
+      const spans = findSpans(text, secrets).filter(([from]) => from < cut);
+      const end = spans.reduce((last, [, to]) => Math.max(last, to), cut);
+      held = text.slice(end);
+      return replaceSpans(text.slice(0, end), spans);
+    };
+    return {
+      add(chunk) {
+        const text = held + chunk;
+        return release(text, Math.max(text.lastIndexOf('\n') + 1, text.lastIndexOf('\r') + 1, text.length - heldMax));
+      },
+      end: () => release(held, held.length),
+    };
+  }
+
+  hideInFailure<F extends Failure>(failure: F): F {
+    if (this.#secrets.length === 0) return failure;
+    const texts = (['message', 'traceback', 'hint', 'itemText'] as const).flatMap((key) => {
+      const text = failure[key];
+      return text === undefined ? [] : [[key, this.hideInText(text)] as const];
+    });
+    return { ...failure, ...Object.fromEntries(texts) };
+  }
+
+  /** Hides the secrets in a complete text, also where the text was cut in the middle of a secret. */
+  hideInText(text: string): string {
+    const pieces = (this.#pieces ??= new Set(this.#secrets.flatMap(listPieces)));
+    const spans = listPieces(text).flatMap((piece, at): Span[] => (pieces.has(piece) ? [[at, at + pieceChars]] : []));
+    return replaceSpans(text, [...spans, ...findSpans(text, this.#secrets)]);
+  }
+}
+
+/** Returns a secret as it appears in plain text, in JSON and in a URL. */
+function listSpellings(secret: string): string[] {
+  const wellFormed = Buffer.from(secret).toString();
+  return [wellFormed, JSON.stringify(secret).slice(1, -1), encodeURIComponent(wellFormed)];
+}
+
+const listPieces = (text: string): string[] =>
+  Array.from({ length: text.length - pieceChars + 1 }, (_, at) => text.slice(at, at + pieceChars));
+
+function findSpans(text: string, secrets: readonly string[]): Span[] {
+  const spans: Span[] = [];
+  for (const secret of secrets)
+    for (let at = text.indexOf(secret); at >= 0; at = text.indexOf(secret, at + secret.length))
+      spans.push([at, at + secret.length]);
+  return spans;
+}
+
+/** Spans that overlap get one replacement together. */
+function replaceSpans(text: string, spans: Span[]): string {
+  let [shown, end] = ['', 0];
+  for (const [from, to] of spans.sort(([a], [b]) => a - b)) {
+    if (from >= end) shown += text.slice(end, from) + replacement;
+    end = Math.max(end, to);
+  }
+  return shown + text.slice(end);
+}
+
+/** The mask of a job without variables. */
+export const noMask = new SecretMask([]);
