@@ -52,7 +52,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 /** The nodes and servers of one home. {@link start} lists them in order, and they stop in reverse order. Use `startCluster`. */
-export class LocalCluster implements Cluster {
+class LocalCluster implements Cluster {
   readonly home: string;
   #phase: ClusterState['state'] = 'starting';
   /** Exists once the cluster needs it, because it listens on the current address. */

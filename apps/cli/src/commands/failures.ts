@@ -24,7 +24,7 @@ export async function printFailures(context: Context, given: string): Promise<vo
 }
 
 /** Returns the failures of a job: for each group the number of items, the error, the first items and the traceback. */
-export function formatFailures(job: JobView, { groups, more }: FailuresView): string {
+function formatFailures(job: JobView, { groups, more }: FailuresView): string {
   if (groups.length === 0) return `no item of job ${job.id} has failed${isJobEnded(job.state) ? '' : ' so far'}`;
   const rest = more > 0 ? [`${formatCount(more, 'more item')} failed for other reasons`] : [];
   const hint = `all failed items with their input: das failures ${job.id} --json`;
