@@ -126,7 +126,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
  * Returns `pages`, but reports when the first page is read: calls `onFirst(false)` before the read, and `onFirst(true)` after it. The
  * worker has nothing to do during this read. It requests later pages in advance.
  */
-export function watchFirstPage(pages: Pages | undefined, onFirst: (isRead: boolean) => void): Pages | undefined {
+function watchFirstPage(pages: Pages | undefined, onFirst: (isRead: boolean) => void): Pages | undefined {
   if (pages === undefined) return undefined;
   let isFirst = true;
   return async () => {
