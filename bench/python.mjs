@@ -36,7 +36,9 @@ function measure(product, name, size) {
   const run = (variables) =>
     withFolder(async (cwd, signal) => {
       const args = [join(import.meta.dirname, 'python/calls.py'), product, slots, rounds, name, size].map(String);
-      const env = { ...process.env, ...variables, PYTHONPATH: join(import.meta.dirname, '../sdk/python/src') };
+      const root = join(import.meta.dirname, '..');
+      const paths = { PATH: `${root}:${process.env.PATH}`, PYTHONPATH: join(root, 'sdk/python/src') };
+      const env = { ...process.env, ...variables, ...paths };
       // Reading the memory costs CPU time, which would distort short calls.
       const memory = name === 'shared' ? watchTotalMemory() : undefined;
       const { stdout } = await promisify(execFile)(python, args, { cwd, env, signal, killSignal: 'SIGINT' });

@@ -5,6 +5,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { startProcess } from '../support/command-line.js';
+import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, dasProgram, script, until } from '../support/harness.js';
 import { pythons, runChecked, sdk } from '../python/pytest.js';
 import { exactly, expectCounts, roughly } from './gate.js';
@@ -54,7 +55,8 @@ it('a call of the Python client costs the recorded calls', async () => {
 with das_node.Executor() as pool:
     assert all(pool.submit(abs, -n).result() == n for n in range(${parts}))`;
   const { urls, token } = running.cluster;
-  const env = { ...getEnv(), DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
+  const PATH = addDasToPath(running.userFolder);
+  const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
   const calls = await countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
   expectCounts('a Python call', divideByParts(calls, parts));
 });

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startProcess } from '../support/command-line.js';
+import { addDasToPath } from '../support/das-on-path.js';
 import { type TestCluster, type TestClusterOptions, clusterForTests, repository } from '../support/harness.js';
 
 /** The folder of the package. */
@@ -64,6 +65,7 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
   });
   const getEnv = (): NodeJS.ProcessEnv => ({
     ...process.env,
+    PATH: addDasToPath(running.userFolder),
     HOME: running.userFolder,
     DAS_URL: running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(','),
     DAS_TOKEN: running.cluster.token,

@@ -40,6 +40,7 @@ export {
   noWrites,
 } from './view/ports.js';
 export { JournalFolder } from './proofs/journal-folder.js';
+export { type ProofRequest, proofRequestSchema } from './proofs/schema.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';

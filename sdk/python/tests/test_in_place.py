@@ -5,12 +5,14 @@ import shutil
 import subprocess
 import sys
 import textwrap
+from pathlib import Path
 
 import pytest
 from helpers import TIMEOUT
 
 from das_node import Cluster, worker
-from das_node._client.jobs.workspace import find_proof_folder, list_proofs
+
+PROOFS = Path.home() / '.local/state/das/workspaces'
 
 # Each task runs with these three pools. `Serial` runs a call at once.
 POOLS = """
@@ -122,7 +124,7 @@ def test_a_module_has_the_text_of_its_submission_and_its_real_path(run_python, t
 
 
 def test_the_cluster_does_not_know_the_variables_and_the_proof_ends_with_the_session(cluster):
-    secret, folder = os.urandom(8).hex(), find_proof_folder()
+    secret, folder = os.urandom(8).hex(), PROOFS
     with Cluster(env={'API_KEY': secret}) as own:
         job, value = own.submit(lambda: (worker.job, os.environ['API_KEY'])).result(TIMEOUT)
         view, submission = (own._connection.call('GET', f'/v1/jobs/{job}{path}') for path in ('', '/submission'))
@@ -131,10 +133,14 @@ def test_the_cluster_does_not_know_the_variables_and_the_proof_ends_with_the_ses
     assert not (folder / view['workspace']).exists()
 
 
+def list_proofs():
+    return {path for path in PROOFS.glob('*') if path.is_file()}
+
+
 def test_no_proof_remains_after_the_exit(run_python):
-    before = {path for _, path in list_proofs(find_proof_folder())}
+    before = list_proofs()
     assert run_python('import das_node\nprint(das_node.Cluster().submit(abs, -1).result())') == ['1']
-    assert {path for _, path in list_proofs(find_proof_folder())} <= before
+    assert list_proofs() <= before
 
 
 def test_a_script_runs_in_the_current_folder_and_imports_its_neighbours(cluster, tmp_path, monkeypatch):
@@ -147,7 +153,7 @@ def test_a_script_runs_in_the_current_folder_and_imports_its_neighbours(cluster,
     for path in ('code', 'code/main.py'):
         job = cluster.run(path, items=[1], params={'add': 1})
         assert list(job.results()) == [[3, str(tmp_path / 'code/main.py'), str(tmp_path)]]
-        assert (find_proof_folder() / 'ended' / job._view['workspace']).exists()
+        assert (PROOFS / 'ended' / job._view['workspace']).exists()
 
 
 def test_javascript_runs_with_the_node_of_the_path(cluster, tmp_path):

@@ -15,11 +15,20 @@ const checkMs = 500;
 /** Time for which the service waits for an earlier one to end (ms). */
 const lockWaitMs = 2_000;
 
-/**
- * `das serve-files JOB WORKSPACE`: the file service of a job whose submitter has left, or is a Python program. Ends with the job, whose
- * variables it erases, with its proof, and with the nodes of the home that it uses.
- */
+/** `das serve-files JOB WORKSPACE`: the file service of a job whose submitter has left. */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
+  const stop = new AbortController();
+  const removeListener = context.io.onInterrupt(() => stop.abort());
+  await serveWorkspace(context, job, workspace, stop).finally(removeListener);
+}
+
+/** Serves the files of a job. Ends with `stop`, with the job, whose variables it erases, with its proof, and with the nodes of its home. */
+export async function serveWorkspace(
+  context: Context,
+  job: string,
+  workspace: string,
+  stop: AbortController,
+): Promise<void> {
   const { io, options, clock, note } = context;
   const proofs = new ProofFolder(io.env);
   const proof = await findOwnProof(proofs, job, workspace);
@@ -29,9 +38,8 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
   const home = endpoint.home && resolveHome(options, io);
   const isWanted = async (): Promise<boolean> =>
     (await proofs.readProof(workspace)) !== undefined && (home === undefined || isRunning(home));
-  const stop = new AbortController();
   const check = async () => (await isWanted().catch(() => false)) || stop.abort();
-  const cancels = [clock.callEvery(checkMs, () => void check()), io.onInterrupt(() => stop.abort())];
+  const cancelChecks = clock.callEvery(checkMs, () => void check());
   // The caller reports outages itself, so this client has no notes.
   const client = new CliClient(endpoint, clock);
   try {
@@ -45,7 +53,7 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
       else stop.abort();
     }
   } finally {
-    for (const cancel of cancels) cancel();
+    cancelChecks();
   }
 }
 

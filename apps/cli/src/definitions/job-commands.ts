@@ -62,8 +62,12 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/jobs.js')).cancel));
   program
     .command('serve-files <id> <workspace>', { hidden: true })
-    .description('answer the nodes that run a job on a copy; das and the Python client start this command')
+    .description('answer the nodes that run a job on a copy; das starts this command')
     .action(bound(async () => (await import('../commands/serve-files.js')).serveFiles));
+  program
+    .command('keep-proofs', { hidden: true })
+    .description('write the proofs of a program, and serve its files; the Python client starts this command')
+    .action(bound(async () => (await import('../commands/keep-proofs.js')).keepProofs));
   addJobGroup(program, bound);
 }
 

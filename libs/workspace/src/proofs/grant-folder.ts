@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
 
 /**
- * - `items`: the texts of items that can name a path outside the project. The Python client writes this file too.
+ * - `items`: the texts of items that can name a path outside the project.
  * - `places`: the places that the first file service has found for the job, and then the software that items change.
  * - `granted`: the places that items have added, and the new names that nodes have used.
  * - `reads`: the folders outside the work and the software that nodes have read.

@@ -3,8 +3,6 @@ import { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
 
-/* The Python client writes the same files: sdk/python/src/das_node/_client/jobs/workspace.py. */
-
 const path = z.string().startsWith('/');
 const inode = z.object({ device: z.string(), inode: z.string() });
 const limit = z.number().min(0).nullable();
@@ -38,6 +36,20 @@ export const proofSchema = jobNoteSchema.extend({
   umask: z.int().min(0).max(0o777),
   limits: z.record(z.string(), z.tuple([limit, limit])),
 }) satisfies z.ZodType<Proof>;
+
+/** The requests of a program to `das keep-proofs`. `end` keeps the note of a proof, and `remove` keeps nothing. */
+export const proofRequestSchema = z.discriminatedUnion('action', [
+  z.object({
+    action: z.literal('create'),
+    fields: proofSchema.omit({ key: true, place: true }),
+    isSession: z.boolean(),
+  }),
+  z.object({ action: z.literal('grant'), key: z.string(), texts: z.array(z.string()) }),
+  z.object({ action: z.literal('bind'), key: z.string(), job: z.string() }),
+  z.object({ action: z.enum(['end', 'remove']), key: z.string() }),
+  z.object({ action: z.literal('leave') }),
+]);
+export type ProofRequest = z.infer<typeof proofRequestSchema>;
 
 export const snapshotSchema = z.object({
   stamps: z.record(z.string(), z.string().nullable()).optional(),

@@ -36,6 +36,12 @@ class ClientTest(unittest.TestCase):
         variables.start()
         self.addCleanup(variables.stop)
 
+    def install_das(self, text):
+        """Puts a command `das` with this text on the PATH."""
+        (self.folder / 'das').write_text(text)
+        (self.folder / 'das').chmod(0o700)
+        os.environ['PATH'] = str(self.folder)
+
     def serve(self, handler, context=None):
         """Runs a server until the end of the test, and returns its URL. With a context, it uses TLS."""
         server = ThreadingHTTPServer(('127.0.0.1', 0), handler)

@@ -3,21 +3,25 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import threading
 import unittest
 import warnings
 from hashlib import sha256
+from pathlib import Path
 from unittest import mock
 
 from support import ClientTest, Handler
 
 from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable
-from das_node._client.jobs import scripts
+from das_node._client.jobs.proofs import _keepers
 from das_node._client.jobs.surroundings import read_surroundings
 
 SECRET = os.urandom(8).hex()
+# The real command writes the proofs.
+DAS = f'#!/bin/sh\nexec "{shutil.which("node")}" "{Path(__file__).resolve().parents[4]}/apps/cli/dist/main.js" "$@"\n'
 
 
 class FakeCluster(Handler):
@@ -35,6 +39,7 @@ class FakeCluster(Handler):
             '/v1/nodes': {'nodes': [{'name': 'a', 'state': 'alive', 'slots': 1}]},
             '/v1/job-defaults': {'sandbox': test.policy, 'user': 'ann', 'cluster': 'the-cluster'},
             '/v1/jobs/j-1': {**test.view, **test.later_view},
+            '/v1/jobs/j-2': {**test.view, 'state': 'succeeded'},
         }
         return self.reply(json.dumps(replies[path])) if path in replies else self.refuse(404, 'CODE_NOT_FOUND')
 
@@ -69,11 +74,16 @@ class InPlace(ClientTest):
         self.proofs = self.folder / '.local/state/das/workspaces'
         self.script = self.folder / 'job.py'
         self.script.write_text('def main(params): return "ä"', encoding='utf-8')
-        self.addCleanup(scripts._open_jobs.clear)
+        self.install_das(DAS)
+        self.addCleanup(self.end_keepers)
         catcher = warnings.catch_warnings(record=True)
         self.warnings = catcher.__enter__()
         self.addCleanup(catcher.__exit__, None, None, None)
         warnings.simplefilter('always', DasWarning)
+
+    def end_keepers(self):
+        self.later_view['state'] = 'cancelled'
+        _keepers.leave()
 
     def list_proofs(self):
         return [path for path in self.proofs.glob('*') if path.is_file()]
@@ -102,9 +112,12 @@ class InPlace(ClientTest):
     def test_the_items_that_can_lead_out_of_the_project_are_stored_with_the_proof(self):
         os.symlink(self.folder, 'link')
         leaving = ['../job.py', 'link', 'link/new.txt', str(self.script)]
-        Cluster(self.url).run(self.script, items=['plain', 'https://host/a', 1, *leaving[:3], {'path': leaving[3]}])
+        # `das` stores this many texts before it begins to examine them.
+        first = ['first'] * 256
+        items = [*first, 'plain', 'https://host/a', 1, *leaving[:3], {'path': leaving[3]}]
+        Cluster(self.url).run(self.script, items=items)
         lines = (self.proofs / 'ended' / f'{self.view["workspace"]}.grants/items').read_text().split()
-        self.assertEqual(list(map(json.loads, lines)), leaving)
+        self.assertEqual(list(map(json.loads, lines)), first + leaving)
 
     def test_the_end_of_a_job_leaves_a_note_without_key_and_variables(self):
         job = Cluster(self.url).run(self.script)
@@ -118,7 +131,7 @@ class InPlace(ClientTest):
         program = f'import sys; sys.path = {sys.path}; import das_node; das_node.Cluster({self.url!r}).run("../job.py")'
         subprocess.run([sys.executable, '-Bc', program], check=True)
         [running] = self.list_proofs()
-        self.later_view['state'] = 'succeeded'
+        self.view['id'] = 'j-2'
         subprocess.run([sys.executable, '-Bc', program], check=True)
         self.assertEqual(self.list_proofs(), [running])
 

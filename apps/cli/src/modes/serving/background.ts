@@ -72,7 +72,7 @@ export async function findOwnProof(proofs: ProofFolder, job: string, workspace: 
 }
 
 /** Returns whether no other machine can take part: the cluster has no address, relay or host for them, and lists only own nodes. */
-async function isPrivateCluster({ io, options }: Starter, client: ClusterClient): Promise<boolean> {
+export async function isPrivateCluster({ io, options }: Starter, client: ClusterClient): Promise<boolean> {
   if (!(client instanceof CliClient) || !client.urls.every(isPlainLoopback)) return false;
   const own = await listOwnNodes(client.endpoint, options, io);
   if (own.length === 0) return false;

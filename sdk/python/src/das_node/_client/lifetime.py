@@ -5,11 +5,9 @@ from __future__ import annotations
 import atexit
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Protocol
 from weakref import WeakSet
-
-from .jobs.workspace import remove_session_proofs
 
 
 class Resettable(Protocol):
@@ -38,7 +36,7 @@ if hasattr(os, 'register_at_fork'):
 
 
 class Stoppable(Protocol):
-    """What this module needs of a pool."""
+    """The methods of a pool that this module calls."""
 
     def close(self) -> None: ...
     def join(self) -> None: ...
@@ -47,6 +45,12 @@ class Stoppable(Protocol):
 
 all_pools: WeakSet[Stoppable] = WeakSet()
 is_exiting = False
+_last_steps: list[Callable[[], None]] = []
+
+
+def call_after_pools(step: Callable[[], None]) -> None:
+    """Calls a function at the exit of the interpreter, after the last call of all pools."""
+    _last_steps.append(step)
 
 
 @atexit.register
@@ -58,7 +62,8 @@ def _finish_at_exit() -> None:
     try:
         shut_down(list(all_pools), abort=is_interrupted)
     finally:
-        remove_session_proofs()
+        for step in _last_steps:
+            step()
 
 
 def shut_down(pools: Sequence[Stoppable], *, abort: bool = False) -> None:

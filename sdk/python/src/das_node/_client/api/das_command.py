@@ -1,4 +1,4 @@
-"""Runs `das open --credentials`, which starts the local cluster if necessary."""
+"""Runs the command `das`, which does all that needs the private files of the user (ADR 87)."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 import threading
 from typing import IO, TypedDict
 
@@ -29,15 +30,15 @@ class Credentials(TypedDict, total=False):
 
 
 def ask_das(flags: list[str], token: str | None) -> Credentials | None:
-    """Returns None if there is no `das`. Raises `NotReachable` with the error of `das`."""
+    """Runs `das open --credentials`, which starts the local cluster if necessary.
+
+    Returns None if there is no `das`. Raises `NotReachable` with the error of `das`.
+    """
     program = shutil.which('das')
     if program is None:
         return None
-    env = {name: value for name, value in os.environ.items() if name != 'DAS_URL'}
-    # All users can read the arguments of a process, but not its variables.
-    env.update({'DAS_TOKEN': token} if token else {})
     try:
-        answer = _run([program, 'open', '--credentials', *flags], env)
+        answer = _run([program, 'open', '--credentials', *flags], _create_env(token))
     except (OSError, subprocess.TimeoutExpired) as error:
         raise NotReachable(f'no cluster found: {error}', hint='start one with `das up`') from None
     try:
@@ -47,6 +48,34 @@ def ask_das(flags: list[str], token: str | None) -> Credentials | None:
     except (ValueError, LookupError, TypeError):
         pass
     raise NotReachable(f'{program} has printed no addresses', hint='check that it belongs to DAS Node')
+
+
+def start_das(words: list[str], token: str | None, ca: str | None) -> subprocess.Popen[bytes] | None:
+    """Starts `das` in its own session, with one pipe for its input and one for all output. None if there is no `das`."""
+    program, env = shutil.which('das'), _create_env(token)
+    if program is None:
+        return None
+    with tempfile.TemporaryFile(buffering=0) as ca_file:
+        if ca is not None:
+            ca_file.write(ca.encode())
+            env['DAS_CA_FILE'] = f'/proc/self/fd/{ca_file.fileno()}'
+        return subprocess.Popen(
+            [program, *words],
+            env=env,
+            # The lock of a buffer would stay taken in the child of a `fork`.
+            bufsize=0,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            pass_fds=[ca_file.fileno()],
+            start_new_session=True,
+        )
+
+
+def _create_env(token: str | None) -> dict[str, str]:
+    """The token is in a variable, because all users can read the arguments of a process."""
+    env = {name: value for name, value in os.environ.items() if name != 'DAS_URL'}
+    return {**env, 'DAS_TOKEN': token} if token else env
 
 
 def _run(command: list[str], env: dict[str, str]) -> str:

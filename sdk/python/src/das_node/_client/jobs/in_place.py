@@ -5,26 +5,23 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import time
 from collections.abc import Container, Iterable, Mapping, Sequence
-from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 from types import CodeType
 from typing import Any
 
 from das_node._client.api.connection import Connection
-from das_node._client.api.models import ENDED, Node, to_error
+from das_node._client.api.models import Node, to_error
 from das_node._transfer.bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
 from das_node._transfer.handles import describe_key
 from das_node._transfer.modules import Project
 from das_node.errors import DasError, Refused
 
-from .file_service import FileService
 from .options import merge_options
+from .proofs import Proof
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
 from .surroundings import Surroundings, describe_surroundings, read_surroundings
-from .workspace import Proof, end_proof, find_proof_folder, list_proofs, read_note, remove_workspace
 
 ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
 from das_node._worker.job import run_call
@@ -35,9 +32,6 @@ install_finder()
 def map(item):
     return run_call(item)
 """
-# Each submission asks for the jobs of at most this many proofs, if no client has done so for this time (s).
-CHECKED_PROOFS_MAX = 8
-CHECK_PAUSE = 60.0
 
 
 class InPlace:
@@ -113,14 +107,13 @@ class InPlace:
         *,
         is_session: bool,
     ) -> Accepted:
-        connection, folder = self._connection, find_proof_folder()
+        connection = self._connection
         defaults = connection.call('GET', '/v1/job-defaults')
         owner = {name: defaults[name] for name in ('cluster', 'user')}
-        _end_missed_proofs(connection, folder, owner)
         if own_nodes := list(connection.endpoint.own_nodes[:64]):
             spec = {**spec, 'ownNodes': own_nodes}
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
-        proof = Proof(folder, content, is_session=is_session)
+        proof = Proof(connection.endpoint, content, is_session=is_session)
         try:
             proof.grant(texts)
             view = submit_job(connection, spec, parts, {**trace, **proof.headers})
@@ -130,7 +123,7 @@ class InPlace:
             if isinstance(error, Refused) and error.code == 'WORKSPACE_UNAVAILABLE':
                 raise to_error({'code': error.code, 'message': error.args[0]}) from None
             raise
-        return Accepted(view, proof, FileService(connection, view['id'], proof))
+        return Accepted(view, proof)
 
 
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
@@ -144,19 +137,3 @@ def _find_node(search_path: str | None) -> str:
     if program is None:
         raise DasError('the script needs `node`, which is not on the PATH', hint='install it, or use sandbox=True')
     return os.path.abspath(program)
-
-
-def _end_missed_proofs(connection: Connection, folder: Path, owner: Mapping[str, str]) -> None:
-    """Erases the variables of the jobs that have ended after their client had exited, or was killed. Asks only for the
-    jobs of `owner`, because the cluster reports those of other users as missing."""
-    old = (path for checked_at, path in list_proofs(folder) if checked_at < time.time() - CHECK_PAUSE)
-    notes = [(path, note) for path in old if (note := read_note(path)) and owner.items() <= note.items()]
-    for path, job in [(path, note['job']) for path, note in notes if 'job' in note][:CHECKED_PROOFS_MAX]:
-        with suppress(FileNotFoundError):
-            os.utime(path)
-        try:
-            if connection.call('GET', f'/v1/jobs/{job}')['state'] in ENDED:
-                end_proof(folder, path.name, job)
-        except Refused as error:
-            if error.code == 'JOB_NOT_FOUND':
-                remove_workspace(path)

@@ -28,7 +28,7 @@ CONFIRMATION = 'stop confirmed:'
 # A command line, or a flag with the word that may be its value. A name follows the flags --limit and --set.
 FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?(?:limit |set )?([a-z][a-z-]*)([ =][^\s,;)]+)?')
 
-_shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
+_shown: WeakKeyDictionary[object, set[str]] = WeakKeyDictionary()
 
 
 def escape_controls(text: str) -> str:
@@ -55,9 +55,9 @@ def _name_keyword(flag: re.Match[str]) -> str:
     return f'{name}={[word[1:]]}' if word and unit in ('paths', 'variables') else f'{name}={word}'
 
 
-def show_notes(connection: Connection, notes: Iterable[str]) -> None:
-    """Warns of each note that is new for the connection."""
-    shown = _shown.setdefault(connection, set())
+def show_notes(source: object, notes: Iterable[str]) -> None:
+    """Warns of each note that is new for its source, such as a connection."""
+    shown = _shown.setdefault(source, set())
     for note in notes:
         if note not in shown and not note.startswith(CONFIRMATION):
             shown.add(note)

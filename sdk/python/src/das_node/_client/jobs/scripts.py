@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import atexit
 import json
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import TimeoutError
-from contextlib import ExitStack, suppress
-from functools import partial
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -16,45 +14,32 @@ from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lin
 from das_node._client.api.models import ENDED, JobView, to_error
 from das_node.errors import DasError, publish
 
-from .file_service import FileService
-from .grants import list_texts
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
-from .submission import Part
-from .workspace import end_proof, find_proof_folder
+from .proofs import Proof
+from .submission import Part, list_texts
 
 POLL_PAUSE_MAX = 0.5
-
-# The jobs in place that this process has submitted, until it sees their end.
-_open_jobs: set[Job] = set()
 
 
 @publish
 class Job:
     """A job of the cluster. It continues if this process exits, and `Cluster.job(id)` finds it again."""
 
-    def __init__(
-        self, connection: Connection, view: JobView, *, is_own: bool, service: FileService | None = None
-    ) -> None:
+    def __init__(self, connection: Connection, view: JobView, *, is_own: bool, proof: Proof | None = None) -> None:
         self.id = view['id']
         self._connection = connection
         self._is_own = is_own
-        self._service = service
+        self._proof = proof
         self._notes = Notes(connection, view)
-        self._proof_folder = find_proof_folder() if 'workspace' in view else None
-        if is_own and self._proof_folder:
-            _open_jobs.add(self)
         self._update(view)
         if is_own:
             self._notes.show_submitted()
 
     def _update(self, view: JobView) -> None:
         self._view = view
-        if view['state'] in ENDED and self._proof_folder and 'workspace' in view:
-            _open_jobs.discard(self)
-            if self._service:
-                self._service.stop()
-            end_proof(self._proof_folder, view['workspace'], self.id)
+        if view['state'] in ENDED and self._proof:
+            self._proof.end()
 
     @property
     def state(self) -> str:
@@ -125,19 +110,6 @@ class Job:
         return f'<Job {self.id} {self._view["name"]!r}: {self._view["state"]}>'
 
 
-@atexit.register
-def _end_proofs_at_exit() -> None:
-    """A job that still runs needs its proof and its file service. The next submission of this user ends that proof."""
-    with suppress(DasError, *NETWORK_ERRORS):
-        for job in list(_open_jobs):
-            connection, path = job._connection, f'/v1/jobs/{job.id}'
-            ask = partial(connection.request_once, method='GET', path=path)
-            job._update(json.loads(connection.repeat(ask, patience=0, may_start=False)))
-    for job in _open_jobs.copy():
-        if job._service:
-            job._service.detach()
-
-
 def run_script(connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None) -> Job:
     """Submits a script, an archive or a folder. `entry` names the script among several files."""
     spec: dict[str, Any] = {}
@@ -151,4 +123,4 @@ def run_script(connection: Connection, mode: Mode, script: Path, entry: str | No
         text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in listed).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
     accepted = mode.submit_script(spec, script, entry, parts, list_texts(listed))
-    return Job(connection, accepted.view, is_own=True, service=accepted.service)
+    return Job(connection, accepted.view, is_own=True, proof=accepted.proof)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from importlib.util import decode_source
-from pathlib import Path
+from itertools import chain
+from pathlib import Path, PurePath
 from typing import Any, NamedTuple
 
 from das_node._client.api.connection import Connection
@@ -16,8 +17,7 @@ from das_node._client.api.models import JobView
 from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
-from .file_service import FileService
-from .workspace import Proof
+from .proofs import Proof
 
 # A part of a multipart request: its name, its file name, and its content.
 Part = tuple[str, str, Sequence[bytes]]
@@ -26,14 +26,16 @@ SCRIPT_SUFFIXES = ('.py', *JAVASCRIPT_SUFFIXES)
 # The names that the script of a folder can have, in the order of preference.
 ENTRY_STEMS = ('main', 'job', '__main__', 'index')
 ARCHIVE_SIGNATURES = (b'PK\x03\x04', b'PK\x05\x06', b'\x1f\x8b')
+PATH_CHARS_MAX = 4_096
+# A larger collection is data, and searching it would slow down each call.
+ELEMENTS_MAX = 1_000
 
 
 class Accepted(NamedTuple):
-    """A job that the cluster has accepted. Only a job in place has a proof and a file service."""
+    """A job that the cluster has accepted. Only a job in place has a proof."""
 
     view: JobView
     proof: Proof | None = None
-    service: FileService | None = None
 
 
 def submit_job(
@@ -108,3 +110,21 @@ def _read_head(path: Path) -> bytes:
         return b''
     with open(path, 'rb') as file:
         return file.read(262)
+
+
+def list_texts(values: Iterable[Any], depth: int = 2) -> tuple[str, ...]:
+    """Returns the arguments that can name a path, also those in small lists and dictionaries."""
+    texts: list[str] = []
+    for value in values:
+        if isinstance(value, (str, PurePath)):
+            if len(text := os.fspath(value)) <= PATH_CHARS_MAX:
+                texts.append(text)
+        elif depth > 0 and type(value) in (list, tuple, dict) and len(value) <= ELEMENTS_MAX:
+            texts += list_texts(value.values() if type(value) is dict else value, depth - 1)
+    return tuple(texts)
+
+
+def list_row_texts(rows: Iterable[Iterable[Any]]) -> tuple[str, ...]:
+    """Like `list_texts`, for the arguments of many calls, which are mostly numbers."""
+    values = list(chain.from_iterable(rows))
+    return list_texts(values) if str in set(map(type, values)) else ()

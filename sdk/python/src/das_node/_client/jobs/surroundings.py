@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import socket
 import sys
 from collections.abc import Mapping
 from pathlib import Path
@@ -37,12 +36,11 @@ def read_surroundings(known: Surroundings | None = None) -> Surroundings:
 
 
 def describe_surroundings(surroundings: Surroundings, added: Mapping[str, str]) -> dict[str, Any]:
-    """Returns the fields of a proof that describe this process and its machine. `added` are further variables."""
+    """Returns the fields of a proof that describe this process. `added` are further variables."""
     interpreter, folder, module_path, variables = surroundings
     paths = [os.fspath(path) for path in module_path if isinstance(path, (str, os.PathLike))]
     return {
         'folder': folder,
-        'place': _read_place(folder),
         'interpreter': os.path.join(folder, interpreter),
         # Other entries stay as they are, because the import hooks of editable packages use some that are no paths.
         'modulePath': [path or folder for path in paths],
@@ -52,24 +50,10 @@ def describe_surroundings(surroundings: Surroundings, added: Mapping[str, str]) 
     }
 
 
-def _read_place(folder: str) -> dict[str, object]:
-    return {
-        'boot': _read_text('/proc/sys/kernel/random/boot_id'),
-        'host': f'{socket.gethostname()} {_read_text("/etc/machine-id")}',
-        'root': _read_inode('/'),
-        'usr': _read_inode('/usr'),
-        'folder': _read_inode(folder),
-    }
-
-
-def _read_inode(path: str) -> dict[str, str]:
-    status = os.stat(path)
-    return {'device': str(status.st_dev), 'inode': str(status.st_ino)}
-
-
 def _read_umask() -> int:
     # `os.umask` can read the value only by changing it, which would affect the other threads.
-    found = re.search(r'^Umask:\s*(\d+)', _read_text('/proc/self/status'), re.MULTILINE)
+    status = Path('/proc/self/status')
+    found = status.exists() and re.search(r'^Umask:\s*(\d+)', status.read_text(errors='replace'), re.MULTILINE)
     return int(found[1], 8) if found else 0o022
 
 
@@ -79,7 +63,3 @@ def _read_limits() -> dict[str, list[int | None]]:
 
     limits = {name: resource.getrlimit(getattr(resource, f'RLIMIT_{name}')) for name in LIMITS}
     return {name: [None if value < 0 else value for value in pair] for name, pair in limits.items()}
-
-
-def _read_text(path: str) -> str:
-    return Path(path).read_text(errors='replace').strip() if os.path.exists(path) else ''

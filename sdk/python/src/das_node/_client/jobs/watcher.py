@@ -64,7 +64,7 @@ class Watcher:
         self._thread.join(patience)
 
     def _watch(self) -> None:
-        _run_without_raising(self._notes.show_submitted)
+        run_without_raising(self._notes.show_submitted)
         while not self._stopped.wait(WATCH_PAUSE):
             if self._is_active():
                 self._show_new()
@@ -79,7 +79,7 @@ class Watcher:
                 if event['event'] == 'log':
                     self._has_printed = True
                     self.printer.show(event)
-            _run_without_raising(lambda: self._notes.show(events))
+            run_without_raising(lambda: self._notes.show(events))
 
     def _report_raised(self) -> None:
         """Makes lists of jobs count these calls as failed. After a failed request, the next call repeats it."""
@@ -91,7 +91,7 @@ class Watcher:
                 self._reported = raised
 
 
-def _run_without_raising(show: Callable[[], None]) -> None:
+def run_without_raising(show: Callable[[], None]) -> None:
     """A filter can turn a note into an exception. No call has caused it, so it is printed instead."""
     try:
         show()

@@ -15,7 +15,7 @@ from operator import length_hint
 from statistics import median_low
 from typing import TYPE_CHECKING, Any
 
-from das_node._client.jobs.grants import list_row_texts
+from das_node._client.jobs.submission import list_row_texts
 from das_node._transfer import wire
 from das_node._transfer.definitions import Encoded
 from das_node.errors import WorkerCrashed

@@ -10,11 +10,13 @@ client writes a note for each job that it submits, and reads no job without one.
 from __future__ import annotations
 
 import json
+import os
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from hashlib import sha256
 from itertools import repeat
+from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
@@ -22,7 +24,6 @@ from das_node._client.api.connection import Connection
 from das_node._client.api.models import ENDED, JobView
 from das_node._client.jobs.scripts import Job
 from das_node._client.jobs.submission import get_trace_headers
-from das_node._client.jobs.workspace import create_private_folder, find_proof_folder
 from das_node._transfer.definitions import Encoded
 from das_node._transfer.fingerprints import Fingerprints
 from das_node._transfer.settings import read_settings
@@ -36,6 +37,8 @@ from .pickling import encode_call, encode_map_function, name_unsent
 KEY_BYTES = 16
 # A submission names at most this many objects.
 OBJECTS_MAX = 1_000
+# The notes are in the folder of the proofs, because no sandbox and no copy can reach it.
+NOTES_FOLDER = '.local/state/das/workspaces/maps'
 
 
 class Source(NamedTuple):
@@ -62,7 +65,7 @@ class DurableMap:
         defaults = launcher.connection.call('GET', '/v1/job-defaults')
         self._user: str = defaults['user']
         identity = json.dumps([defaults['cluster'], self._user, self.name, launcher.objects.is_in_place])
-        self._notes = find_proof_folder() / 'maps' / sha256(identity.encode()).hexdigest()
+        self._notes = _find_notes_folder() / sha256(identity.encode()).hexdigest()
         self._digest = fingerprints.compute_once((fn, _read_compared_settings())).hex()
         self._read_input(iterables, fingerprints, began)
         launcher.mode.get_bundle({code for item in self._items for code in item.code})
@@ -155,13 +158,24 @@ class DurableMap:
         bundle, surroundings = self._moment
         parts = [('input', 'calls.ndjson', pieces)]
         texts = (text for item in items for text in item.texts)
-        create_private_folder(self._notes)
+        _create_private_folder(self._notes)
         accepted = launcher.mode.submit_session(spec, bundle, surroundings, get_trace_headers(), parts, texts)
         (self._notes / accepted.view['id']).touch()
-        if accepted.service:
-            accepted.service.outlive_process()
-        self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, service=accepted.service))
+        self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, proof=accepted.proof))
         return Source(job, dict(enumerate(indexes)), is_own=True)
+
+
+def _find_notes_folder() -> Path:
+    return Path(os.path.abspath(os.environ.get('HOME') or Path.home()), NOTES_FOLDER)
+
+
+def _create_private_folder(folder: Path) -> None:
+    """Creates a folder for notes. Raises `OSError`."""
+    outer = _find_notes_folder().parent.parents
+    for path in (*reversed(folder.parents), folder):
+        if not path.is_dir():
+            # The outer folders can also contain the homes of clusters, which the workers of root must reach.
+            path.mkdir(0o711 if path in outer else 0o700, exist_ok=True)
 
 
 def _read_compared_settings() -> dict[str, dict[str, Any]]:

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from das_node._client.api.objects import Objects
-from das_node._client.jobs.grants import list_texts
+from das_node._client.jobs.submission import list_texts
 from das_node._transfer import wire
 from das_node._transfer.definitions import Encoded, Snapshot, Watched
 from das_node._transfer.namespace import Key

@@ -58,7 +58,6 @@ class Session:
         self._on_change = on_change
         self._put_back = put_back
         self._proof = job.proof
-        self._service = job.service
         self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
         self._count = 0
         self._count_at_notes = 0
@@ -118,8 +117,6 @@ class Session:
                 self._is_closed = True
                 self._watcher.stop(0 if self.has_orphans else CLOSE_PATIENCE)
                 self._end_job()
-                if self._service:
-                    self._service.stop()
                 if self._proof:
                     self._proof.remove()
 

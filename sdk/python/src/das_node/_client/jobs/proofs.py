@@ -1,0 +1,176 @@
+"""The proofs of jobs in place. A proof is a private file that shows the nodes of this user who wants the job.
+
+Only `das` knows the format. One process of `das keep-proofs` writes the proofs of this program, and serves the files
+of its jobs to other machines. libs/workspace/src/proofs/schema.ts defines the requests.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import threading
+from collections.abc import Iterable, Iterator, Mapping
+from concurrent.futures import Future
+from contextlib import suppress
+from functools import partial
+from itertools import count
+from typing import IO, Any
+
+from das_node._client.api.das_command import start_das
+from das_node._client.api.discovery import Endpoint
+from das_node._client.lifetime import call_after_pools, reset_now_and_after_fork
+from das_node.errors import DasError, WorkspaceUnavailable
+
+from .notes import show_notes
+from .watcher import run_without_raising
+
+KEY_HEADER = 'Das-Workspace-Key'
+# Time for which `das` may finish the changes that it has begun, when this program exits (s).
+EXIT_PATIENCE = 5.0
+
+
+class Proof:
+    """The proof of one job. Raises `WorkspaceUnavailable` if there is no `das`, and `DasError` if it fails."""
+
+    def __init__(self, endpoint: Endpoint, fields: Mapping[str, Any], *, is_session: bool) -> None:
+        self._keeper = _keepers.find(endpoint)
+        self._key = self._keeper.ask('create', fields=fields, isSession=is_session)['key']
+        self.headers = {KEY_HEADER: self._key}
+
+    def bind(self, job: str) -> None:
+        """Adds the job that the cluster has accepted. From now on, the proof is valid for no other job."""
+        self._keeper.ask('bind', key=self._key, job=job)
+
+    def grant(self, texts: Iterable[str]) -> None:
+        """Permits other machines to use the paths that items name. Must be called before the items are sent."""
+        # Without its grant, an item runs in place.
+        if listed := list(texts):
+            self._try('grant', texts=listed)
+
+    def end(self) -> None:
+        """Erases the key and the variables of a job that has ended. A note remains, with which `das` can retry it."""
+        self._try('end')
+
+    def remove(self) -> None:
+        """Deletes the proof without keeping a note."""
+        self._try('remove')
+
+    def _try(self, action: str, **fields: object) -> None:
+        """A proof that remains is erased by a later submission of this user."""
+        with suppress(DasError):
+            self._keeper.ask(action, key=self._key, **fields)
+
+
+class _Keeper:
+    """A process of `das keep-proofs`. All threads may ask it at the same time."""
+
+    def __init__(self, process: subprocess.Popen[bytes]) -> None:
+        assert process.stdin is not None and process.stdout is not None
+        # Why the process answers no further request.
+        self.failure: str | None = None
+        self._process = process
+        self._requests, self._output = process.stdin, process.stdout
+        self._numbers = count()
+        self._replies: dict[int, Future[dict[str, Any]]] = {}
+        self._sending = threading.Lock()
+        threading.Thread(target=self._read, name='das-proofs', daemon=True).start()
+
+    def ask(self, action: str, **fields: object) -> dict[str, Any]:
+        """Returns the reply to a request. Raises `DasError`."""
+        number = next(self._numbers)
+        # The first newline ends a request that Ctrl-C has interrupted.
+        line = b'\n%b\n' % json.dumps({'number': number, 'action': action, **fields}, allow_nan=False).encode()
+        reply = None if self.failure else self._send(number, line)
+        answer = reply.result() if reply else {'error': self.failure}
+        if 'error' in answer:
+            raise DasError(f'`das` cannot keep the proof of the job: {answer["error"]}', hint='use sandbox=True')
+        return answer
+
+    def _send(self, number: int, line: bytes) -> Future[dict[str, Any]] | None:
+        """Returns None if the process has ended. If it ends later, `_read` completes the future."""
+        with self._sending:
+            if self._requests.closed:
+                return None
+            reply = self._replies[number] = Future()
+            with suppress(BrokenPipeError):
+                while line:
+                    line = line[self._requests.write(line) :]
+            return reply
+
+    def _read(self) -> None:
+        last_line = ''
+        for line in _read_lines(self._output):
+            if line.startswith('{"number":'):
+                answer = json.loads(line)
+                self._replies.pop(answer['number']).set_result(answer)
+            elif line.startswith('{"event":"note"'):
+                run_without_raising(partial(show_notes, self, [json.loads(line)['message']]))
+            else:
+                last_line = line
+        code = self._process.wait()
+        with self._sending:
+            self.abandon(last_line or f'it exited with {code}')
+        for reply in self._replies.values():
+            reply.set_result({'error': self.failure})
+
+    def leave(self) -> None:
+        """Waits for the end of the process, unless it must serve a job that outlives this program."""
+        with suppress(DasError, subprocess.TimeoutExpired):
+            is_serving = self.ask('leave')['isServing']
+            self._requests.close()
+            self._process.wait(0 if is_serving else EXIT_PATIENCE)
+
+    def abandon(self, reason: str) -> None:
+        """Closes the pipes. Further requests fail with this reason."""
+        self.failure = reason
+        self._requests.close()
+        self._output.close()
+
+
+def _read_lines(pipe: IO[bytes]) -> Iterator[str]:
+    """Without a buffer, `readline` would read single bytes."""
+    rest = b''
+    while chunk := pipe.read(65_536):
+        *lines, rest = (rest + chunk).split(b'\n')
+        yield from (line.decode(errors='replace') for line in lines)
+
+
+class _Keepers:
+    """The keepers of this process: one for each cluster, token and home folder."""
+
+    def __init__(self) -> None:
+        self._all: dict[object, _Keeper] = {}
+        reset_now_and_after_fork(self)
+
+    def _reset(self) -> None:
+        # A keeper notices the death of its program only if no child has the pipe.
+        for keeper in self._all.values():
+            keeper.abandon('it belongs to the parent process')
+        self._all = {}
+        self._lock = threading.Lock()
+
+    def find(self, endpoint: Endpoint) -> _Keeper:
+        """Returns a keeper that runs, and starts it if necessary."""
+        key = (endpoint.home or endpoint.urls[0], endpoint.token, os.environ.get('HOME'))
+        with self._lock:
+            if key not in self._all or self._all[key].failure:
+                self._all[key] = _Keeper(_start_keeper(endpoint))
+            return self._all[key]
+
+    def leave(self) -> None:
+        while self._all:
+            self._all.popitem()[1].leave()
+
+
+def _start_keeper(endpoint: Endpoint) -> subprocess.Popen[bytes]:
+    place = f'--home={endpoint.home}' if endpoint.home else f'--url={",".join(endpoint.urls)}'
+    process = start_das(['--json', place, 'keep-proofs'], endpoint.token, endpoint.ca)
+    if process is None:
+        hint = "put it on the PATH. Cluster(sandbox=True) uses the nodes' own Python and packages instead"
+        raise WorkspaceUnavailable('a job in place needs the command `das`', hint=hint)
+    return process
+
+
+_keepers = _Keepers()
+call_after_pools(_keepers.leave)
