@@ -9,7 +9,7 @@ from typing import Any, Optional
 
 from das_node.errors import DasWarning, warn
 
-from . import reports
+from . import internals, reports
 from .namespace import MAIN, Key, get_main_globals, list_received, read
 from .stamps import is_same, take_stamp
 
@@ -72,20 +72,17 @@ def read_news(news: list[News]) -> None:
             warn(f'the worker was replaced, so any changes of earlier calls to the global variable {lost} are lost')
 
 
-def _find_generator() -> Any:
-    return getattr(read(('numpy.random.mtrand', '_rand')), '_bit_generator', None)
-
-
 def is_numpy_seeded() -> bool:
     """Returns whether this process has called `numpy.random.seed`, which removes the initial sequence of seeds."""
-    return getattr(_find_generator(), '_seed_seq', True) is None
+    generator = internals.find_bit_generator()
+    return generator is not None and internals.get_seed_sequence(generator) is None
 
 
 def _has_drawn_unseeded() -> bool:
-    generator = _find_generator()
+    generator = internals.find_bit_generator()
     if type(generator).__name__ != 'MT19937' or is_numpy_seeded():
         return False
-    return _read_position(generator) != _compute_start(generator._seed_seq)
+    return _read_position(generator) != _compute_start(internals.get_seed_sequence(generator))
 
 
 @cache

@@ -12,7 +12,7 @@ from typing import IO, Any, Generic, TypeVar
 from das_node._vendor import cloudpickle
 from das_node.errors import publish
 
-from . import namespace, wire
+from . import internals, namespace, wire
 from .definitions import Encoded, Snapshot, to_variable
 from .handles import reduce_handle
 from .module_variables import LOCKS
@@ -113,16 +113,16 @@ class CallPickler(Pickler):
         reduced = super().reducer_override(value)
         if reduced is NotImplemented:
             return reduced
-        if reduced[-1] is cloudpickle._class_setstate:
+        if reduced[-1] is internals.set_class_state:
             return reduce_sent_class(value, reduced)
-        if reduced[-1] is not cloudpickle._function_setstate:
+        if reduced[-1] is not internals.set_function_state:
             return reduced
         self.code.append(value.__code__)
         create, (code, variables, *arguments), (attributes, slots), *rest = reduced
         home, needs = value.__globals__.get('__name__'), tuple(list_used_by_code(value))
         if value.__globals__ is namespace.get_main_globals():
             variables, slots['__globals__'] = MAIN_GLOBALS, {}
-        elif home == MAIN or cloudpickle._PICKLE_BY_VALUE_MODULES:
+        elif home == MAIN or cloudpickle.list_registry_pickle_by_value():
             return reduced
         elif needs and self._snapshot.is_in_module(home):
             variables, slots['__globals__'] = _Invocation(namespace.get_globals, home), {}
@@ -130,7 +130,7 @@ class CallPickler(Pickler):
             # The function has a copy of its variables, so the worker need not import its module.
             needs = tuple(key for key in needs if key[0] != home)
         if manifest := self._require(needs):
-            slots['_cloudpickle_submodules'].append(_Invocation(namespace.install, manifest))
+            slots[internals.PRELOADED_SLOT].append(_Invocation(namespace.install, manifest))
         return (create, (code, variables, *arguments), (attributes, slots), *rest)
 
 
@@ -186,4 +186,5 @@ def _find_definition(value: Any) -> Key | None:
     module = value.__module__
     if not is_in_program(module) or not has_name(value):
         return None
-    return None if cloudpickle._is_registered_pickle_by_value(sys.modules[module]) else (module, value.__qualname__)
+    is_copied = any(f'{module}.'.startswith(f'{name}.') for name in cloudpickle.list_registry_pickle_by_value())
+    return None if is_copied else (module, value.__qualname__)

@@ -14,6 +14,7 @@ from weakref import WeakKeyDictionary
 
 from das_node._vendor import cloudpickle
 
+from . import internals
 from .namespace import MAIN, find, read
 
 CACHED_FUNCTION = type(functools.cache(len))
@@ -71,7 +72,7 @@ def _create_dispatcher(function: Callable[..., Any], registry: dict[type, Any]) 
 def adopt_registered_modules() -> None:
     """Follows `register_pickle_by_value` of an installed cloudpickle."""
     registered: set[str] = getattr(sys.modules.get('cloudpickle'), 'list_registry_pickle_by_value', set)()
-    cloudpickle._PICKLE_BY_VALUE_MODULES = registered
+    internals.set_copied_modules(registered)
 
 
 def reduce_sent_class(kind: type, reduced: tuple[Any, ...]) -> tuple[Any, ...]:
@@ -80,7 +81,7 @@ def reduce_sent_class(kind: type, reduced: tuple[Any, ...]) -> tuple[Any, ...]:
     if '#' not in identity:
         _class_counts[kind.__qualname__] += 1
         identity = f'{kind.__qualname__}#{_class_counts[kind.__qualname__]}'
-        cloudpickle._lookup_class_or_track(identity, kind)
+        internals.track_class(identity, kind)
     # pickle adds this attribute when it meets the first instance.
     state[0].pop('__slotnames__', None)
     members = {member.name: read_member(member) for member in kind} if issubclass(kind, Enum) else {}
@@ -97,14 +98,14 @@ def _fill_class(kind: Any, sent: tuple[Any, dict[str, dict[str, Any]]]) -> None:
     for name in (_received_classes[kind] - state[0].keys()) & vars(kind).keys():
         delattr(kind, name)
     _received_classes[kind] = set(state[0])
-    cloudpickle._class_setstate(kind, state)
+    internals.set_class_state(kind, state)
     for name, attributes in members.items():
         vars(kind[name]).update(attributes)
 
 
 def _receive_class(create: Callable[..., type], *arguments: Any) -> type:
     # These hooks have run in the caller, and their effects arrive with the variables.
-    bases = arguments[2 if create is cloudpickle._make_skeleton_class else 0]
+    bases = arguments[2 if create is internals.create_plain_class else 0]
     ancestors = {kind for base in resolve_bases(bases) for kind in base.__mro__ if kind in _received_classes}
     hooks = {kind: vars(kind)['__init_subclass__'] for kind in ancestors if '__init_subclass__' in vars(kind)}
     for ancestor in hooks:
@@ -118,16 +119,12 @@ def _receive_class(create: Callable[..., type], *arguments: Any) -> type:
     return kind
 
 
-def _get_sent_class(identity: str) -> object:
-    return cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID[identity]
-
-
 class _ResultPickler(Pickler):
     """Refers to the functions and classes of the caller. A copy of a class would overwrite the original."""
 
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, type) and value in _received_classes:
-            return _get_sent_class, (cloudpickle._get_or_create_tracker_id(value),)
+            return internals.get_tracked_class, (internals.identify_class(value),)
         if type(value) in (FunctionType, CACHED_FUNCTION) and has_name(value):
             return NotImplemented
         return super().reducer_override(value)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from das_node.errors import warn
 
-from . import logs, lost_state
+from . import internals, logs, lost_state
 
 Values = Mapping[str, Any]
 # The values that differ from their defaults, by the name of their module.
@@ -91,14 +91,6 @@ def _write_numpy(numpy: Any, values: Values) -> None:
 
 
 @cache
-def _read_pandas_defaults(pandas: Any) -> Values:
-    # pandas has no public list of its options. A deprecated one warns when it is read.
-    config = pandas._config.config
-    options = config._registered_options.items()
-    return {name: option.defval for name, option in options if name not in config._deprecated_options}
-
-
-@cache
 def _read_sklearn_defaults(sklearn: Any) -> Values:
     """Each new thread begins with the defaults."""
     defaults: dict[str, Any] = {}
@@ -130,8 +122,8 @@ LIBRARIES = {
     'mpmath': _describe_attributes({'prec': 53, 'pretty': False, 'trap_complex': False}, lambda mpmath: mpmath.mp),
     'numpy': Library(lambda _: NUMPY, _read_numpy, _write_numpy, is_per_thread=True),
     'pandas': Library(
-        _read_pandas_defaults,
-        lambda pandas: {name: pandas.get_option(name) for name in _read_pandas_defaults(pandas)},
+        internals.read_pandas_defaults,
+        lambda pandas: {name: pandas.get_option(name) for name in internals.read_pandas_defaults(pandas)},
         lambda pandas, values: [pandas.set_option(*entry) for entry in values.items()],
     ),
     'PIL.Image': _describe_attributes({'MAX_IMAGE_PIXELS': 89_478_485}),

@@ -11,8 +11,7 @@ from operator import is_
 from types import BuiltinFunctionType, CodeType, FunctionType, MethodDescriptorType, ModuleType
 from typing import Any
 
-from das_node._vendor import cloudpickle
-
+from . import internals
 from .namespace import MAIN, MISSING
 from .reducers import CACHED_FUNCTION, has_name, read_member
 
@@ -103,7 +102,7 @@ def read_loose_globals(function: FunctionType) -> dict[str, Any]:
     variables = function.__globals__
     if getattr(sys.modules.get(variables.get('__name__', '')), '__dict__', None) is variables:
         return {}
-    return {name: variables[name] for name in cloudpickle._extract_code_globals(function.__code__) if name in variables}
+    return {name: variables[name] for name in internals.list_copied_globals(function.__code__) if name in variables}
 
 
 def is_stateless(value: Any, depth: int = 8) -> bool:

@@ -1,0 +1,57 @@
+"""All uses of the private names of numpy, pandas and cloudpickle. None of them has a public equivalent.
+
+The names of cloudpickle change only when `_vendor` is updated. `settings` warns if the other libraries change.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterable
+from functools import cache
+from types import CodeType
+from typing import Any
+
+from das_node._vendor import cloudpickle
+
+# cloudpickle has no hooks for the parts of a function or a class. These functions identify its reductions.
+set_function_state: Callable[..., None] = cloudpickle._function_setstate
+set_class_state: Callable[..., None] = cloudpickle._class_setstate
+create_plain_class: Callable[..., type] = cloudpickle._make_skeleton_class
+# The entry in the state of a function whose elements are unpickled before its variables.
+PRELOADED_SLOT = '_cloudpickle_submodules'
+
+# cloudpickle gives each class that it copies an identity. A copy that returns is then the original again.
+track_class: Callable[[str, type], object] = cloudpickle._lookup_class_or_track
+identify_class: Callable[[type], str] = cloudpickle._get_or_create_tracker_id
+# The global variables that cloudpickle copies with the code of a function.
+list_copied_globals: Callable[[CodeType], Iterable[str]] = cloudpickle._extract_code_globals
+
+
+def get_tracked_class(identity: str) -> object:
+    return cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID[identity]
+
+
+def set_copied_modules(names: set[str]) -> None:
+    """The public functions change one module at a time, and raise if another thread has just done the same."""
+    cloudpickle._PICKLE_BY_VALUE_MODULES = names
+
+
+def find_bit_generator() -> Any:
+    """Returns the generator behind the functions of `numpy.random`, or None. It is public since numpy 1.24."""
+    random = getattr(sys.modules.get('numpy.random'), '__dict__', {})
+    if 'get_bit_generator' in random:
+        return random['get_bit_generator']()
+    return getattr(getattr(random.get('seed'), '__self__', None), '_bit_generator', None)
+
+
+def get_seed_sequence(generator: Any) -> object:
+    """Returns the sequence of seeds of a bit generator, or None. It is public since numpy 1.25."""
+    return generator.seed_seq if hasattr(generator, 'seed_seq') else generator._seed_seq
+
+
+@cache
+def read_pandas_defaults(pandas: Any) -> dict[str, Any]:
+    """pandas has no public list of its options. A deprecated one is omitted, because it warns when it is read."""
+    config = pandas._config.config
+    options = config._registered_options.items()
+    return {name: option.defval for name, option in options if name not in config._deprecated_options}
