@@ -21,7 +21,7 @@ from das_node._client.jobs.surroundings import read_surroundings
 
 SECRET = os.urandom(8).hex()
 # The real command writes the proofs.
-DAS = f'#!/bin/sh\nexec "{shutil.which("node")}" "{Path(__file__).resolve().parents[4]}/apps/cli/dist/main.js" "$@"\n'
+DAS = f'#!/bin/sh\nexec "{shutil.which("node")}" "{Path(__file__).resolve().parents[4]}/dist/das.js" "$@"\n'
 
 
 class FakeCluster(Handler):

@@ -29,18 +29,9 @@ ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes, type(...)}
 # This version of `marshal` does not record which objects are identical.
 MARSHAL_VERSION = 2
 # The fields of code that decide what it does. Not all versions of Python have all of them.
-CODE_FIELDS: tuple[str, ...] = (
-    'name',
-    'code',
-    'consts',
-    'names',
-    'varnames',
-    'freevars',
-    'cellvars',
-    'flags',
-    'exceptiontable',
-)
-CODE_FIELDS += ('argcount', 'posonlyargcount', 'kwonlyargcount')
+ARGUMENT_FIELDS = ('argcount', 'posonlyargcount', 'kwonlyargcount')
+NAME_FIELDS = ('name', 'names', 'varnames', 'freevars', 'cellvars')
+CODE_FIELDS = ('code', 'consts', 'flags', 'exceptiontable', *NAME_FIELDS, *ARGUMENT_FIELDS)
 # The attributes of a class that are positions in the source, caches, or generated from others.
 CLASS_NOISE = ('__dict__', '__weakref__', '__doc__', '__firstlineno__', '__slotnames__', '__annotat', '_abc_')
 HEAP_TYPE_FLAG = 1 << 9

@@ -10,15 +10,16 @@ import threading
 import time
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from contextvars import ContextVar
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 from weakref import WeakSet, finalize
 
 from das_node._client.lifetime import reset_now_and_after_fork
-from das_node.errors import DasWarning, NotReachable, Refused
+from das_node.errors import DasError, DasWarning, NotReachable, Refused
 
 from .discovery import Endpoint, select_addresses, start_cluster
 from .models import Node
@@ -95,12 +96,21 @@ class Connection:
 
     def request(self, method: str, path: str, body: Sequence[Any] = (), headers: Mapping[str, str] = {}) -> bytes:
         """Sends the buffers of `body`, and returns the body of the response. Raises `Refused` or `NotReachable`."""
-        return self.repeat(lambda url: self.request_once(url, method, path, body, headers))
+        return self.repeat(partial(self._read, method, path, body, headers))
 
-    def request_once(
-        self, url: str, method: str, path: str, body: Sequence[Any] = (), headers: Mapping[str, str] = {}
-    ) -> bytes:
-        """Like `request`, but tries only one node. Also raises the errors of the network."""
+    def try_request(self, method: str, path: str, headers: Mapping[str, str] = {}, patience: float = 0) -> bytes | None:
+        """Like `request`, but returns None after an error, or after `patience` seconds. It starts no cluster."""
+        with suppress(DasError):
+            return self.repeat(partial(self._read, method, path, (), headers), patience=patience, may_start=False)
+        return None
+
+    @contextmanager
+    def stream(self, path: str) -> Iterator[HTTPResponse]:
+        """Yields the response of the first node that begins one. Reading it can raise the errors of the network."""
+        with ExitStack() as stack:
+            yield self.repeat(lambda url: stack.enter_context(self.open(url, 'GET', path)))[0]
+
+    def _read(self, method: str, path: str, body: Sequence[Any], headers: Mapping[str, str], url: str) -> bytes:
         with self.open(url, method, path, body, headers) as (response, _):
             return response.read()
 

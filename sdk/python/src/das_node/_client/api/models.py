@@ -1,4 +1,7 @@
-"""The fields of the REST API that this package reads. A test compares them with `/openapi.json`."""
+"""The fields of the REST API that this package reads, and its failures as exceptions.
+
+A test compares the fields with `/openapi.json`.
+"""
 
 from __future__ import annotations
 

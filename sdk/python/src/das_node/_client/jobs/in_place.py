@@ -73,14 +73,8 @@ class InPlace:
         fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
-        return self._submit(
-            {**merge_options(spec, self._options), 'code': code},
-            [*parts, *items],
-            fields,
-            trace,
-            texts,
-            is_session=not items,
-        )
+        whole = {**merge_options(spec, self._options), 'code': code}
+        return self._submit(whole, [*parts, *items], fields, trace, texts, is_session=not items)
 
     def submit_script(
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()

@@ -7,13 +7,12 @@ import re
 import time
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from das_node._client.api.connection import NETWORK_ERRORS, Connection
+from das_node._client.api.connection import Connection
 from das_node._client.api.models import JobView
-from das_node.errors import DasError, DasWarning
+from das_node.errors import DasWarning
 
 from .keywords import FIELDS, Options
 
@@ -87,11 +86,7 @@ class Notes:
     def fetch(self, *, with_logs: bool = False) -> list[dict[str, Any]]:
         """Returns the events that have arrived. After a failed request, the next call gets them."""
         path = f'/v1/jobs/{self._job}/events?follow=0{"&logs=1" * with_logs}'
-        headers, stream = {'Last-Event-ID': self._last_event}, b''
-        with suppress(DasError, *NETWORK_ERRORS):
-            stream = self._connection.repeat(
-                lambda url: self._connection.request_once(url, 'GET', path, (), headers), patience=0, may_start=False
-            )
+        stream = self._connection.try_request('GET', path, {'Last-Event-ID': self._last_event}) or b''
         fields = [line.partition(b': ') for line in stream.split(b'\n')]
         self._last_event = next((value.decode() for name, _, value in fields[::-1] if name == b'id'), self._last_event)
         return [json.loads(value) for name, _, value in fields if name == b'data']

@@ -6,7 +6,6 @@ import json
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import TimeoutError
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -91,11 +90,7 @@ class Job:
                     raise DasError(f'the result of the job {self.id} broke off: {error!r}') from error
 
     def _read_results(self) -> Iterator[Any]:
-        with ExitStack() as stack:
-            path = f'/v1/jobs/{self.id}/results'
-            response, _ = self._connection.repeat(
-                lambda url: stack.enter_context(self._connection.open(url, 'GET', path))
-            )
+        with self._connection.stream(f'/v1/jobs/{self.id}/results') as response:
             if 'json' in response.getheader('Content-Type', ''):
                 yield from (value for values in read_lines(response) for value in values)
             else:

@@ -6,11 +6,10 @@ import math
 import threading
 import time
 from collections.abc import Callable
-from contextlib import suppress
 
-from das_node._client.api.connection import NETWORK_ERRORS, Connection
+from das_node._client.api.connection import Connection
 from das_node._client.api.models import JobView
-from das_node.errors import DasError, DasWarning
+from das_node.errors import DasWarning
 
 from .notes import Notes
 from .output import CellStream, Printer
@@ -83,12 +82,10 @@ class Watcher:
 
     def _report_raised(self) -> None:
         """Makes lists of jobs count these calls as failed. After a failed request, the next call repeats it."""
-        raised, connection = self.raised, self._connection
-        if raised > self._reported:
-            path = f'/v1/jobs/{self._job}/lease?rejected={raised}'
-            with suppress(DasError, *NETWORK_ERRORS):
-                connection.repeat(lambda url: connection.request_once(url, 'PUT', path), patience=0, may_start=False)
-                self._reported = raised
+        raised = self.raised
+        path = f'/v1/jobs/{self._job}/lease?rejected={raised}'
+        if raised > self._reported and self._connection.try_request('PUT', path) is not None:
+            self._reported = raised
 
 
 def run_without_raising(show: Callable[[], None]) -> None:

@@ -52,13 +52,7 @@ class Call:
 
     __slots__ = ('index', 'item', 'moment', 'owner')
 
-    def __init__(
-        self,
-        owner: Owner,
-        moment: Moment,
-        item: Encoded | None = None,
-        index: int = 0,
-    ) -> None:
+    def __init__(self, owner: Owner, moment: Moment, item: Encoded | None = None, index: int = 0) -> None:
         self.owner = owner
         self.moment = moment
         self.item = item

@@ -6,8 +6,7 @@ import linecache
 import re
 import sys
 from collections.abc import Callable, Generator, Mapping
-from contextlib import ExitStack, suppress
-from functools import partial
+from contextlib import suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
@@ -112,19 +111,15 @@ def follow_outcomes(connection: Connection, job: str) -> Generator[dict[str, Any
     """
     after = ''
     while True:
-        with ExitStack() as stack, suppress(*NETWORK_ERRORS):
-            path = f'/v1/jobs/{job}/results?follow=1&unordered=1{after}'
-            for lines in read_lines(connection.repeat(partial(_open, connection, stack, path))):
+        path = f'/v1/jobs/{job}/results?follow=1&unordered=1{after}'
+        with suppress(*NETWORK_ERRORS), connection.stream(path) as response:
+            for lines in read_lines(response):
                 for line in lines:
                     if 'cursor' in line:
                         after = f'&after={quote(line["cursor"], safe="")}'
                     yield line
                     if 'end' in line:
                         return
-
-
-def _open(connection: Connection, stack: ExitStack, path: str, url: str) -> Any:
-    return stack.enter_context(connection.open(url, 'GET', path))[0]
 
 
 def is_result(line: Mapping[str, Any]) -> bool:

@@ -158,21 +158,21 @@ class Results(Iterator[T]):
         """Returns what the calls have printed, as lines `[node items] text`."""
         lines = []
         for job, items in list(self._tally.items.items()):
-            try:
-                text = self._feeder.pool.launcher.connection.request('GET', f'/v1/jobs/{job}/logs').decode(
-                    errors='replace'
-                )
-            except Refused as error:
-                if error.code != 'JOB_NOT_FOUND':
-                    raise
-                # The cluster soon deletes a session that has printed nothing.
-                text = ''
             # The job can also have run the calls of an earlier or a later `map`. The lines count items from 1.
-            for line in text.splitlines(True):
+            for line in self._read_log(job).splitlines(True):
                 source = LOG_LINE.match(line)
                 if source is None or (int(source[1]) <= items.stop and int(source[2] or source[1]) > items.start):
                     lines.append(line)
         return ''.join(lines)
+
+    def _read_log(self, job: str) -> str:
+        try:
+            return self._feeder.pool.launcher.connection.request('GET', f'/v1/jobs/{job}/logs').decode(errors='replace')
+        except Refused as error:
+            if error.code != 'JOB_NOT_FOUND':
+                raise
+            # The cluster soon deletes a session that has printed nothing.
+            return ''
 
     def __repr__(self) -> str:
         total = '?' if self.total is None else f'{self.total:,}'

@@ -127,13 +127,7 @@ class Session:
 
     def _end_job(self) -> None:
         path = f'/v1/jobs/{self.job}/cancel' if self.has_orphans else f'/v1/jobs/{self.job}/seal?items={self._count}'
-        key = self._proof.headers if self._proof else {}
-        with suppress(DasError):
-            self._connection.repeat(
-                lambda url: self._connection.request_once(url, 'POST', path, (), key),
-                patience=CLOSE_PATIENCE,
-                may_start=False,
-            )
+        self._connection.try_request('POST', path, self._proof.headers if self._proof else {}, CLOSE_PATIENCE)
         with suppress(OSError):
             if sock := self._socket:
                 # The method of a TLS socket would also remove the state that the reading thread uses.
@@ -163,9 +157,8 @@ class Session:
         after = f'&after={quote(self._cursor, safe="")}' if self._cursor else ''
         has_delivered = False
         try:
-            with self._connection.open(
-                url, 'GET', f'/v1/jobs/{self.job}/results?follow=1&unordered=1{after}'
-            ) as opened:
+            path = f'/v1/jobs/{self.job}/results?follow=1&unordered=1{after}'
+            with self._connection.open(url, 'GET', path) as opened:
                 response, self._socket = opened
                 for lines in () if self._is_closed else read_lines(response):
                     has_delivered = True

@@ -55,7 +55,7 @@ class Sessions:
             return
         session, is_new, breaks = self._current, self._current is None, self._launcher.connection.breaks
         if session is None:
-            launcher, job = self._launcher, self._launcher.open_job(bundle, identity[1])
+            launcher, job = self._launcher, self._launcher.open_job(bundle, surroundings)
             session = Session(launcher.connection, launcher.objects, job, self._on_change, put_back)
             self.all.append(session)
             self._current, self._identity = session, identity
