@@ -19,6 +19,7 @@ from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable
 from das_node._client.jobs.proofs import _keepers
 from das_node._client.jobs.surroundings import read_surroundings
 
+PATIENCE = 30
 SECRET = os.urandom(8).hex()
 # The real command writes the proofs.
 DAS = f'#!/bin/sh\nexec "{shutil.which("node")}" "{Path(__file__).resolve().parents[4]}/dist/das.js" "$@"\n'
@@ -134,6 +135,23 @@ class InPlace(ClientTest):
         self.view['id'] = 'j-2'
         subprocess.run([sys.executable, '-Bc', program], check=True)
         self.assertEqual(self.list_proofs(), [running])
+
+    def test_a_job_that_outlives_the_program_keeps_its_file_service(self):
+        Cluster(self.url).run(self.script)
+        [keeper], [proof] = _keepers._all.values(), self.list_proofs()
+        _keepers.leave()
+        self.assertIsNone(keeper._process.poll())
+        proof.unlink()
+        self.assertEqual(keeper._process.wait(PATIENCE), 0)
+
+    def test_a_killed_program_leaves_no_proof_of_a_session(self):
+        Cluster(self.url).submit(abs, 1).exception()
+        [keeper] = _keepers._all.values()
+        keeper.ask('create', fields=self.posts[0][3][0], isSession=True)
+        self.assertTrue(self.list_proofs())
+        keeper._requests.close()
+        keeper._process.wait(PATIENCE)
+        self.assertEqual(self.list_proofs(), [])
 
     def test_a_later_submission_ends_a_proof_that_was_missed(self):
         Cluster(self.url).run(self.script)

@@ -3,8 +3,10 @@
 
 import json
 import os
+import queue
 import sys
 import unittest
+from unittest import mock
 
 from support import ClientTest
 
@@ -12,6 +14,7 @@ from das_node import DasError, DasWarning, WorkspaceUnavailable
 from das_node._client.api.discovery import Endpoint
 from das_node._client.jobs import proofs
 
+PATIENCE = 30
 ENDPOINT = Endpoint(['https://node'], 'secret', ca='the CA')
 # Its keys are the facts about its start.
 COMMAND = f"""#!{sys.executable}
@@ -20,7 +23,7 @@ ca = open(os.environ['DAS_CA_FILE']).read()
 facts = dict(words=sys.argv[1:], token=os.environ['DAS_TOKEN'], ca=ca, leads=os.getsid(0) == os.getpid())
 if os.path.exists('broken'):
     sys.exit('it is broken')
-for request in map(json.loads, sys.stdin):
+for request in map(json.loads, filter(str.strip, sys.stdin)):
     if request['action'] == 'bind':
         print('{{"event":"note","message":"a node has left"}}', file=sys.stderr, flush=True)
     reply = dict(number=request['number'], key=json.dumps(facts), isServing=False)
@@ -56,6 +59,12 @@ class Keeper(ClientTest):
         self.assertRaisesRegex(DasError, 'it is broken', self.create_proof)
         os.remove('broken')
         self.create_proof()
+
+    def test_the_death_of_das_is_a_warning(self):
+        proof, shown = self.create_proof(), queue.Queue()
+        with mock.patch.object(proofs, 'show_notes', lambda _, notes: shown.put(*notes)):
+            proof._keeper._process.kill()
+            self.assertRegex(shown.get(timeout=PATIENCE), 'no more files: it exited with -9.*das results')
 
     def test_without_das_a_job_is_refused_at_once(self):
         os.remove(self.folder / 'das')

@@ -105,7 +105,7 @@ class _Keeper:
                 answer = json.loads(line)
                 self._replies.pop(answer['number']).set_result(answer)
             elif line.startswith('{"event":"note"'):
-                run_without_raising(partial(show_notes, self, [json.loads(line)['message']]))
+                self._show(json.loads(line)['message'])
             else:
                 last_line = line
         code = self._process.wait()
@@ -113,6 +113,11 @@ class _Keeper:
             self.abandon(last_line or f'it exited with {code}')
         for reply in self._replies.values():
             reply.set_result({'error': self.failure})
+        if code and not self._replies:
+            self._show(f'other machines get no more files: {self.failure}. To serve them again, run `das results JOB`')
+
+    def _show(self, note: str) -> None:
+        run_without_raising(partial(show_notes, self, [note]))
 
     def leave(self) -> None:
         """Waits for the end of the process, unless it must serve a job that outlives this program."""
