@@ -33,12 +33,10 @@ __all__ = [
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from ._client.jobs.keywords import Options
-    from ._client.jobs.scripts import Job
-    from ._client.pools.durable_results import DurableResults
-    from ._client.pools.results import Results
-    from ._transfer.picklers import Ref
+    # The reference lists the classes in this order.
+    # isort: off
     from .cluster import Cluster
+    from ._client.pools.durable_results import DurableResults
     from .errors import (
         CallTimeout,
         DasError,
@@ -53,6 +51,10 @@ if TYPE_CHECKING:
         WorkspaceUnavailable,
     )
     from .executor import Executor
+    from ._client.jobs.keywords import Options
+    from ._transfer.picklers import Ref
+    from ._client.pools.results import Results
+    from ._client.jobs.scripts import Job
 else:
     # Every worker imports this package. Its names are loaded on first use, so that workers do not load the client.
     _MODULES = {
