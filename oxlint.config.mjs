@@ -1,6 +1,6 @@
 // Oxlint does not find a JavaScript configuration by itself. Call it with `-c oxlint.config.mjs`.
 import { page, tests } from './tools/boundaries.mjs';
-import { createBoundaryConfigs } from './tools/boundary-rules.mjs';
+import { purityRules } from './tools/lint/purity-rules.mjs';
 
 const setRules = (level, names) => Object.fromEntries(names.map((name) => [name, level]));
 const testFiles = tests.map((name) => `**/${name}`);
@@ -83,8 +83,8 @@ const typeScriptRules = {
 };
 
 export default {
-  plugins: ['typescript', 'react'],
-  jsPlugins: ['./tools/lint-plugin.mjs', 'eslint-plugin-regexp'],
+  plugins: ['typescript', 'react', 'import', 'oxc'],
+  jsPlugins: ['eslint-plugin-regexp'],
   categories: { correctness: 'off' },
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   env: { node: true },
@@ -109,6 +109,6 @@ export default {
       },
     },
     { files: ['**/*.cjs'], rules: { 'typescript/no-require-imports': 'off' } },
-    ...createBoundaryConfigs(),
+    ...purityRules,
   ],
 };

@@ -1,4 +1,4 @@
-// Lists which packages and folders each project may import. boundary-rules.mjs converts these tables to lint rules, and boundaries.spec.mjs
+// Lists which packages and folders each project may import. tools/lint converts these tables to lint rules, and boundaries.spec.mjs
 // tests them.
 
 /** Packages that all projects except `kernel` and `contracts` may use. */
@@ -142,6 +142,7 @@ export const projects = {
  */
 export const page = {
   project: 'apps/dashboard',
+  das: ['kernel', 'contracts', 'client'],
   npm: ['react', 'react-dom', '@tanstack/*', '@codemirror/*', '@lezer/highlight', 'fflate'],
 };
 
@@ -159,7 +160,7 @@ export const inTests = {
     '@readme/openapi-parser',
     'tar',
     'fflate',
-    'wabt',
+    'jest',
     'mqtt',
   ],
   node: true,

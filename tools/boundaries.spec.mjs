@@ -10,6 +10,20 @@ import { compositionRoot, folders, projects } from './boundaries.mjs';
 
 const root = new URL('..', import.meta.url).pathname;
 
+const run = (folder, args) => spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+
+function runOxlint(folder, paths) {
+  const { stdout, stderr } = run(folder, ['node_modules/.bin/oxlint', '--format=json', ...paths]);
+  assert.match(stdout, new RegExp(`"number_of_files": ${paths.length},`), stdout + stderr);
+  return JSON.parse(stdout).diagnostics;
+}
+
+function checkImports(folder) {
+  const { status, stderr } = run(folder, [join(root, 'tools/lint/imports.mjs')]);
+  assert.equal(status, 1, stderr);
+  return [...stderr.matchAll(/^ +error ([\w-]+): (\S+)/gm)].map(([, code, filename]) => ({ code, filename }));
+}
+
 /** Writes these files into an empty copy of the repository, and returns the findings of lint. */
 function lint(files) {
   const folder = mkdtempSync(join(tmpdir(), 'das-lint-'));
@@ -18,11 +32,8 @@ function lint(files) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       writeFileSync(join(folder, file), text);
     }
-    for (const path of ['node_modules', 'tools/lint-plugin.mjs']) symlinkSync(join(root, path), join(folder, path));
-    const args = ['node_modules/.bin/oxlint', '--format=json', ...files.keys()];
-    const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
-    assert.match(stdout, new RegExp(`"number_of_files": ${files.size},`), stdout + stderr);
-    return JSON.parse(stdout).diagnostics;
+    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+    return [...runOxlint(folder, [...files.keys()]), ...checkImports(folder)];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -32,21 +43,23 @@ function lint(files) {
 const planted = new Map();
 let findings;
 
-/** Adds a file with this text. Returns a function that lists the rules that the file violates. */
-function plant(path, text) {
+/** Adds a file with this text. Returns a function that lists the rules that the file, or the folder `reported`, violates. */
+function plant(path, text, reported) {
   const file = planted.has(path) ? join(dirname(path), `${planted.size}-${basename(path)}`) : path;
   planted.set(file, text);
   return () => {
     findings ??= lint(planted);
-    const rules = findings.filter(({ filename }) => filename === file).map(({ code, message }) => code ?? message);
+    const rules = findings
+      .filter(({ filename }) => filename === (reported ?? file))
+      .map(({ code, message }) => code ?? message);
     // The imported modules do not exist, so their values have no types.
     return rules.filter((rule) => !rule.startsWith('typescript(no-unsafe-'));
   };
 }
 
-const importRule = 'das(imports)';
-const folderRule = 'das(folders)';
-const syntaxRule = 'das(syntax)';
+const importRule = 'packages';
+const folderRule = 'folders';
+const nameRule = 'eslint(no-restricted-imports)';
 const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
 const core = 'libs/store/src/core/example.ts';
@@ -59,7 +72,7 @@ const exportFrom = (name) => `export { x } from '${name}';`;
 const forbidden = [
   ['kernel imports contracts', kernel, exportFrom('@das/contracts'), importRule],
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
-  ['kernel imports a built-in', kernel, exportFrom('node:path'), importRule],
+  ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
   ['contracts imports another package', 'libs/contracts/src/a.ts', exportFrom('rxjs'), importRule],
   ['contracts imports a library above it', 'libs/contracts/src/a.ts', exportFrom('@das/store'), importRule],
   ['a library imports a sibling', library, exportFrom('@das/execution'), importRule],
@@ -70,15 +83,15 @@ const forbidden = [
   ['an app imports an unlisted library', 'apps/telemetry/src/a.ts', exportFrom('@das/execution'), importRule],
   ['an app imports an unlisted package', app, exportFrom('pg'), importRule],
   ['an app imports test fixtures', app, exportFrom('@das/testing'), importRule],
-  ['an app imports the bus in memory', app, exportFrom('@das/messaging/testing'), importRule],
-  ['an app imports its own fixtures', app, exportFrom('./testing/y.js'), importRule],
+  ['an app imports the bus in memory', app, exportFrom('@das/messaging/testing'), 'fixtures'],
+  ['an app imports its own fixtures', app, exportFrom('./testing/y.js'), 'fixtures'],
   ['a core imports a package', core, exportFrom('zod'), importRule],
   ['a core imports a package as a type', core, "export type { z } from 'zod';", importRule],
-  ['a core imports a built-in', core, exportFrom('node:path'), importRule],
-  ['a core imports a built-in without prefix', core, exportFrom('path'), importRule],
+  ['a core imports a built-in', core, exportFrom('node:path'), 'built-ins'],
+  ['a core imports a built-in without prefix', core, exportFrom('path'), 'built-ins'],
   ['a core imports platform', core, exportFrom('@das/platform'), importRule],
-  ['a core imports a schema', core, "export { jobSpecSchema } from '@das/contracts';", importRule],
-  ['a core imports a value of a library', 'libs/workers/src/core/a.ts', exportFrom('@das/sandbox'), importRule],
+  ['a core imports a schema', core, "export { jobSpecSchema } from '@das/contracts';", nameRule],
+  ['a core imports a value of a library', 'libs/workers/src/core/a.ts', exportFrom('@das/sandbox'), 'core-values'],
   ['a folder imports a folder above it', 'libs/store/src/core/a.ts', exportFrom('../ports/y.js'), folderRule],
   [
     'a nested folder imports a folder above its own',
@@ -87,24 +100,34 @@ const forbidden = [
     folderRule,
   ],
   ['a folder imports its sibling', 'apps/job-splitter/src/leader/a.ts', exportFrom('../api/y.js'), folderRule],
-  ['a core loads a module', core, "export const x = import('./y.js');", syntaxRule],
-  ['a core waits', core, 'export const x = async (): Promise<void> => { await Promise.resolve(); };', syntaxRule],
+  ['a core loads a module', core, "export const x = import('./y.js');", 'core-loads'],
+  [
+    'a core waits',
+    core,
+    'export const x = async (): Promise<void> => { await Promise.resolve(); };',
+    'oxc(no-async-await)',
+  ],
   ['a core uses the console', core, "console.log('x');", globalRule],
   ['a core uses the process', core, 'export const x = process.pid;', globalRule],
   [
     'an app loads an app',
     'apps/node/src/a.ts',
     "export const x = import('../../executor/dist/service.js');",
-    syntaxRule,
+    importRule,
   ],
-  ['a computed module name', 'apps/node/src/a.ts', 'export const x = (m: string): unknown => import(m);', syntaxRule],
-  ['randomness by import', app, "export { randomUUID } from 'node:crypto';", importRule],
-  ['timers by import', app, "export { setTimeout } from 'node:timers/promises';", importRule],
+  [
+    'a computed module name',
+    'apps/node/src/a.ts',
+    'export const x = (m: string): unknown => import(m);',
+    'import(no-dynamic-require)',
+  ],
+  ['randomness by import', app, "export { randomUUID } from 'node:crypto';", nameRule],
+  ['timers by import', app, "export { setTimeout } from 'node:timers/promises';", nameRule],
   ['the environment', app, 'export const x = process.env;', propertyRule],
-  ['the environment by import', app, "export { env } from 'node:process';", importRule],
+  ['the environment by import', app, "export { env } from 'node:process';", nameRule],
   ['Math.random', 'libs/execution/src/a.ts', 'export const x = Math.random();', propertyRule],
   ['globalThis.Date', 'libs/execution/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
-  ['the page imports a schema', page, "export { jobSpecSchema } from '@das/contracts';", importRule],
+  ['the page imports a schema', page, "export { jobSpecSchema } from '@das/contracts';", nameRule],
   [
     'a hook in a condition',
     page,
@@ -143,6 +166,31 @@ const allowed = [
     "import fc from 'fast-check';\nimport { x } from '@das/testing';\nexport const y = [fc, x, Date.now()];",
   ],
 ];
+
+// The files that the cases import by their paths.
+const targets = ['ports', 'database', 'core'].map((folder) => `libs/store/src/${folder}/y.ts`);
+targets.push('libs/kernel/src/time.ts', 'apps/job-splitter/src/api/y.ts', 'apps/executor/src/testing/y.ts');
+for (const path of targets) plant(path, 'export const x = 1;');
+
+describe('cycles', () => {
+  const importType = (name) => `export type { X } from '${name}';`;
+  plant('libs/durable/src/one.ts', importType('./two.js'));
+  const ofProduct = plant('libs/durable/src/two.ts', importType('./one.js'), 'libs/durable/src/one.ts');
+  const ofTools = plant('tools/one.mjs', exportFrom('./two.mjs'));
+  plant('tools/two.mjs', exportFrom('./one.mjs'));
+  it('are forbidden between files, also for types and in tools', () =>
+    assert.deepEqual([ofProduct(), ofTools()], [['cycle'], ['cycle']]));
+
+  const nest = (path) => `libs/slurm/src/core/${path}`;
+  const ofFolders = plant(nest('a/first.ts'), importType('../b/first.js'), nest('a'));
+  plant(nest('b/second.ts'), importType('../a/second.js'));
+  for (const path of ['a/second.ts', 'b/first.ts']) plant(nest(path), 'export type X = 1;');
+  it('are forbidden between folders whose files form none', () => assert.deepEqual(ofFolders(), ['folder-cycle']));
+
+  const upwards = plant('tools/three.mjs', exportFrom('../bench/a.mjs'));
+  plant('bench/a.mjs', 'export const x = 1;');
+  it('cannot begin with a tool that imports a benchmark', () => assert.deepEqual(upwards(), ['order']));
+});
 
 describe('boundaries', () => {
   for (const [what, file, text, rule] of forbidden) {

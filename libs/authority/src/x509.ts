@@ -1,5 +1,5 @@
 // The only file that uses the certificate library. All keys are ECDSA P-256, and all texts are PEM.
-// oxlint-disable-next-line das/imports -- `webcrypto` only converts keys here.
+// oxlint-disable-next-line no-restricted-imports -- `webcrypto` only converts keys here.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { toDate } from '@das/kernel';
