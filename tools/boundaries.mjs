@@ -62,7 +62,7 @@ export const projects = {
   },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash', 'p-limit'], node: true },
   'libs/api': {
-    das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
+    das: [...services, 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
     npm: [...common, '@fastify/busboy', 'express', 'tar'],
     node: true,
   },
@@ -86,8 +86,8 @@ export const projects = {
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
-    das: [...services, 'api', 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
-    npm: [...common, 'express', 'tar', '@grpc/*', 'grpc-health-check'],
+    das: [...services, 'api', 'scheduler'],
+    npm: [...common, '@grpc/*', 'grpc-health-check'],
     node: true,
   },
   'apps/executor': {
@@ -262,6 +262,8 @@ export const folders = {
     cluster: ['operations', 'shared'],
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
+    submission: ['body', 'cluster', 'core', 'jobs', 'objects', 'operations', 'shared'],
+    'file-relay': ['cluster', 'operations', 'shared', 'submission'],
   },
   'libs/supervisor': {
     client: [],
@@ -278,11 +280,8 @@ export const folders = {
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': {
-    core: [],
-    api: ['submission', 'relay'],
-    relay: [],
-    grpc: ['api', 'submission'],
-    submission: ['core'],
+    api: [],
+    grpc: [],
     leader: [],
   },
   'apps/executor': {

@@ -4,6 +4,7 @@ import type { Request } from 'express';
 import { AuthModule } from './auth/auth.module.js';
 import { CorsMiddleware } from './auth/cors.middleware.js';
 import { ClusterModule } from './cluster/cluster.module.js';
+import { FileRelayModule } from './file-relay/file-relay.module.js';
 import { JobsModule } from './jobs/jobs.module.js';
 import { LocksModule } from './locks/locks.module.js';
 import { ObjectsModule } from './objects/objects.module.js';
@@ -12,12 +13,23 @@ import { PageModule } from './page/page.module.js';
 import { ProblemFilter } from './problem.filter.js';
 import { MetricsMiddleware } from './shared/metrics.js';
 import { SharedModule } from './shared/shared.module.js';
+import { SubmissionModule } from './submission/submission.module.js';
 
 // The first route that matches wins. PageModule must come first, because `/v1/jobs/summary` and `/v1/jobs?view=row` also match routes of
 // JobsModule.
-const features = [PageModule, JobsModule, ObjectsModule, ClusterModule, LocksModule, AuthModule, SharedModule];
+const features = [
+  PageModule,
+  JobsModule,
+  ObjectsModule,
+  ClusterModule,
+  LocksModule,
+  AuthModule,
+  SharedModule,
+  SubmissionModule,
+  FileRelayModule,
+];
 
-/** The API over REST and NATS. It exports its services, so that the host can add the controllers that create jobs. */
+/** The API over REST and NATS. It exports its services, so that the host can offer them over gRPC too. */
 @Module({ imports: features, providers: [{ provide: APP_FILTER, useClass: ProblemFilter }], exports: features })
 export class ApiModule implements NestModule {
   /** A route with a selector, such as `?view=row`, is a version of the route in Nest's terms. */

@@ -7,7 +7,7 @@ import type { MemoryJob } from '@das/store/testing';
 import { sleep } from '@das/platform';
 import { natsServer, until } from '@das/testing';
 import { asText, restToken, testApi } from '../testing/test-api.js';
-import { pageRows } from '../testing/fake-store.js';
+import { pageRows } from '@das/api/testing/fake-store';
 
 const mapJob = { code: { text: 'def map(item):\n    return item\n' }, input: { range: [0, 8] } };
 const gatherJob = { ...mapJob, code: { text: 'def map(i): return i\ndef gather(results): return 1\n' } };

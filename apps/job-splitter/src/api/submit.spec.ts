@@ -5,7 +5,7 @@ import { SystemClock, createId } from '@das/platform';
 import type { MemoryJob } from '@das/store/testing';
 import { natsServer } from '@das/testing';
 import { asText, testApi } from '../testing/test-api.js';
-import { readInput } from '../testing/fake-store.js';
+import { readInput } from '@das/api/testing/fake-store';
 
 const text = 'def map(item):\n    return item\n';
 const mapJob = { code: { text }, input: { items: [1, { a: 'é' }, null] } };

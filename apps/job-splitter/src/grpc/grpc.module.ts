@@ -2,7 +2,6 @@ import { ApiModule, Cluster } from '@das/api';
 import { formatAddress } from '@das/kernel';
 import { CommonSettings, CredentialFile, type ServiceContext } from '@das/platform';
 import { type INestApplication, Module } from '@nestjs/common';
-import { SubmissionModule } from '../api/submission.module.js';
 import { createGrpcCredentials } from './grpc-credentials.js';
 import { GrpcServer } from './grpc-server.js';
 import type { GrpcConfig } from './grpc.config.js';
@@ -10,7 +9,7 @@ import { JobServiceController } from './job-service.controller.js';
 import { SchedulerController } from './scheduler.controller.js';
 
 /** The services of das.proto. This file loads the gRPC libraries, so import it only if DAS_GRPC_PORT is set. */
-@Module({ imports: [ApiModule, SubmissionModule], controllers: [SchedulerController, JobServiceController] })
+@Module({ imports: [ApiModule], controllers: [SchedulerController, JobServiceController] })
 export class GrpcModule {}
 
 /**

@@ -1,11 +1,10 @@
 import type { Writable } from 'node:stream';
-import { CommandOutput, Jobs, Nodes, getCaller, toJobView, waitForDrain } from '@das/api';
+import { CommandOutput, Jobs, Nodes, getCaller, toJobView, waitForDrain, Submitter } from '@das/api';
 import { type JobView, api, isJobEnded, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { EMPTY, type Observable } from 'rxjs';
 import { z } from 'zod';
-import { Submitter } from '../submission/submitter.js';
 import { ServesGrpc } from './serves-grpc.js';
 
 /** In proto3, a missing field has an empty value. {@link Submitter} validates the fields. */

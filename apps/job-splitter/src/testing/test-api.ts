@@ -6,7 +6,7 @@ import { type RunningService, SystemClock, createId, createLogger, startService 
 import { FakeClock } from '@das/testing';
 import request from 'supertest';
 import { service } from '../service.js';
-import { FakeStore } from './fake-store.js';
+import { FakeStore } from '@das/api/testing/fake-store';
 import { FakeExecutor, startFakeCluster } from './fakes.js';
 
 interface NatsAddress {

@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer';
 import { Inject, Injectable } from '@nestjs/common';
-import { apiLimits } from '@das/api';
 import {
   type JobRecord,
   type JobSpec,
@@ -20,6 +19,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { toFirstAssignment } from '@das/scheduler';
 import { StoreClient } from '@das/store-client';
+import { apiLimits } from '../shared/config.js';
 import { RunningUploads } from './input/running-uploads.js';
 import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './submission-key.js';
 

@@ -1,8 +1,12 @@
 import { Injectable } from '@nestjs/common';
-import { type Caller, Owners, UserObjects, apiLimits, createBodyTooLargeFault } from '@das/api';
 import { Fault, type ReplyOf, type RequestOf, type api, appendBlock, limits, sealJob } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
+import { createBodyTooLargeFault } from '../../body/body.js';
+import { UserObjects } from '../../objects/user-objects.js';
+import type { Caller } from '../../shared/caller.js';
+import { apiLimits } from '../../shared/config.js';
+import { Owners } from '../../shared/owners.js';
 import { createAppendKeyFault } from '../../core/job-modes.js';
 import { JobCreator } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';

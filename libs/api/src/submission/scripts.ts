@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { Nodes, apiLimits } from '@das/api';
 import {
   Fault,
   type FieldUse,
@@ -18,6 +17,8 @@ import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
+import { Nodes } from '../cluster/nodes.js';
+import { apiLimits } from '../shared/config.js';
 import { listCommandFunctions } from './command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
 import { type ParamsSchema, toParamsSchema } from './params/params.js';

@@ -1,8 +1,9 @@
-import { apiLimits, createUploadIdleFault } from '@das/api';
 import { Fault, type JobRecord, type Operation, appendBlock, getJob, limits, sealJob } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import type { StoreClient } from '@das/store-client';
+import { createUploadIdleFault } from '../../body/idle-body.js';
+import { apiLimits } from '../../shared/config.js';
 import type { Block } from './block-builder.js';
 import type { JobCreator, NewJob } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';

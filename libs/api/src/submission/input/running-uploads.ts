@@ -1,9 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { apiLimits } from '@das/api';
 import { Fault, type JobRecord, jobsUploading } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { NODE_ID, BUS } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
+import { apiLimits } from '../../shared/config.js';
 
 /** Records which uploads this node is receiving, and asks other nodes about their uploads. */
 @Injectable()

@@ -1,10 +1,10 @@
-import { Serves, createHttpCall } from '@das/api';
 import { type RequestOf, api } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import { Controller, Req } from '@nestjs/common';
 import type { Request } from 'express';
-import { FileRelay } from '../relay/file-relay.js';
-import { readWorkspaceId } from './workspace-header.js';
+import { Serves, createHttpCall } from '../operations/serves.js';
+import { FileRelay } from './file-relay.js';
+import { readWorkspaceId } from '../submission/workspace-header.js';
 
 /** The routes of the file service. */
 @Controller()

@@ -1,23 +1,4 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
-import {
-  ItemOutputs,
-  type JobEndSignal,
-  JobSignals,
-  Jobs,
-  Metrics,
-  Results,
-  Serves,
-  getCaller,
-  parseJson,
-  parseWait,
-  prefersText,
-  manyItemsHint,
-  readJson,
-  readMultipart,
-  sendLines,
-  toJobView,
-  withResult,
-} from '@das/api';
 import { type JobRecord, type RequestOf, api, isJobEnded, jobsUploading } from '@das/contracts';
 import { InputSummary } from '@das/input';
 import { CLOCK } from '@das/platform';
@@ -25,12 +6,24 @@ import type { Clock } from '@das/kernel';
 import type { Request, Response } from 'express';
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import type { JobWithCounts } from '@das/store-client';
-import { CodeBundles } from '../submission/code-bundles.js';
-import { parseKey } from '../submission/submission-key.js';
-import { jsonBodyBytesMax } from '../submission/submission.js';
-import { Retrier } from '../submission/retrier.js';
-import { type SubmitOptions, Submitter } from '../submission/submitter.js';
-import { RunningUploads } from '../submission/input/running-uploads.js';
+import { parseJson, manyItemsHint, readJson } from '../body/body.js';
+import { readMultipart } from '../body/multipart.js';
+import { type JobEndSignal, JobSignals } from '../jobs/job-end-signals.js';
+import { Jobs } from '../jobs/jobs.js';
+import { parseWait } from '../jobs/parse-wait.js';
+import { ItemOutputs } from '../jobs/results/item-outputs.js';
+import { Results, withResult } from '../jobs/results/results.js';
+import { toJobView } from '../jobs/view.js';
+import { Serves } from '../operations/serves.js';
+import { getCaller } from '../shared/caller.js';
+import { Metrics } from '../shared/metrics.js';
+import { prefersText, sendLines } from '../shared/streaming.js';
+import { CodeBundles } from './code-bundles.js';
+import { parseKey } from './submission-key.js';
+import { jsonBodyBytesMax } from './submission.js';
+import { Retrier } from './retrier.js';
+import { type SubmitOptions, Submitter } from './submitter.js';
+import { RunningUploads } from './input/running-uploads.js';
 import { readWorkspaceId } from './workspace-header.js';
 
 const ndjson = 'application/x-ndjson';

@@ -1,12 +1,13 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { Cluster, serveUpgrades } from '@das/api';
 import { streamPath } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { CLOCK, NODE_ID } from '@das/platform';
 import { acceptUpgrade, dialUpgrade } from '@das/platform/basics';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
+import { Cluster } from '../cluster/cluster.js';
+import { serveUpgrades } from '../cluster/serve-upgrades.js';
 import { Junction, joinSockets } from './junction.js';
 
 /** Anyone can ask for an upgrade, so only this number of them wait for another API node. */

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type Caller, Metrics, Nodes, Owners, UserObjects } from '@das/api';
 import {
   Fault,
   type FieldUse,
@@ -21,6 +20,11 @@ import type { JobId, NodeId, Clock } from '@das/kernel';
 import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
+import { Nodes } from '../cluster/nodes.js';
+import { UserObjects } from '../objects/user-objects.js';
+import type { Caller } from '../shared/caller.js';
+import { Metrics } from '../shared/metrics.js';
+import { Owners } from '../shared/owners.js';
 import { checkMode, checkRetryMode, checkVariableSource } from '../core/job-modes.js';
 import { mayRunOnCopy } from '../core/submission-scopes.js';
 import { createJobName } from './command.js';
@@ -40,7 +44,7 @@ import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './sub
 import { listFields, peekItems, resolveFields, selectFieldUses } from './input/fields.js';
 import { takeItems } from './input/take-items.js';
 import { type InputBlocks, Uploads } from './input/uploads.js';
-import { permitSubmission } from './access/permit-submission.js';
+import { permitSubmission } from './permit-submission.js';
 
 export interface SubmitOptions extends UploadedInput {
   /** ID from {@link Submitter.createJobId}. The caller creates the ID first, so that it can subscribe to the job before the job exists. */

@@ -1,4 +1,3 @@
-import { RestAddress } from '@das/api';
 import {
   type AttemptRef,
   Fault,
@@ -20,6 +19,7 @@ import { type ServiceBus, listen } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { RestAddress } from '../cluster/rest-address.js';
 import { ServedJob } from './served-job.js';
 import { StreamGate } from './stream-gate.js';
 

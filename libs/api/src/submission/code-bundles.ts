@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { ArchiveLimiter, type Caller, UserObjects } from '@das/api';
 import {
   type Bundle,
   type BundleFile,
@@ -16,6 +15,9 @@ import { LRUCache } from 'lru-cache';
 import { createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store';
+import { ArchiveLimiter } from '../body/code-part.js';
+import { UserObjects } from '../objects/user-objects.js';
+import type { Caller } from '../shared/caller.js';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {

@@ -1,13 +1,13 @@
 import { Controller, Res } from '@nestjs/common';
-import { type Call, Serves } from '@das/api';
 import { type RequestOf, type ScriptInspection, api, optionFields } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { getErrorMessage } from '@das/kernel';
 import type { Response } from 'express';
-import { toParamsSchema } from '../submission/params/params.js';
-import { Scripts } from '../submission/scripts.js';
-import { StoredSubmissions } from '../submission/stored-submissions.js';
-import { CodeBundles } from '../submission/code-bundles.js';
+import { type Call, Serves } from '../operations/serves.js';
+import { toParamsSchema } from './params/params.js';
+import { Scripts } from './scripts.js';
+import { StoredSubmissions } from './stored-submissions.js';
+import { CodeBundles } from './code-bundles.js';
 
 /** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */
 @Controller()

@@ -1,5 +1,4 @@
 import { Injectable } from '@nestjs/common';
-import { JobFiles, PartialResults, apiLimits, readItemLines } from '@das/api';
 import {
   type JobRecord,
   type JobSpec,
@@ -11,6 +10,10 @@ import {
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
+import { readItemLines } from '../../jobs/item-texts.js';
+import { JobFiles } from '../../jobs/results/job-files.js';
+import { PartialResults } from '../../jobs/results/partial-results.js';
+import { apiLimits } from '../../shared/config.js';
 import type { NewJob } from '../job-creator.js';
 import { JobVariables } from '../job-variables.js';
 import { KeptRows } from './kept-rows.js';

@@ -1,4 +1,3 @@
-import { apiLimits } from '@das/api';
 import { type ErrorCode, Fault, type JobRecord, type JobState, limits } from '@das/contracts';
 import { createJobSpec } from '@das/store/testing/contract';
 import { parseNodeId } from '@das/kernel';
@@ -8,6 +7,7 @@ import type { Logger } from '@das/platform';
 import type { MemoryJob } from '@das/store/testing';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
+import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';

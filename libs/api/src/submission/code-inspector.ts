@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import type { Caller } from '@das/api';
 import type { FieldUse, Functions, JobSpec } from '@das/contracts';
+import type { Caller } from '../shared/caller.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import type { ParamsSchema } from './params/params.js';

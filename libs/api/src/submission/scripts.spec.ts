@@ -1,9 +1,9 @@
-import { apiLimits } from '@das/api';
 import { Fault, inspectScript } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
+import { apiLimits } from '../shared/config.js';
 import { Scripts } from './scripts.js';
 import { type CheckedSubmission } from './checked-submission.js';
 import { planJob } from './submission.js';

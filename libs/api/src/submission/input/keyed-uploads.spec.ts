@@ -1,4 +1,3 @@
-import { apiLimits } from '@das/api';
 import { type JobRecord, Fault, type Submission, jobsUploading, limits, submissionSchema } from '@das/contracts';
 import { createJobSpec } from '@das/store/testing/contract';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
@@ -7,6 +6,7 @@ import { MemoryHub } from '@das/messaging/testing';
 import type { Logger } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
+import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';

@@ -1,12 +1,15 @@
 import { Controller, Inject, Req } from '@nestjs/common';
-import { JobLeases, Serves, getCaller, parseJson, readBytes } from '@das/api';
 import { type RequestOf, api, limits } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { CallContext } from '@das/messaging';
 import { CLOCK } from '@das/platform';
 import type { Request } from 'express';
-import { OpenJobs, divideHint } from '../submission/input/open-jobs.js';
+import { parseJson, readBytes } from '../body/body.js';
+import { JobLeases } from '../jobs/job-leases.js';
+import { Serves } from '../operations/serves.js';
+import { getCaller } from '../shared/caller.js';
+import { OpenJobs, divideHint } from './input/open-jobs.js';
 import { readWorkspaceId } from './workspace-header.js';
 
 /** The requests of a client whose job accepts items while it runs. */
