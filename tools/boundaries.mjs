@@ -156,6 +156,7 @@ export const inTests = {
     ...database,
     '@jest/globals',
     'fast-check',
+    'express',
     'supertest',
     '@readme/openapi-parser',
     'tar',
@@ -175,7 +176,6 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
-  'libs/kernel': { secrets: [] },
   'libs/contracts': {
     values: [],
     access: ['values'],
@@ -262,7 +262,7 @@ export const folders = {
     cluster: ['operations', 'shared'],
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
-    submission: ['body', 'cluster', 'core', 'jobs', 'objects', 'operations', 'shared'],
+    submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
     'file-relay': ['cluster', 'operations', 'shared', 'submission'],
   },
   'libs/supervisor': {

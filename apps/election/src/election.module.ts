@@ -5,8 +5,7 @@ import { type DynamicModule, Module } from '@nestjs/common';
 import { join } from 'node:path';
 import { ElectionSettings } from './config.js';
 import { ElectionController } from './election.controller.js';
-import { ElectionService, OPEN_VOTES, type OpenVotes } from './election.service.js';
-import { START_POLICIES, readStartPolicies } from './start-policies.js';
+import { ElectionService, OPEN_VOTES, START_POLICIES, readStartPolicies, type OpenVotes } from './election.service.js';
 
 const openVotes: OpenVotes = ({ DAS_HOME, DAS_NODE }) => new FileVoteStore(join(DAS_HOME, 'election', DAS_NODE));
 

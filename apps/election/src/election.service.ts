@@ -1,4 +1,14 @@
-import { type Member, type PolicyTexts, type ReplyOf, type getLeader, listMembers, parsePolicy } from '@das/contracts';
+import {
+  Fault,
+  listMembers,
+  parsePolicy,
+  readPolicies,
+  readRunningPolicies,
+  type Member,
+  type PolicyTexts,
+  type ReplyOf,
+  type getLeader,
+} from '@das/contracts';
 import {
   type ElectionEvent,
   type ElectionMessage,
@@ -9,13 +19,55 @@ import {
   membersPollMs,
   readMembersAgainMs,
 } from '@das/election';
-import { type Cancel, type Clock, type NodeId, type Rng, createRng } from '@das/kernel';
-import { type ServiceBus, requestPages } from '@das/messaging';
-import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import { createRng, getErrorMessage, type Cancel, type Clock, type NodeId, type Rng } from '@das/kernel';
+import { requestPages, type ServiceBus } from '@das/messaging';
+import {
+  BUS,
+  CLOCK,
+  CommonSettings,
+  LOGGER,
+  NEW_ID,
+  NODE_ID,
+  StartError,
+  sleep,
+  type CommonConfig,
+  type Logger,
+} from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ElectionSettings, createStrategyConfig } from './config.js';
-import { START_POLICIES } from './start-policies.js';
 import { StrategyEffects } from './strategy-effects.js';
+
+/** Injects the result of {@link readStartPolicies}. */
+export const START_POLICIES = Symbol('StartPolicies');
+
+/** Time for another election service to reply (ms). NATS reports at once that there is none. */
+const peerReplyMs = 1_000;
+/** Time for a results-store to reply (ms). It may start at the same time as this service. */
+const storeReplyMs = 60_000;
+/** Pause before the next request while the database is unavailable (ms). */
+const againMs = 500;
+
+/**
+ * Returns the policies with which the cluster has started. The stored ones count only if no other election service runs. Otherwise the
+ * restart of one node would mix two strategies.
+ * @throws StartError if neither replies.
+ */
+export async function readStartPolicies(bus: ServiceBus, clock: Clock): Promise<PolicyTexts> {
+  const deadline = clock.monotonic() + storeReplyMs;
+  for (;;) {
+    try {
+      const running = bus.request(readRunningPolicies, {}, { tryMs: peerReplyMs, once: true });
+      return (await running.catch(() => bus.request(readPolicies, {}))).body.texts;
+    } catch (cause) {
+      if (!(cause instanceof Fault && cause.retryable) || clock.monotonic() >= deadline)
+        throw new StartError(`the election strategy cannot be read: ${getErrorMessage(cause)}`, {
+          cause,
+          hint: 'start the database and a node with a results-store first',
+        });
+      await sleep(clock, againMs);
+    }
+  }
+}
 
 /** Returns the storage of this node's vote. Tests pass their own function. */
 export type OpenVotes = (common: CommonConfig) => VoteStore;

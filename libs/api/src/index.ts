@@ -1,12 +1,10 @@
 export { ApiModule } from './api.module.js';
 export { readJson } from './body/body.js';
 export { ArchiveLimiter } from './body/code-part.js';
-export { discardRemainingBody } from './body/discard-body.js';
-export { onIdleBody } from './body/idle-body.js';
+export { discardRemainingBody, onIdleBody, readUpload } from './body/upload-body.js';
 export { readMultipart } from './body/multipart.js';
-export { readUpload } from './body/upload-body.js';
 export { Cluster } from './cluster/cluster.js';
-export { type NodeRows, readNodeRows } from './cluster/node-rows.js';
+export { type NodeRows, readNodeRows } from './cluster/node-views.js';
 export { Nodes } from './cluster/nodes.js';
 export { readClientCa, readOwnIdentity } from './cluster/tls-files.js';
 export { Jobs } from './jobs/jobs.js';

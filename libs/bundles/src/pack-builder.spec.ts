@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
-import { cutFromPack } from './file-pack.js';
-import { type BuiltPack, PackBuilder } from './pack-builder.js';
+import { sha256 } from './bundle.js';
+import { PackBuilder, cutFromPack, type BuiltPack } from './pack-builder.js';
 
 function pack(contents: readonly Buffer[]): Array<BuiltPack<Buffer>> {
   const builder = new PackBuilder<Buffer>();
@@ -26,4 +26,26 @@ describe('PackBuilder', () => {
 
   it('ends a pack of empty files', () =>
     expect(pack(Array.from({ length: 10_000 }, () => Buffer.of())).length).toBeGreaterThan(1));
+});
+
+const content = Buffer.from('onetwo');
+const toFile = (text: string, offset: number, bytes = text.length) => ({
+  bytes,
+  sha256: sha256(Buffer.from(text)),
+  pack: { object: sha256(content), offset },
+});
+
+describe('cutFromPack', () => {
+  it('returns the bytes of a file, also from a piece of the pack', () => {
+    expect(cutFromPack(content, toFile('two', 3))).toEqual(Buffer.from('two'));
+    expect(cutFromPack(content.subarray(2), toFile('two', 3), 2)).toEqual(Buffer.from('two'));
+  });
+
+  it.each([
+    ['has another digest', toFile('two', 2), 0],
+    ['ends after the pack', toFile('two', 3, 4), 0],
+    ['starts before the piece', toFile('t', 0), 3],
+  ])('refuses a file that %s', (_, file, start) => {
+    expect(() => cutFromPack(content, file, start)).toThrow('does not have the file');
+  });
 });

@@ -3,10 +3,8 @@ export { type HttpInit, NodeClient, type RequestAt, type RequestOptions, type Ro
 export { type Reply, readBody } from './body.js';
 export { ClusterClient } from './cluster-client.js';
 export { type CompletedItem, followCompleted, followCompletedLines } from './completed-items.js';
-export { Condition } from './condition.js';
-export { JobFeeder } from './job-feeder.js';
+export { Condition, JobFeeder, abandonJob } from './job-feeder.js';
 export { NoClusterError, ProblemError, describeError, explainCertificateError } from './errors.js';
 export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
 export { compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
 export { readServerEvents, splitLines } from './sse.js';
-export { abandonJob } from './abandon-job.js';

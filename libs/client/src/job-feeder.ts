@@ -2,7 +2,27 @@ import { api, limits } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import type { Reply } from './body.js';
 import type { ClusterClient } from './cluster-client.js';
-import { Condition } from './condition.js';
+
+/** Lets asynchronous tasks wait for changes of the state that they share. */
+export class Condition {
+  #waiting: (() => void)[] = [];
+
+  /** When `signal` aborts, all waits fail with its reason. */
+  constructor(private readonly signal: AbortSignal) {
+    signal.addEventListener('abort', () => this.notify(), { once: true });
+  }
+
+  /** Makes the waiting tasks check the state again. */
+  notify(): void {
+    for (const resume of this.#waiting.splice(0)) resume();
+  }
+
+  /** Resolves when `isMet` returns true. @throws the reason of the signal. */
+  async waitUntil(isMet: () => boolean): Promise<void> {
+    while (!this.signal.aborted && !isMet()) await new Promise<void>((resume) => this.#waiting.push(resume));
+    this.signal.throwIfAborted();
+  }
+}
 
 /** A lease is renewed this many times within its duration, so that one late request does not cancel the job. */
 const renewalsPerLease = 3;
@@ -99,4 +119,12 @@ export class JobFeeder {
 /** Reads a reply, so that its connection can be reused. The status has confirmed the request, even if the node fails before the body. */
 async function finish(reply: Promise<Reply>): Promise<void> {
   await (await reply).text().catch(() => undefined);
+}
+
+/** Tries for at most `withinMs` to cancel a job. Never fails, because the caller is already reporting why it stops. */
+export async function abandonJob(client: ClusterClient, job: string, withinMs: number): Promise<void> {
+  const late = new AbortController();
+  const stopTimer = client.clock.callAfter(withinMs, () => late.abort());
+  await client.call(api.cancelJob, { job }, { signal: late.signal }).catch(() => undefined);
+  stopTimer();
 }

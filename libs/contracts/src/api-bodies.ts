@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
-import { participantSchema } from './values/copies/participation.js';
+import { participantSchema } from './values/participation.js';
 import { runningItemSchema } from './running-item.js';
 import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {
@@ -21,7 +21,7 @@ import { nodeRoleSchema } from './values/node-credential.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
-import { hostsSchema } from './values/permits/hosts.js';
+import { hostsSchema } from './values/hosts.js';
 import { placementSchema } from './values/placement.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
 import { fieldUseSchema } from './values/placeholders.js';
-import { pendingOutputSchema } from './values/output/pending.js';
+import { pendingOutputSchema } from './values/output/item-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {
   failureSchema,
@@ -14,7 +14,7 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
-import { copyProgressSchema } from './values/copies/copy-progress.js';
+import { copyProgressSchema } from './values/participation.js';
 import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { nodePathsSchema } from './folders.js';
-import { hostsSchema } from './values/permits/hosts.js';
+import { hostsSchema } from './values/hosts.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';

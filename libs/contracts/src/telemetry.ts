@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
 import { afterField, nextField } from './values/pages.js';
 import { nodeIdentity } from './values/node-identity.js';
-import { pendingOutputSchema } from './values/output/pending.js';
+import { pendingOutputSchema } from './values/output/item-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';

@@ -1,4 +1,4 @@
-import { formatBytes } from './format.js';
+import { formatBytes, formatDuration } from './format.js';
 
 const mib = 1024 * 1024;
 
@@ -9,3 +9,14 @@ it.each([
   [2 * 1024 * mib, '2 GiB'],
   [5000 * 1024 * mib, '5000 GiB'],
 ])('formatBytes formats %d as %s', (count, text) => expect(formatBytes(count)).toBe(text));
+
+describe('formatDuration', () => {
+  it('chooses the units by the length of the duration', () => {
+    expect([900, 12_345, 185_000, 7_620_000].map(formatDuration)).toEqual([
+      '0.9 s',
+      '12 s',
+      '3 min 05 s',
+      '2 h 07 min',
+    ]);
+  });
+});

@@ -39,3 +39,26 @@ export type Rng = () => number;
 /** Parses a date with a time zone. Returns ms since 1970, or NaN. */
 // oxlint-disable-next-line no-restricted-globals -- `Date.parse` does not read the clock.
 export const parseTime = (text: string): number => Date.parse(text);
+
+/**
+ * Settles like `work`, or after `ms` with what `onTimeout` returns or throws. A timeout does not stop the work, and its later result is
+ * ignored. The timer is cancelled in both cases.
+ */
+export function withTimeout<T, Late = never>(
+  clock: Pick<Clock, 'callAfter'>,
+  ms: number,
+  work: Promise<T>,
+  onTimeout: () => Late | Promise<Late>,
+): Promise<T | Late> {
+  return new Promise<T | Late>((resolve, reject) => {
+    const cancel = clock.callAfter(ms, () => resolve(new Promise<Late>((settle) => settle(onTimeout()))));
+    work.then(cancel, cancel);
+    work.then(resolve, reject);
+  });
+}
+
+/** Returns a pause (ms) that starts at `firstMs`, has doubled `doublings` times, and is at most `maxMs`. */
+export function getBackoffMs(firstMs: number, doublings: number, maxMs: number): number {
+  // Without a limit, the power would become Infinity, and its product with 0 would be NaN.
+  return Math.min(firstMs * 2 ** Math.min(doublings, 64), maxMs);
+}

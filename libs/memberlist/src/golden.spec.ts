@@ -1,7 +1,7 @@
 import { createCipher, golden, toHex, createKeyring, unhex, createWire } from './testing/golden.fixture.js';
 import { decodeCompound, encodeCompound } from './core/codec/compound.js';
 import { compress, decompress } from './core/codec/compress.js';
-import { addCrc, crc32, hasCrc, removeCrc } from './core/codec/crc.js';
+import { addCrc, crc32, hasCrc, removeCrc } from './core/codec/packet.js';
 import { decrypt, encrypt } from './core/codec/encryption.js';
 import { type SchemaName, schemas } from './core/codec/schema.js';
 import { encodeStream, encodeStreamMessage, sealFrame } from './core/codec/stream-message.js';

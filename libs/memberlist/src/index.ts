@@ -16,8 +16,7 @@ export {
   wanConfig,
 } from './core/config.js';
 export type { Effect, MemberChange } from './core/effects.js';
-export type { NodeEvent } from './core/events.js';
-export type { Hooks } from './core/hooks.js';
+export type { Hooks, NodeEvent } from './core/hooks.js';
 export { limits } from './core/limits.js';
 export { type Node, createNode } from './core/node.js';
 export { createPushPull } from './core/protocol/push-pull.js';
@@ -33,13 +32,11 @@ export { Memberlist, type MemberlistPorts } from './memberlist.js';
 export { type Faults, MemoryNetwork, MemoryTransport } from './memory/memory-network.js';
 export { SimulatedNode, type SimulatedNodeOptions, Simulation } from './memory/simulation.js';
 export { VirtualClock, VirtualTime } from './memory/virtual-clock.js';
-export { createMemberlist } from './nodejs/create-memberlist.js';
-export { DnsResolver } from './nodejs/dns-resolver.js';
+export { DnsResolver, createMemberlist } from './nodejs/create-memberlist.js';
 export { NodeCipher } from './nodejs/node-cipher.js';
 export { SystemClock } from './nodejs/system-clock.js';
-export { type BindOptions } from './nodejs/bind-options.js';
+export { type BindOptions } from './nodejs/interfaces.js';
 export { UdpTcpTransport } from './nodejs/udp-tcp-transport.js';
 export { type MemberlistOptions, resolveOptions } from './options.js';
 export type { Cancel, Clock } from './ports/clock.js';
-export type { Resolver } from './ports/resolver.js';
-export type { Stream, StreamHandler, Transport, TransportHandler } from './ports/transport.js';
+export type { Resolver, Stream, StreamHandler, Transport, TransportHandler } from './ports/transport.js';

@@ -12,8 +12,7 @@ import { MemberlistError, type MemberlistErrorCode } from './errors.js';
 import { createListener, createHooks } from './create-hooks.js';
 import { type MemberlistOptions, resolveOptions } from './options.js';
 import type { Clock } from './ports/clock.js';
-import type { Resolver } from './ports/resolver.js';
-import type { Transport } from './ports/transport.js';
+import type { Resolver, Transport } from './ports/transport.js';
 
 /** The environment of a node. `createMemberlist` provides the network and the clock of this host. */
 export interface MemberlistPorts {

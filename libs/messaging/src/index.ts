@@ -7,7 +7,7 @@ export { NatsMessageBus } from './nats/nats-message-bus.js';
 export { connectMqtt } from './mqtt/mqtt-message-bus.js';
 export { MqttConnectError, type MqttOptions } from './mqtt/open-client.js';
 export { StoreEventLog } from './typed/store-event-log.js';
-export { compileIfHot } from './typed/hot-schemas.js';
+export { compileIfHot } from './typed/validate.js';
 export { requestPages } from './typed/request-pages.js';
 export { SharedSubscriptions, listen } from './typed/subscriptions.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';

@@ -9,23 +9,23 @@ export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.j
 export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
-export { readEnvironment } from './environment.js';
+export { formatProcessTitle, isInPod, readEnvironment } from './environment.js';
 export { countCores } from './machine/cores.js';
-export { findProgram, findShellProgram, listProgramFolders } from './machine/find-program.js';
-export { getInstallFolder, installCommand } from './machine/install-folder.js';
+export {
+  findProgram,
+  findShellProgram,
+  getInstallFolder,
+  installCommand,
+  listProgramFolders,
+} from './machine/find-program.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
-export { isInPod } from './machine/pod.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/durable';
-export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
+export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
-export { formatProcessTitle } from './process-title.js';
 export { freeMemory } from './free-memory.js';
 export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
-export { sleep } from './sleep.js';
+export { sleep, unlessAborted, yieldTurn } from './waiting.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';
-export { unlessAborted } from './unless-aborted.js';
-export { yieldTurn } from './yield-turn.js';
-export { getCaMark } from './http/ca-mark.js';

@@ -5,3 +5,13 @@ import type { Env } from './config.js';
  * Only the exporters of OpenTelemetry read `process.env` directly.
  */
 export const readEnvironment = (): Env => ({ ...process.env });
+
+/**
+ * Returns the words by which `ps` shows a process, such as `das: node-1: executor` (ADR 118). Without `node`, the process belongs to the node
+ * of this process, if there is one.
+ */
+export const formatProcessTitle = (role: string, node = readEnvironment()['DAS_NODE']): string =>
+  ['das', node, role].filter(Boolean).join(': ');
+
+/** Returns whether this process runs in Kubernetes, which sets this variable in every container. */
+export const isInPod = (env: Env): boolean => Boolean(env['KUBERNETES_SERVICE_HOST']);

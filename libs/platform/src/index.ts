@@ -12,9 +12,8 @@ export {
 export { keepRenewed } from './credentials/keep-renewed.js';
 export { type LogFields, type Logger, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
-export { isExported, loadSdk } from './telemetry/exporters.js';
+export { getTraceparent, isExported, loadSdk } from './telemetry/exporters.js';
 export type { Export, SpanExport } from './telemetry/sdk.js';
-export { getTraceparent } from './telemetry/tracing.js';
 export { beginJobTrace, withSpan } from './telemetry/spans.js';
 export {
   findTraceId,
@@ -26,15 +25,26 @@ export {
 } from './telemetry/job-trace.js';
 export {
   READINESS,
+  localReportChannel,
+  serviceNames,
   type Readiness,
   type RunningService,
   type ServiceContext,
   type ServiceDefinition,
   type ServiceName,
-  serviceNames,
 } from './service/service.js';
-export { BUS, CLOCK, DESCRIBE_NODE, ENVIRONMENT, EVENT_LOG, LOGGER, NEW_ID, NODE_ID } from './service/tokens.js';
-export { CommonSettings, createSettings } from './service/settings.js';
+export {
+  BUS,
+  CLOCK,
+  CommonSettings,
+  DESCRIBE_NODE,
+  ENVIRONMENT,
+  EVENT_LOG,
+  LOGGER,
+  NEW_ID,
+  NODE_ID,
+  createSettings,
+} from './service/settings.js';
 export { SecretBox } from './secret-box.js';
 export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
@@ -42,4 +52,3 @@ export { createListenError } from './service/health.js';
 export { type StartOptions, startService } from './service/start-service.js';
 export { limitHeapGrowth } from './service/heap-growth.js';
 export { exitCodes, runMain, describeStartFailure } from './service/run-main.js';
-export { localReportChannel } from './service/service.js';

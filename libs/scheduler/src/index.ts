@@ -33,5 +33,5 @@ export {
 export { collectProgress } from './core/assigner/progress.js';
 export { countWantedSlots } from './core/assigner/capacity/wanted-slots.js';
 export { listWaiting } from './core/assigner/conditions/waiting.js';
-export type { Incident } from './core/assigner/checks/incidents.js';
+export type { Incident } from './core/assigner/incidents.js';
 export type { AdmittedHeartbeat } from './core/assigner/nodes.js';

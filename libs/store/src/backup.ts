@@ -3,6 +3,5 @@ export { writeBackup } from './backup/write-backup.js';
 export { checkBackup, raiseFences, restoreBackup } from './backup/restore-backup.js';
 export { type Reseal, replaceStoredSecrets } from './backup/replace-secrets.js';
 export { checkClusterIsStopped, keepExpiredJobs, listAccess } from './backup/stopped-cluster.js';
-export { copyDatabase } from './backup/copy-database.js';
+export { copyDatabase, copyObjectsIntoDatabase } from './backup/copy.js';
 export { countStoredJobs, useDatabase } from './backup/session.js';
-export { copyObjectsIntoDatabase } from './backup/copy-objects.js';

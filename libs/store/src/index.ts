@@ -24,9 +24,15 @@ export {
   mayCommit,
   getOpenFacts,
 } from './core/parts.js';
-export { decideAdvance, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
-export { decideCancel } from './core/cancel/cancel.js';
-export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
+export {
+  completesJob,
+  decideAdvance,
+  hasEndedJob,
+  isWholeResult,
+  type AdvanceDecision,
+  type PartTally,
+} from './core/advance.js';
+export { decideCancel } from './core/cancel.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';
 export {
@@ -77,7 +83,6 @@ export { planLanes } from './core/timeline/lanes.js';
 export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
-export * from './ports/joining/nodes.js';
+export * from './ports/admission.js';
 export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './ports/token-rules.js';
-export * from './ports/joining/admission.js';

@@ -21,7 +21,7 @@ import { NodesPanel } from './nodes-panel.js';
 import { PartsTab } from './parts-tab.js';
 import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
-import { OutputPanel } from './output/output-panel.js';
+import { OutputPanel } from './output-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { RetryButtons } from './retry-buttons.js';
 import { hasEnded, useJob, useSubmission } from '../live/use-job.js';

@@ -1,13 +1,47 @@
 import type { JobView, PartView } from '@das/contracts';
-import { useState } from 'react';
+import { useInfiniteQuery } from '@tanstack/react-query';
+import { useEffect, useState } from 'react';
+import { client } from '../api.js';
 import { formatCount, formatNumber, formatShortTime } from '../format.js';
+import { hasEnded } from '../live/use-job.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { DataTable } from './data-table.js';
 import { FilterFields, useFilters } from './filter-fields.js';
-import { isFiltered } from './filters.js';
+import { isFiltered, matchesPartView, type Filters } from './filters.js';
 import styles from './job.module.css';
-import { useParts } from './use-parts.js';
+
+/** Number of parts in one request. */
+const pageParts = 1_000;
+const pollMs = 5_000;
+
+interface Wanted {
+  /** Number of matching parts that the page needs. */
+  readonly shown: number;
+  /** Maximum number of parts to read in order to find the matching ones. */
+  readonly read: number;
+}
+
+/** Reads the parts of a job in the order of the items, until enough of them match the filters. */
+function useParts(job: JobView, filters: Filters, wanted: Wanted) {
+  const query = useInfiniteQuery({
+    queryKey: ['parts', job.id, hasEnded(job)],
+    queryFn: ({ pageParam }) =>
+      client.call('GET /v1/jobs/{id}/parts', { job: job.id, limit: pageParts, after: pageParam || undefined }),
+    initialPageParam: '',
+    getNextPageParam: ({ next }) => next,
+    // The list is not updated while it contains more than one page. Otherwise, its rows would move while the user reads them.
+    refetchInterval: ({ state }) => (hasEnded(job) || (state.data?.pages.length ?? 0) > 1 ? false : pollMs),
+  });
+  const { data, fetchNextPage, hasNextPage, isFetching } = query;
+  const parts = data?.pages.flatMap((page) => page.parts) ?? [];
+  const found = parts.filter((part) => matchesPartView(part, filters));
+  const isMissing = found.length < wanted.shown && parts.length < wanted.read && hasNextPage && !isFetching;
+  useEffect(() => {
+    if (isMissing) void fetchNextPage();
+  }, [isMissing, fetchNextPage]);
+  return { ...query, parts, found };
+}
 
 /**
  * Each click on "Show more parts" adds up to `shown` rows. To find parts that match the filters, the page reads up to `read` more parts.

@@ -1,16 +1,24 @@
 import { type Virtualizer, useVirtualizer, useWindowVirtualizer } from '@tanstack/react-virtual';
-import { type RefObject, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore, type RefObject } from 'react';
 import type { JobRow } from '@das/contracts';
 import { NoJobs } from '../cluster/jobs-panel.js';
 import { formatHour, formatNumber } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { useIsPhone } from '../ui/width.js';
 import { JobListRow } from './job-list-row.js';
 import styles from './jobs.module.css';
 import { mergeRows } from './merge-rows.js';
 import { type Filter, parseGroups, useRows } from './use-rows.js';
+
+/** Below this width, the rows of a list have two lines. */
+const phone = window.matchMedia('(max-width: 640px)');
+
+const subscribe = (listener: () => void): (() => void) => {
+  phone.addEventListener('change', listener);
+  return () => phone.removeEventListener('change', listener);
+};
+const useIsPhone = (): boolean => useSyncExternalStore(subscribe, () => phone.matches);
 
 /**
  * The live events contain only a limited number of new jobs. So when this number of new jobs has arrived, the page requests the list again.

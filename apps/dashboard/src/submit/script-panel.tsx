@@ -1,16 +1,38 @@
 import type { Functions } from '@das/contracts';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, Suspense, lazy, useMemo, useRef, useState } from 'react';
+import { client } from '../api.js';
 import { ErrorBoundary } from '../ui/error-boundary.js';
 import { Button, Loading } from '../ui/panel.js';
+import { useSettled } from '../ui/settled.js';
 import { StateShape } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
-import { type Draft, type Kind, kinds, toCode } from './draft.js';
+import { kinds, toCode, type Draft, type Kind } from './draft.js';
 import type EditorView from './editor.js';
 import type { Marked } from './editor.js';
 import { examples, toDraft } from './examples.js';
 import styles from './submit.module.css';
 import { type Trial, TrialPanel } from './trial.js';
-import type { useInspection } from './use-inspection.js';
+
+/** Time after the last key press before the script is checked (ms). */
+const typingMs = 400;
+
+/** Checks the script without running it: which functions does it define, and where is its first syntax error? */
+export function useInspection({ kind, filename, text }: Draft) {
+  const settled = useSettled(text, typingMs);
+  // A command that starts with `#!` is not checked, because it can have any language.
+  const isChecked = settled.trim() !== '' && !(kind === 'command' && settled.startsWith('#!'));
+  const language = kind === 'command' ? { language: kind } : {};
+  const query = useQuery({
+    queryKey: ['inspect', kind, filename, settled],
+    queryFn: () => client.call('POST /v1/scripts/inspect', { ...language, filename, text: settled }),
+    enabled: isChecked,
+    placeholderData: keepPreviousData,
+    staleTime: Infinity,
+    gcTime: 10_000,
+  });
+  return { ...query, isChecked };
+}
 
 interface Props {
   readonly draft: Draft;

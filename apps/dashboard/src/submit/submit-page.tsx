@@ -1,20 +1,49 @@
 import type { OptionField } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
-import { type SyntheticEvent, useEffect, useEffectEvent, useRef } from 'react';
+import { useEffect, useEffectEvent, useRef, useState, type DragEvent, type SyntheticEvent } from 'react';
 import { RequestError } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { type Draft, findRaisingLine, toInputKind } from './draft.js';
+import { findKind, findRaisingLine, isScript, toInputKind, type Draft } from './draft.js';
 import type { Marked } from './editor.js';
 import { Options } from './options.js';
-import { ScriptPanel } from './script-panel.js';
+import { ScriptPanel, useInspection } from './script-panel.js';
 import { startJob, startTrial, trialItems } from './start-job.js';
 import styles from './submit.module.css';
 import { useTrial } from './trial.js';
 import { useDraft } from './use-draft.js';
-import { useFiles } from './use-files.js';
-import { useInspection } from './use-inspection.js';
+
+/** Maximum size of a script (bytes). */
+const scriptBytesMax = 512 * 1024;
+
+/** The files of the input, and the included files. A script among the opened or dropped files replaces the text of the editor. */
+function useFiles(change: (changes: Partial<Draft>) => void) {
+  const [files, setFiles] = useState<readonly File[]>([]);
+  const [included, setIncluded] = useState<readonly File[]>([]);
+  const [notice, setNotice] = useState('');
+  const take = async (taken: readonly File[]): Promise<void> => {
+    const [script, ...more] = taken.filter(({ name }) => isScript(name));
+    const data = taken.filter(({ name }) => !isScript(name));
+    const isTooLarge = script !== undefined && script.size > scriptBytesMax;
+    if (script !== undefined && !isTooLarge)
+      change({ kind: findKind(script.name), filename: script.name, text: await script.text() });
+    if (data.length > 0) {
+      setFiles(data);
+      change({ input: 'files' });
+    }
+    if (isTooLarge) setNotice(`${script.name} is larger than 512 kB.`);
+    else setNotice(more.length === 0 ? '' : 'Only the first script was opened. das run FOLDER sends several files.');
+  };
+  const drop = (event: DragEvent): void => {
+    if (event.dataTransfer.files.length === 0) return;
+    // Prevents the editor from inserting the text of the dropped files.
+    event.preventDefault();
+    event.stopPropagation();
+    void take([...event.dataTransfer.files]);
+  };
+  return { files, setFiles, included, setIncluded, notice, take, drop };
+}
 
 /**
  * The page on which the user writes a script, tries it with a few items, and submits it. With `?from=ID`, it starts with the script of

@@ -3,9 +3,8 @@ import { type Axis, type Period, createAxis, panView, toTime, toX, zoomView } fr
 import { drawAway, drawAxis, drawFolds, drawMarks, drawNames } from './draw-frame.js';
 import { drawExceptions, drawRate, drawWork } from './draw-work.js';
 import { listenToGestures } from './gestures.js';
-import { type Palette, readPalette } from './palette.js';
+import { readPalette, space, type Palette, type Scene, type TimelineData } from './scene.js';
 import { type NodeGroup, type Row, type Rows, groupNodes, placeRows } from './rows.js';
-import { type Scene, type TimelineData, space } from './scene.js';
 import { type AttemptDetails, findAgain, findAttempt, moveSelection, readDetails } from './selection.js';
 
 /** The data and the settings of the chart. */

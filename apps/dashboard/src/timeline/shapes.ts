@@ -1,5 +1,5 @@
 import type { AttemptOutcome } from '@das/contracts';
-import type { Palette } from './palette.js';
+import type { Palette } from './scene.js';
 
 /** The rectangle of an attempt (px). */
 export interface Box {

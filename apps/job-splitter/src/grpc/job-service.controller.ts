@@ -5,7 +5,7 @@ import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { EMPTY, type Observable } from 'rxjs';
 import { z } from 'zod';
-import { ServesGrpc } from './serves-grpc.js';
+import { ServesGrpc } from './status.filter.js';
 
 /** In proto3, a missing field has an empty value. {@link Submitter} validates the fields. */
 interface StartRequest {

@@ -3,7 +3,7 @@ import { type NodeView, api, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { z } from 'zod';
-import { ServesGrpc } from './serves-grpc.js';
+import { ServesGrpc } from './status.filter.js';
 
 const workerRef = z.object({ worker: api.drainNode.request.shape.node });
 

@@ -1,8 +1,17 @@
-import { createInternalFault } from '@das/api';
-import { Fault } from '@das/contracts';
+import { OPERATION, createInternalFault } from '@das/api';
+import { Fault, type ApiOperation } from '@das/contracts';
 import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js';
-import { Catch, Inject, Injectable, type RpcExceptionFilter } from '@nestjs/common';
+import {
+  Catch,
+  Inject,
+  Injectable,
+  SetMetadata,
+  UseFilters,
+  applyDecorators,
+  type RpcExceptionFilter,
+} from '@nestjs/common';
+import { GrpcMethod } from '@nestjs/microservices';
 import { type Observable, throwError } from 'rxjs';
 
 /** The gRPC status for each HTTP status of a fault. */
@@ -54,3 +63,7 @@ function toStatus(fault: Fault): StatusObject {
   const text = Buffer.from(parts.filter(Boolean).join('; ')).toString('utf8', 0, detailsBytesMax);
   return { code, details: text, metadata };
 }
+
+/** Makes a controller's method the handler of a call in das.proto. Guards see the call as `operation`, with the scope of its row. */
+export const ServesGrpc = (service: string, call: string, operation: ApiOperation): MethodDecorator =>
+  applyDecorators(GrpcMethod(service, call), SetMetadata(OPERATION, operation), UseFilters(StatusFilter));

@@ -1,11 +1,10 @@
 import { parseLabels } from '@das/contracts';
 import fc from 'fast-check';
-import { DepartedMembers } from './departed-members.js';
-import { type RingKey, planKeys } from './key-plan.js';
+import { DepartedMembers, mustJoin } from './presence.js';
+import { type RingKey, planKeys } from './key-ring.js';
 import { type MemberFacts, decodeMeta, encodeMeta } from './meta.js';
 import { NoteLimiter, lineEveryMs, linesMax } from './note-limiter.js';
 import { LocalServices } from './local-services.js';
-import { mustJoin } from './presence.js';
 
 const services = ['election', 'executor', 'job-splitter', 'membership', 'results-store', 'telemetry'];
 const facts = (more: Partial<MemberFacts> = {}): MemberFacts => ({

@@ -9,9 +9,8 @@ import {
 import type { ServiceContext } from '@das/platform';
 import type { MembershipConfig } from '../config.js';
 import { membershipLimits } from '../limits.js';
-import { DepartedMembers } from '../core/departed-members.js';
 import { decodeMeta } from '../core/meta.js';
-import type { KnownMember } from '../core/presence.js';
+import { DepartedMembers, type KnownMember } from '../core/presence.js';
 import { RoundTrips } from '../core/round-trips.js';
 import { describeAddress } from './bus-address.js';
 import { createDelegates } from './gossip-delegates.js';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { GossipKey } from '@das/contracts';
-import type { RingKey } from '../core/key-plan.js';
+import type { RingKey } from '../core/key-ring.js';
 
 const sizes: ReadonlySet<number> = new Set([16, 24, 32]);
 const base64 = /^[A-Za-z0-9+/]+={0,2}$/;

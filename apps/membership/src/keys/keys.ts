@@ -3,8 +3,7 @@ import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import type { Keyring } from '@das/memberlist';
 import type { Logger } from '@das/platform';
 import { membershipLimits } from '../limits.js';
-import { type RingKey, planKeys } from '../core/key-plan.js';
-import { type KeyRing, isNewer } from '../core/key-ring.js';
+import { isNewer, planKeys, type KeyRing, type RingKey } from '../core/key-ring.js';
 import { isKeyText, toKeyBytes, toKeyText, toRingKey, toKeyViews } from './key-text.js';
 import type { KeyringFile } from './keyring-file.js';
 

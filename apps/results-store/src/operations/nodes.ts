@@ -3,7 +3,7 @@ import { checkRegistration, checkRemoval, decideAdmission, isTemporary, requireA
 import { type EntityManager, IsNull, Not } from 'typeorm';
 import { NodeEntity } from '../database/entities.js';
 import { inline, nowMs, sql } from '../database/sql.js';
-import { readToken } from './access/tokens.js';
+import { readToken } from './tokens.js';
 import type { StoreOperation } from './operation.js';
 
 /** Maximum number of nodes or keys in a reply. */

@@ -6,7 +6,7 @@ import type { StoreConfig } from '../config.js';
 import { connectDatabase } from '../database/connect.js';
 import { Database } from '../database/database.js';
 import { BlobObjectStorage } from './objects/blob-storage.js';
-import { PolicyTable } from './policy/policy-table.js';
+import { PolicyTable } from './policy-table.js';
 import { PostgresResultStore } from './postgres-result-store.js';
 
 /**

@@ -7,7 +7,7 @@ import { type Clock, getErrorMessage } from '@das/kernel';
 import type { Request } from 'express';
 import { collect, parseJson } from './body.js';
 import { type CodePart, readCode } from './code-part.js';
-import { onIdleBody, createUploadIdleFault } from './idle-body.js';
+import { onIdleBody, createUploadIdleFault } from './upload-body.js';
 import { TransferDeadline } from './transfer-deadline.js';
 
 /** A submission from a multipart request. The caller must read `input` to its end, file by file, or stop with an error. */

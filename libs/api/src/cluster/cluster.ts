@@ -24,8 +24,7 @@ import {
 import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
-import { type NodeRows, readNodeRows } from './node-rows.js';
-import { type Observations, viewMembers, viewRows } from './node-views.js';
+import { readNodeRows, viewMembers, viewRows, type NodeRows, type Observations } from './node-views.js';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;

@@ -1,17 +1,30 @@
 import {
-  type Member,
-  type NodeRow,
-  type NodeStatus,
-  type NodeView,
   formatList,
   hasRole,
   isAvailable,
   limitOffer,
   listExcess,
+  listNodeRows,
   temporaryLabel,
+  type Member,
+  type NodeRow,
+  type NodeStatus,
+  type NodeView,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { NodeRows } from './node-rows.js';
+import { type ServiceBus, requestPages } from '@das/messaging';
+
+/** The list of the nodes of a secured cluster, by name. */
+export type NodeRows = ReadonlyMap<NodeId, NodeRow>;
+
+/** Time for each page (ms). It is short, because callers continue with their previous list. */
+const timeoutMs = 2_000;
+
+/** Reads the list from the store. @throws Fault if no store replies. */
+export async function readNodeRows(bus: Pick<ServiceBus, 'request'>): Promise<NodeRows> {
+  const pages = await requestPages(bus, listNodeRows, { timeoutMs });
+  return new Map(pages.flatMap(({ nodes }) => nodes).map((row) => [row.name, row]));
+}
 
 const memoryStepBytes = 100_000_000;
 /** A heartbeat outweighs gossip for this time (ms). By default, the leader gives work to the node for just as long. */

@@ -30,8 +30,7 @@ import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import type { Caller } from '../shared/caller.js';
 import { Cluster } from './cluster.js';
-import { checkKnownOptions } from './known-options.js';
-import { checkPermittedFolders } from './permitted-folders.js';
+import { checkKnownOptions, checkPermittedFolders } from './node-checks.js';
 
 const drainMs = 5_000;
 const logMs = 3_000;

@@ -1,8 +1,8 @@
 import { type ApiOperation, type HttpRoute, type ReplyOf, type RequestOf, parseRoute } from '@das/contracts';
-import { type CallContext, HandlesRequest, RequestPattern, type TypedReply } from '@das/messaging';
+import { HandlesRequest, RequestPattern, continueTrace, type CallContext, type TypedReply } from '@das/messaging';
 import {
-  type ExecutionContext,
   HttpCode,
+  Injectable,
   RequestMapping,
   RequestMethod,
   Res,
@@ -11,12 +11,24 @@ import {
   Version,
   applyDecorators,
   createParamDecorator,
+  type CallHandler,
+  type ExecutionContext,
+  type NestInterceptor,
 } from '@nestjs/common';
-import type { Response } from 'express';
+import type { Request, Response } from 'express';
+import type { Observable } from 'rxjs';
 import { type Pages, PagesInterceptor } from './pages.js';
 import { type RawRequest, RequestPipe } from './request.pipe.js';
-import { TraceInterceptor } from './trace.interceptor.js';
 import { type Caller, getCaller } from '../shared/caller.js';
+
+/** Adds the work for a REST request to the trace in its header `traceparent`. For NATS, the bus does the same. */
+@Injectable()
+export class TraceInterceptor implements NestInterceptor {
+  intercept(context: ExecutionContext, next: CallHandler): Observable<unknown> {
+    if (context.getType() !== 'http') return next.handle();
+    return continueTrace(context.switchToHttp().getRequest<Request>().get('traceparent'), () => next.handle());
+  }
+}
 
 /** Key of the metadata that contains the operation of a handler. */
 export const OPERATION = Symbol('Operation');

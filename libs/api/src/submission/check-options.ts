@@ -1,13 +1,13 @@
 import {
   Fault,
-  type JobSpec,
-  type OptionNeed,
-  type Submission,
   formatOptions,
   getOpenInput,
   jobDefaults,
   optionFields,
   optionNeeds,
+  type JobSpec,
+  type OptionNeed,
+  type Submission,
 } from '@das/contracts';
 
 type JobKind = Pick<JobSpec, 'functions' | 'input'> & Partial<Pick<JobSpec, 'language'>>;
@@ -73,5 +73,17 @@ function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void
   throw new Fault('REQUEST_INVALID', `itemsPerSlot: ${reason}`, {
     field: 'itemsPerSlot',
     hint: `use --set items-per-part=${itemsPerSlot} or more`,
+  });
+}
+
+/** Checks that the options for tables can take effect. @throws Fault REQUEST_INVALID. */
+export function checkInputFormat({ input }: Pick<Submission, 'input'>): void {
+  if (input === undefined || !('format' in input)) return;
+  if (input.format === 'auto' || input.format === 'csv') return;
+  const option = (['delimiter', 'header'] as const).find((name) => input[name] !== undefined);
+  if (option === undefined) return;
+  throw new Fault('REQUEST_INVALID', `the ${option} applies only to tables, but the format is ${input.format}`, {
+    field: `input.${option}`,
+    hint: `remove the option for the ${option}, or use --format csv`,
   });
 }

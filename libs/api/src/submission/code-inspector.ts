@@ -3,7 +3,7 @@ import type { FieldUse, Functions, JobSpec } from '@das/contracts';
 import type { Caller } from '../shared/caller.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
-import type { ParamsSchema } from './params/params.js';
+import type { ParamsSchema } from './params.js';
 import { Scripts, sha256Hex } from './scripts.js';
 
 /** The code of a job, as stored in its specification. */

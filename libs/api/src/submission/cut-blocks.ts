@@ -4,7 +4,7 @@ import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import type { CheckedSubmission } from './checked-submission.js';
 import { readsLines } from './command.js';
-import { type Block, BlockBuilder } from './input/block-builder.js';
+import { BlockBuilder, type Block } from './input/block-builder.js';
 import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
@@ -77,4 +77,21 @@ function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[]> {
     [batch, chars] = [[], 0];
   }
   yield [...builder.addAll(batch), ...builder.flush()];
+}
+
+const newline = 0x0a;
+
+/** Yields only the first `max` items of an input. Then stops reading it. */
+export async function* takeItems(blocks: InputBlocks, max: number): AsyncGenerator<readonly Block[], void> {
+  for await (const complete of blocks) {
+    yield complete.filter(({ from }) => from < max).map((block) => cutBlock(block, max));
+    if ((complete.at(-1)?.to ?? 0) >= max) return;
+  }
+}
+
+function cutBlock(block: Block, max: number): Block {
+  if (block.to <= max) return block;
+  let end = 0;
+  for (let item = block.from; item < max; item += 1) end = block.bytes.indexOf(newline, end) + 1;
+  return { ...block, to: max, bytes: block.bytes.subarray(0, end) };
 }

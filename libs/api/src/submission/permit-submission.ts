@@ -1,7 +1,7 @@
 import type { Submission } from '@das/contracts';
 import { type Caller, permitPriority, requireScope } from '../shared/caller.js';
 import type { Owners } from '../shared/owners.js';
-import { listNeededScopes } from '../core/submission-scopes.js';
+import { listNeededScopes } from './submission-scopes.js';
 
 /**
  * Checks that the caller may use the options of a submission and the jobs that it names. Replaces `last` by the caller's newest job.

@@ -4,9 +4,9 @@ import { formatExactJson } from '@das/input';
 import { getErrorMessage } from '@das/kernel';
 import type { Response } from 'express';
 import { type Call, Serves } from '../operations/serves.js';
-import { toParamsSchema } from './params/params.js';
+import { toParamsSchema } from './params.js';
 import { Scripts } from './scripts.js';
-import { StoredSubmissions } from './stored-submissions.js';
+import { StoredSubmissions } from './retrier.js';
 import { CodeBundles } from './code-bundles.js';
 
 /** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */

@@ -21,7 +21,7 @@ import { Nodes } from '../cluster/nodes.js';
 import { apiLimits } from '../shared/config.js';
 import { listCommandFunctions } from './command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
-import { type ParamsSchema, toParamsSchema } from './params/params.js';
+import { type ParamsSchema, toParamsSchema } from './params.js';
 import type { CheckedSubmission } from './checked-submission.js';
 
 type Readers = Parameters<Nodes['listCodeReaders']>[0];

@@ -19,9 +19,8 @@ import {
 } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { itemsMax } from './input/blocks.js';
-import { checkInputFormat } from './input/input-format.js';
+import { checkInputFormat, checkOptions } from './check-options.js';
 import { toFilename, listCommandFunctions, withCommand } from './command.js';
-import { checkOptions } from './check-options.js';
 import { checkFunctions } from './retry-rules.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 

@@ -5,7 +5,7 @@ import { defineOperation } from '../operation.js';
 import { invitedRoleSchema, removeNode } from '../store/nodes.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { issuedCredentialSchema, natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
-import { nodePermitSchema } from '../values/permits/node-permit.js';
+import { nodePermitSchema } from '../values/node-permit.js';
 
 export const joinRequestSchema = z.object({
   invitation: z.string().max(100).describe('without the pin'),

@@ -2,7 +2,7 @@ import type { NodeView } from '../api-bodies.js';
 import { Fault } from '../errors.js';
 import type { Needs } from '../values/needs.js';
 import { findLimitExcess } from '../values/node-limits.js';
-import { type NodeChoice, getHostSlots, listWantedHosts, mayRunOn } from '../values/permits/hosts.js';
+import { type NodeChoice, getHostSlots, listWantedHosts, mayRunOn } from '../values/hosts.js';
 import { namesNodes } from '../values/placement.js';
 
 /** Returns whether a node can get work. A suspected node usually still runs. */

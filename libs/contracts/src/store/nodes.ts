@@ -3,7 +3,7 @@ import { aboutSender } from '../access/senders.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
 import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
-import { nodePermitSchema } from '../values/permits/node-permit.js';
+import { nodePermitSchema } from '../values/node-permit.js';
 import { afterField, nextField } from '../values/pages.js';
 
 /* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 75). */

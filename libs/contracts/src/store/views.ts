@@ -8,7 +8,7 @@ import {
   partKindSchema,
   partStateSchema,
 } from '../job.js';
-import { participantSchema } from '../values/copies/participation.js';
+import { participantSchema } from '../values/participation.js';
 import { defineOperation } from '../operation.js';
 import { waitingSchema } from '../values/waiting.js';
 import { generation, phasesSchema } from './attempt.js';

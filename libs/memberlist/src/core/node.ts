@@ -1,10 +1,8 @@
 import { type Cidr, parseCidr } from './address.js';
-import { Awareness } from './awareness.js';
 import { BroadcastQueue } from './broadcast-queue.js';
 import { noBytes } from './codec/bytes.js';
 import type { Config } from './config.js';
 import type { Effect } from './effects.js';
-import { Evidence } from './evidence.js';
 import type { Hooks } from './hooks.js';
 import { MemberTable } from './member-table.js';
 import type { Suspicion } from './suspicion.js';
@@ -12,6 +10,53 @@ import { Timers } from './timers.js';
 import { getRetransmitLimit } from './timing.js';
 import type { Address, Member, Rng } from './types.js';
 import { encodeVersions } from './versions.js';
+
+/**
+ * Stores the time of the last direct contact with each member. A ping or an ack from a member proves that the member is alive. Only members
+ * in the member table have an entry. The entry is removed together with the member.
+ */
+export class Evidence {
+  readonly #last = new Map<string, number>();
+
+  recordContact(name: string, now: number): void {
+    this.#last.set(name, now);
+  }
+
+  /** Returns the time of the last contact, or minus infinity if there was no contact. */
+  getLastContact(name: string): number {
+    return this.#last.get(name) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  remove(name: string): void {
+    this.#last.delete(name);
+  }
+}
+
+/**
+ * The health score of this node: 0 is healthy. With a higher score, this node waits longer for replies, because the timeouts are multiplied
+ * by score + 1 (Lifeguard §IV-A, LHA-Probe).
+ */
+export class Awareness {
+  #score = 0;
+
+  /** `maxMultiplier`: the score is always below this number. */
+  constructor(private readonly maxMultiplier: number) {}
+
+  /** The score, from 0 to `maxMultiplier` − 1. */
+  get score(): number {
+    return this.#score;
+  }
+
+  /** Adds `delta` to the score, but keeps the score in its range. */
+  apply(delta: number): void {
+    this.#score = Math.min(Math.max(this.#score + delta, 0), this.maxMultiplier - 1);
+  }
+
+  /** Returns the timeout multiplied by score + 1, in the same unit. */
+  scale(timeout: number): number {
+    return timeout * (this.#score + 1);
+  }
+}
 
 /** The current probe. There is at most one. */
 export interface Probe {

@@ -1,4 +1,4 @@
-import { Awareness } from './awareness.js';
+import { Awareness } from './node.js';
 import { lanConfig, localConfig, wanConfig } from './config.js';
 import { MemberTable } from './member-table.js';
 import { pickRandom, pickOffset, createRng, shuffle } from './random.js';

@@ -1,8 +1,7 @@
 import { encodeCompound } from '../core/codec/compound.js';
-import { addCrc } from '../core/codec/crc.js';
+import { addCrc, decodePacket } from '../core/codec/packet.js';
 import { addLabel } from '../core/codec/label.js';
 import { encodeMessage } from '../core/codec/message.js';
-import { decodePacket } from '../core/codec/packet.js';
 import { type StreamMessage, encodeStream } from '../core/codec/stream-message.js';
 import { StreamReader } from '../core/codec/stream-reader.js';
 import { createRng } from '../core/random.js';

@@ -1,4 +1,6 @@
 import { formatIp } from '../core/address.js';
+import type { Cipher } from '../core/codec/cipher.js';
+import { Keyring } from '../core/codec/keyring.js';
 import type { Wire } from '../core/codec/wire.js';
 import { type Config, lanConfig } from '../core/config.js';
 import type { Hooks } from '../core/hooks.js';
@@ -8,8 +10,23 @@ import type { Address, Member, MemberState, Rng } from '../core/types.js';
 import { Engine } from '../engine/engine.js';
 import type { EngineNote } from '../engine/listener.js';
 import { MemoryNetwork, type MemoryTransport } from './memory-network.js';
-import { createPlainWire } from './plain-wire.js';
 import { VirtualClock, VirtualTime } from './virtual-clock.js';
+
+const noCipher: Cipher = { seal: () => new Uint8Array(0), open: () => undefined, nonce: () => new Uint8Array(12) };
+
+/** Creates a wire configuration without keys and label, and with the same compression as HashiCorp memberlist. */
+function createPlainWire(): Wire {
+  return {
+    label: new Uint8Array(0),
+    skipInboundLabelCheck: false,
+    cipher: noCipher,
+    keyring: new Keyring(),
+    verifyIncoming: true,
+    verifyOutgoing: true,
+    encryptionVersion: 1,
+    compression: true,
+  };
+}
 
 /** Options of a simulated node. The defaults are those for a local network. */
 export interface SimulatedNodeOptions {

@@ -1,14 +1,24 @@
 import { randomInt } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import { parseIp } from '../core/address.js';
 import { createRng } from '../core/random.js';
 import type { Delegates } from '../delegates.js';
 import { MemberlistError } from '../errors.js';
 import { Memberlist } from '../memberlist.js';
 import { type MemberlistOptions, resolveOptions } from '../options.js';
-import { DnsResolver } from './dns-resolver.js';
+import type { Resolver } from '../ports/transport.js';
 import { isPublic } from './interfaces.js';
 import { NodeCipher } from './node-cipher.js';
 import { SystemClock } from './system-clock.js';
 import { UdpTcpTransport } from './udp-tcp-transport.js';
+
+/** Looks up names like other programs on this host: first in the hosts file, then with the name servers. */
+export class DnsResolver implements Resolver {
+  async resolve(host: string): Promise<readonly Uint8Array[]> {
+    const found = await lookup(host, { all: true });
+    return found.map(({ address }) => parseIp(address.split('%')[0] ?? '')).filter((addr) => addr !== undefined);
+  }
+}
 
 /**
  * Creates a node on the network of this host. The node runs at once, and is alone in its cluster until it joins another one.

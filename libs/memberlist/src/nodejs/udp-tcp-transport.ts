@@ -5,10 +5,9 @@ import { formatIp, formatIpV6, parseIp, unmapIpv4 } from '../core/address.js';
 import type { Address } from '../core/types.js';
 import type { Stream, StreamHandler, Transport, TransportHandler } from '../ports/transport.js';
 import { ErrorThrottle } from './error-throttle.js';
-import { getAdvertisedAddress } from './interfaces.js';
+import { getAdvertisedAddress, type BindOptions } from './interfaces.js';
 import { type LingerBounds, Lingering } from './lingering.js';
 import { TcpStream } from './tcp-stream.js';
-import type { BindOptions } from './bind-options.js';
 
 /**
  * Maximum number of tries to find a port that is free for both TCP and UDP. The kernel selects a free TCP port, but the UDP port with the

@@ -1,8 +1,7 @@
 import { type MapMessage, type Message, decodeMessage } from '../core/codec/message.js';
 import type { Config } from '../core/config.js';
 import type { Effect } from '../core/effects.js';
-import type { NodeEvent } from '../core/events.js';
-import type { Hooks } from '../core/hooks.js';
+import type { Hooks, NodeEvent } from '../core/hooks.js';
 import { createRng } from '../core/random.js';
 import { SingleNode, createAddress, vsn } from './single-node.fixture.js';
 

@@ -6,7 +6,7 @@ import { MemoryNetwork, type MemoryTransport } from '../memory/memory-network.js
 import { VirtualClock, VirtualTime } from '../memory/virtual-clock.js';
 import { NodeCipher } from '../nodejs/node-cipher.js';
 import type { MemberlistOptions } from '../options.js';
-import type { Resolver } from '../ports/resolver.js';
+import type { Resolver } from '../ports/transport.js';
 
 /** Runs nodes through the public interface of the library, on an in-memory network with virtual time. */
 export class Lab {

@@ -2,8 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { encodeCompound } from '../core/codec/compound.js';
 import { compress } from '../core/codec/compress.js';
-import { addCrc } from '../core/codec/crc.js';
-import { encodePackets } from '../core/codec/packet.js';
+import { addCrc, encodePackets } from '../core/codec/packet.js';
 import type { Rng } from '../core/types.js';
 import { encodeAscii, golden, createKeyring, unhex, createWire } from './golden.fixture.js';
 

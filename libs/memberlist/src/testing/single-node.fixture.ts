@@ -1,8 +1,7 @@
 import { type MapMessage, type MessageOf, decodeMessage } from '../core/codec/message.js';
 import { type Config, lanConfig } from '../core/config.js';
 import type { Effect } from '../core/effects.js';
-import type { NodeEvent } from '../core/events.js';
-import type { Hooks } from '../core/hooks.js';
+import type { Hooks, NodeEvent } from '../core/hooks.js';
 import { type Node, createNode } from '../core/node.js';
 import { createRng } from '../core/random.js';
 import { getNextWake, step } from '../core/protocol/step.js';

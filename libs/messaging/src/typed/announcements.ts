@@ -5,9 +5,8 @@ import { SenderSequences } from '../core/sender-sequences.js';
 import type { BusLog } from '../log.js';
 import type { BusMessage, Envelope } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
-import { callContext } from './call-context.js';
-import { compileIfHot } from './hot-schemas.js';
-import type { SenderCheck } from './senders.js';
+import { callContext, type SenderCheck } from './senders.js';
+import { compileIfHot } from './validate.js';
 import { toLinkedContext } from './tracing.js';
 
 /**

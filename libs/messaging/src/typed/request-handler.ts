@@ -6,11 +6,9 @@ import type { BusLog } from '../log.js';
 import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
 import type { CallContext, TypedReply } from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
-import { callContext } from './call-context.js';
-import { compileIfHot } from './hot-schemas.js';
-import type { SenderCheck } from './senders.js';
+import { callContext, type SenderCheck } from './senders.js';
+import { compileIfHot, validateReply } from './validate.js';
 import { SpanKind, runInSpan, toRemoteContext } from './tracing.js';
-import { validateReply } from './validate.js';
 
 /**
  * Maximum number of running requests that a repeated request can join. Above this number, a repeated request runs again, which is safe

@@ -1,5 +1,7 @@
-import { Fault, type MessageAccess } from '@das/contracts';
+import { Fault, parseSender, type MessageAccess } from '@das/contracts';
 import type { BusLog } from '../log.js';
+import type { BusMessage } from '../ports/message-bus.js';
+import type { CallContext } from '../ports/service-bus.js';
 
 /** Checks the body of a received message against its sender. @throws Fault BUS_FORBIDDEN. */
 export type SenderCheck<Body> = (body: Body, sender: string) => void;
@@ -16,4 +18,11 @@ export function createSenderCheck<Body>(
     log.warn({ audit: true, address: sender, action: name, object: other, outcome: 'refused' }, message);
     throw new Fault('BUS_FORBIDDEN', message, { hint: 'DAS_NODE must be the name in the credential of the node' });
   };
+}
+
+/** Returns the information about a message for its handler, without the body. */
+export function callContext(message: BusMessage, raw: Uint8Array, gap = false): CallContext {
+  const { traceparent, id } = message.envelope;
+  const json = message.payload.subarray(0, message.bodyBytes);
+  return { from: parseSender(message.subject), raw, json, traceparent, id: id ?? '', ...(gap ? { gap } : {}) };
 }

@@ -1,6 +1,19 @@
 import { Fault, createValidationFault } from '@das/contracts';
-import type { z } from 'zod';
-import { compileIfHot } from './hot-schemas.js';
+import { z } from 'zod';
+
+/** Compiling a large schema costs as much CPU time as it saves in several hundred uses. So schemas of rare messages are never compiled. */
+const usesBeforeCompiling = 200;
+
+const known = new WeakMap<z.ZodType, { uses: number; best: z.ZodType }>();
+
+/** Returns a schema with the same results and errors. Call it before each use: a frequently used schema is compiled into one function. */
+export function compileIfHot<T>(schema: z.ZodType<T>): z.ZodType<T> {
+  const entry = known.get(schema) ?? { uses: 0, best: schema };
+  if (entry.uses === 0) known.set(schema, entry);
+  if (entry.uses === usesBeforeCompiling) entry.best = z.compile(schema);
+  entry.uses += 1;
+  return entry.best as z.ZodType<T>;
+}
 
 /**
  * @throws Fault INTERNAL if the reply does not match the schema of the operation. The cause is a bug, or another version of the service.

@@ -1,9 +1,16 @@
+import { createHash } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Duplex, PassThrough, type Readable, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
-import { getCaMark } from './ca-mark.js';
+
+/**
+ * Returns the name of a protocol (ALPN) with which a client says which CA it trusts. A node that has a certificate of the user then presents
+ * the certificate of the cluster's CA instead. Other servers ignore the name. `trust.py` of the Python client computes it too.
+ */
+export const getCaMark = (ca: string): string =>
+  `das-ca-${createHash('sha256').update(ca.replaceAll(/\s/g, '')).digest('hex').slice(0, 32)}`;
 
 /** Maximum time for which a server may send nothing (ms). `fetch` has the same limit. */
 const silenceMsMax = 300_000;

@@ -2,7 +2,16 @@ import { accessSync, constants, lstatSync, readdirSync, statSync } from 'node:fs
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 import { tryOr } from '@das/kernel';
 import type { Env } from '../config.js';
-import { getInstallFolder } from './install-folder.js';
+import { getUserFolder } from './private-places.js';
+
+/** Returns the folder for the programs that `das` downloads. The workers and servers of root run as users who cannot read its home. */
+export function getInstallFolder(env: Env): string {
+  if (env['DAS_PROGRAMS_DIR']) return resolve(env['DAS_PROGRAMS_DIR']);
+  return process.getuid?.() === 0 ? '/opt/das-programs' : join(getUserFolder(env), '.local/share/das/programs');
+}
+
+/** The command that downloads the programs that this machine lacks. */
+export const installCommand = 'das doctor --install';
 
 /** Debian installs servers in `sbin` folders, which are not on the PATH of ordinary users. */
 const systemFolders = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/sbin'];

@@ -6,8 +6,7 @@ import type { NestExpressApplication } from '@nestjs/platform-express';
 import { createListenError, getBaseUrl } from './health.js';
 import { NestLogger } from './nest-logger.js';
 import type { ServiceContext, ServiceDefinition } from './service.js';
-import { CommonSettings } from './settings.js';
-import { contextTokens } from './tokens.js';
+import { CommonSettings, contextTokens } from './settings.js';
 
 /** A running Nest application. */
 export interface ServiceApplication {

@@ -9,8 +9,7 @@ import { z } from 'zod';
 import { createId } from '../ids.js';
 import { type ProcessHost, runMain } from './run-main.js';
 import { READINESS, type ServiceDefinition } from './service.js';
-import { createSettings } from './settings.js';
-import { NODE_ID } from './tokens.js';
+import { NODE_ID, createSettings } from './settings.js';
 import { startService } from './start-service.js';
 
 const greet = defineOperation('jobs.greet', z.object({ name: z.string() }), z.object({ text: z.string() }));

@@ -30,8 +30,7 @@ import {
 } from './service.js';
 import { type ServiceApplication, startApplication } from './service-application.js';
 import { type CredentialError, StartError } from '../start-error.js';
-import { isExported } from '../telemetry/exporters.js';
-import { type Tracing, startTracing } from '../telemetry/tracing.js';
+import { isExported, startTracing, type Tracing } from '../telemetry/exporters.js';
 import { RecentLog } from './recent-log.js';
 import { WarningRelay } from './warning-relay.js';
 

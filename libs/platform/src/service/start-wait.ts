@@ -1,6 +1,6 @@
 import type { Clock } from '@das/kernel';
 import type { Env } from '../config.js';
-import { sleep } from '../sleep.js';
+import { sleep } from '../waiting.js';
 
 /** Returns whether an orchestrator decides when a start has taken too long. The image sets this value. */
 export const waitsWithoutLimit = (env: Env): boolean => env['DAS_CONNECT_TIMEOUT_MS'] === '0';

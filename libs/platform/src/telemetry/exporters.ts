@@ -1,5 +1,8 @@
+import type { Tracer } from '@opentelemetry/api';
 import { ConfigError, type Env } from '../config.js';
+import type { ServiceIdentity } from '../service-identity.js';
 import type * as Sdk from './sdk.js';
+import { withTracer } from './spans.js';
 
 /** A kind of data that OpenTelemetry exports. */
 export type Signal = 'traces' | 'metrics' | 'logs';
@@ -39,4 +42,30 @@ function checkChoice(variable: string, given: string | undefined, choices: reado
   const hint = given === 'prometheus' ? '; for Prometheus, set DAS_METRICS_PORT instead' : '';
   const message = `expected one of ${choices.join(', ')} (given: ${JSON.stringify(given)})${hint}`;
   throw new ConfigError([{ variable, message }]);
+}
+
+export { getTraceparent } from '@das/messaging';
+
+/** Tracing of one service. */
+export interface Tracing {
+  /** The tracer for requests between services. Undefined if tracing or its details are off. */
+  readonly tracer: Tracer | undefined;
+  /** Runs `act` with the tracer of this service. Every `withSpan` inside `act` uses this tracer, also in asynchronous calls. */
+  run<T>(act: () => T): T;
+  /** Sends the remaining spans. Gives up after 2 s. */
+  shutdown(): Promise<void>;
+}
+
+/**
+ * Starts tracing if the OTEL_* variables name an exporter for traces. Otherwise, nothing is loaded. Each service of a process has its own
+ * tracer, and its spans contain the name of the service.
+ */
+export async function startTracing(identity: ServiceIdentity, env: Env, hasDetails = false): Promise<Tracing> {
+  if (!isExported(env, 'traces')) return { tracer: undefined, run: (act) => act(), shutdown: async () => undefined };
+  const { tracer, shutdown } = (await loadSdk()).exportSpans(identity);
+  return {
+    tracer: hasDetails ? tracer : undefined,
+    run: (act) => withTracer({ tracer, hasDetails }, act),
+    shutdown,
+  };
 }

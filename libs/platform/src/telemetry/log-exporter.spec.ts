@@ -2,7 +2,7 @@
 import { startLogExport } from './log-exporter.js';
 import { createLogger } from '../logging.js';
 import { withSpan } from './spans.js';
-import { startTracing } from './tracing.js';
+import { startTracing } from './exporters.js';
 
 Object.assign(process.env, { OTEL_LOGS_EXPORTER: 'console', OTEL_TRACES_EXPORTER: 'console' });
 const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);

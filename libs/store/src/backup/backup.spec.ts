@@ -8,7 +8,7 @@ import { needs } from '@das/testing/run';
 import { createTestFolder } from '@das/testing/folder';
 import { type Migration, migrations } from '../database/migrations.js';
 import { type Entry, packEntries, readEntries } from './archive.js';
-import { copyDatabase } from './copy-database.js';
+import { copyDatabase } from './copy.js';
 import { replaceStoredSecrets } from './replace-secrets.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
 import { createTables } from './schema.js';

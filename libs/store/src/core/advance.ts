@@ -1,15 +1,41 @@
 import {
+  isFinalStep,
+  isJobEnded,
+  type Failure,
   type JobState,
   type OutputRow,
   type PartKind,
+  type ReplyOf,
   type RequestOf,
+  type advanceJob,
   type commitPart,
-  isFinalStep,
-  isJobEnded,
 } from '@das/contracts';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredPart, toStoredPart } from './parts.js';
-import type { AdvanceRequest, AdvanceOutcome, AdvanceDecision, PartTally } from './advance-decision.js';
+import { toStoredPart, type JobFacts, type StoredPart } from './parts.js';
+
+export type AdvanceRequest = RequestOf<typeof advanceJob>;
+export type AdvanceOutcome = ReplyOf<typeof advanceJob>['outcome'];
+
+export interface AdvanceDecision {
+  readonly outcome: AdvanceOutcome;
+  /** The new state of the job. Omitted if the state does not change, because the request was rejected or repeated. */
+  readonly to?: JobState;
+  readonly parts: readonly StoredPart[];
+  /** Reason of the failure, if the job fails. */
+  readonly failure?: Failure | undefined;
+}
+
+/** State of a job's parts in its current generation. */
+export interface PartTally {
+  /** Greater than 0 if a part is open. It can be lower than the number of open parts, because Postgres only checks whether one exists. */
+  readonly open: number;
+  /** Number of items that failed permanently. */
+  readonly failed: number;
+  /** True if a step failed, or if a `map` part failed as a whole. In this case, the job cannot succeed. */
+  readonly fatal: boolean;
+  /** True if an item has succeeded. Only set if the request has `unlessDone`. */
+  readonly done?: boolean;
+}
 
 /** States that a leader can request. All other states are set when a job is submitted, or by the store itself. */
 const targets: readonly JobState[] = ['gathering', 'succeeded', 'failed', 'cancelled'];

@@ -18,7 +18,7 @@ import {
   outrunReason,
   withAttempts,
 } from './parts.js';
-import { getRetryDelayMs } from './retries/retry-delay.js';
+import { getRetryDelayMs } from './retry-delay.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the

@@ -1,17 +1,45 @@
 import { basename } from 'node:path';
+import { api, hasOwnObject, type OutputFile, type RequestOf } from '@das/contracts';
+import { PackReader, type ObjectClient } from '@das/objects';
 import { Controller, Req, Res } from '@nestjs/common';
-import { type RequestOf, api, hasOwnObject } from '@das/contracts';
 import { toDate } from '@das/kernel';
-import { PackReader } from '@das/objects';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
+import { Header, Pax } from 'tar';
 import { JobFiles } from './job-files.js';
-import { toTar } from './tar.js';
 import { sendContent, sendObject } from '../../objects/send-object.js';
 import { UserObjects } from '../../objects/user-objects.js';
 import { getCaller } from '../../shared/caller.js';
 import { sendPages } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
+
+const blockBytes = 512;
+
+/**
+ * Yields a tar archive of files. Only a few pages are in memory. If several items wrote the same path, the archive contains all of these
+ * files, and unpacking keeps the last one. All entries get the time `mtime`.
+ */
+export async function* toTar(
+  files: AsyncIterable<{ readonly file: OutputFile }>,
+  objects: ObjectClient,
+  mtime: Date,
+): AsyncGenerator<Uint8Array, void> {
+  const packs = new PackReader(objects);
+  for await (const { file } of files) {
+    yield toHead(file, mtime);
+    yield* hasOwnObject(file) ? objects.read(file.sha256) : [await packs.read(file)];
+    yield Buffer.alloc((blockBytes - (file.bytes % blockBytes)) % blockBytes);
+  }
+  yield Buffer.alloc(2 * blockBytes);
+}
+
+/** Returns the header of a file. A long path, or one with special characters, needs an extended header before it. */
+function toHead({ path, bytes: size, executable }: OutputFile, mtime: Date): Buffer {
+  const facts = { path, size, mtime, mode: executable === true ? 0o755 : 0o644, type: 'File' as const };
+  const head = Buffer.alloc(blockBytes);
+  const needsMore = new Header(facts).encode(head);
+  return needsMore ? Buffer.concat([new Pax({ path, size }).encode(), head]) : head;
+}
 
 /** The files that the script of a job has written. */
 @Controller()

@@ -1,9 +1,20 @@
 import { Fault, limits } from '@das/contracts';
 import { InputError, type InputFile, type InputFormat, type ItemLines, type ReadOptions, readItems } from '@das/input';
-import type { Clock } from '@das/kernel';
+import { withTimeout, type Clock } from '@das/kernel';
 import { type Block, BlockBuilder } from './block-builder.js';
 import { BlockCutter } from './blocks.js';
-import { keepAliveUntil } from './keep-alive.js';
+
+/** Waits for the promise and returns its value. Yields empty lists during the wait, because the store deletes an upload without activity. */
+export async function* keepAliveUntil<T extends object>(
+  promise: Promise<T>,
+  clock: Clock,
+): AsyncGenerator<readonly never[], T> {
+  for (;;) {
+    const value = await withTimeout(clock, limits.uploadTouchMs, promise, () => undefined);
+    if (value !== undefined) return value;
+    yield [];
+  }
+}
 
 export interface CutOptions extends Omit<ReadOptions, 'itemBytesMax'> {
   readonly clock: Clock;

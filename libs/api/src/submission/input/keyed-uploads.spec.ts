@@ -12,9 +12,9 @@ import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
 import { RunningUploads } from './running-uploads.js';
+import { Uploads } from './uploads.js';
 import type { CheckedSubmission } from '../checked-submission.js';
 import { KeyedBody } from '../submission-key.js';
-import { Uploads } from './uploads.js';
 
 const codeText = 'def map(item): return item\n';
 const block = (no: number, text = `${no}\n`): Block => ({

@@ -1,3 +1,4 @@
+import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
 import { Injectable } from '@nestjs/common';
 import { Fault, type ReplyOf, type RequestOf, type api, appendBlock, limits, sealJob } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
@@ -7,11 +8,17 @@ import { UserObjects } from '../../objects/user-objects.js';
 import type { Caller } from '../../shared/caller.js';
 import { apiLimits } from '../../shared/config.js';
 import { Owners } from '../../shared/owners.js';
-import { createAppendKeyFault } from '../../core/job-modes.js';
+import { createAppendKeyFault } from '../job-modes.js';
 import { JobCreator } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';
 import { BlockCutter, itemsMax } from './blocks.js';
-import { checkObjects } from './check-objects.js';
+
+/** Also keeps the objects until a job can refer to them. @throws Fault OBJECT_NOT_FOUND if one of them is not stored. */
+export async function checkObjects(objects: ObjectClient, wanted: readonly string[]): Promise<void> {
+  const found = new Set((await objects.find(wanted)).map(({ sha256 }) => sha256));
+  const missing = wanted.find((sha256) => !found.has(sha256));
+  if (missing !== undefined) throw createObjectNotFoundFault(missing);
+}
 
 type Total = ReplyOf<typeof api.addItems>;
 

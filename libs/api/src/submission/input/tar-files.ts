@@ -7,7 +7,7 @@ import { toFileAttributes } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import { Parser, type ReadEntry } from 'tar';
-import { keepAliveUntil } from './keep-alive.js';
+import { keepAliveUntil } from './cut-input.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
 type EntryHead = Pick<ReadEntry, 'path' | 'mode' | 'mtime'>;

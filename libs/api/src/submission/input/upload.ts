@@ -2,7 +2,7 @@ import { Fault, type JobRecord, type Operation, appendBlock, getJob, limits, sea
 import type { Cancel, Clock } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import type { StoreClient } from '@das/store-client';
-import { createUploadIdleFault } from '../../body/idle-body.js';
+import { createUploadIdleFault } from '../../body/upload-body.js';
 import { apiLimits } from '../../shared/config.js';
 import type { Block } from './block-builder.js';
 import type { JobCreator, NewJob } from '../job-creator.js';

@@ -1,18 +1,36 @@
 import type { NodeId } from '@das/kernel';
 import { isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
-import type { StepContext, StrategyHooks, StrategyEvent } from '../elector/step-context.js';
+import type { StepContext, StrategyEvent, StrategyHooks } from '../elector/step-context.js';
 import { findHighestRanked } from '../rank.js';
 import type { AddressedMessage } from '../types.js';
 import type { TimerKind } from '../state.js';
-import { dropBallot, onBallotTimer, onVoteReply, campaign } from './candidate.js';
+import { campaign, dropBallot, followRound, onBallotTimer, onVoteReply, returnToFollower } from './candidate.js';
 import { sendToOthers } from './messages.js';
-import { onHeartbeatReply } from './leader.js';
 import { compareVoterLists, describeMismatch, hasSameVoters } from './lists.js';
-import { onHeartbeatTimer } from './quorum-lease.js';
+import { extendQuorumLease, onHeartbeatTimer } from './quorum-lease.js';
 import { requestRounds, onRoundRequest, onRoundReply, onVoteLoaded } from './recovery.js';
-import { type RaftMessage, type RaftState, roundMax } from './types.js';
+import { roundMax, type RaftMessage, type RaftState } from './types.js';
 import { onHeartbeat, onPreVote, onResign, onVote, onVoteSaved } from './voter.js';
+
+/**
+ * Handles a voter's reply to a heartbeat. If the voter knows a higher round, this node stops leading. Otherwise the reply extends the
+ * quorum lease of this node.
+ */
+function onHeartbeatReply(
+  context: StepContext<RaftState>,
+  reply: Extract<RaftMessage, { kind: 'heartbeatReply' }>,
+): void {
+  const { quorumLease, vote, config } = context.state;
+  if (reply.highest > vote.round) {
+    returnToFollower(context);
+    return followRound(context, reply.highest);
+  }
+  const sentAt = quorumLease?.round === reply.round ? quorumLease.sent.get(reply.seq) : undefined;
+  if (quorumLease === undefined || sentAt === undefined || !config.voters.includes(reply.from)) return;
+  const newest = Math.max(sentAt, quorumLease.replied.get(reply.from) ?? -Infinity);
+  extendQuorumLease(context, { ...quorumLease, replied: new Map(quorumLease.replied).set(reply.from, newest) });
+}
 
 type RaftContext = StepContext<RaftState>;
 

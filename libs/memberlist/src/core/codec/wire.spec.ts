@@ -1,12 +1,11 @@
 import { encodeAscii, toHex, createKeyring, unhex, createWire } from '../../testing/golden.fixture.js';
 import { decodeCompound, encodeCompound, packMessages } from './compound.js';
 import { compress, decompress } from './compress.js';
-import { addCrc } from './crc.js';
+import { addCrc, decodePacket, encodePackets } from './packet.js';
 import { getEncryptionOverhead, pad, unpad } from './encryption.js';
 import { Keyring } from './keyring.js';
 import { getLabelOverhead } from './label.js';
 import { encodeMessage, encodeUser } from './message.js';
-import { decodePacket, encodePackets } from './packet.js';
 import { calculateWireOverhead } from './wire.js';
 
 const key = (fill: number, size = 16): Uint8Array => new Uint8Array(size).fill(fill);

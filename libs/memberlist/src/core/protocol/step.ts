@@ -3,7 +3,7 @@ import { handleAck, handleIndirectPing, handleNack, handlePing, pingAddress, end
 import type { Message } from '../codec/message.js';
 import { handleDead } from './dead.js';
 import type { Effect } from '../effects.js';
-import type { NodeEvent } from '../events.js';
+import type { NodeEvent } from '../hooks.js';
 import { gossip, isGossipIdle } from './gossip.js';
 import { leave, start, update } from './lifecycle.js';
 import { type Node, type StepContext, note } from '../node.js';

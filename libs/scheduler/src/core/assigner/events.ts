@@ -30,13 +30,12 @@ import {
 } from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
-import { calculatePace } from './copies/pace.js';
-import { finishTakeBack } from './copies/take-backs.js';
+import { calculatePace, finishTakeBack } from './copies/take-backs.js';
 import { finishDeferred } from './plan-limits.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { awaitSuccess } from './failed-items.js';
 import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
-import { stopLosers } from './second-attempts/second-attempts.js';
+import { stopLosers } from './second-attempts.js';
 import {
   type JobLoaded,
   type RangeReply,

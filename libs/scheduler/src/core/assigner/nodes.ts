@@ -12,7 +12,7 @@ import {
   trackNode,
 } from './state.js';
 import { adoptAttempt, endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
-import { watchAttempt } from './second-attempts/second-attempts.js';
+import { watchAttempt } from './second-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
 import { recordArrival, recordRun, reviewRestrictedJobs, showsRun } from './fit/reports.js';

@@ -19,7 +19,7 @@ import {
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
-import type { EndCause } from './checks/incidents.js';
+import type { EndCause } from './incidents.js';
 import { beginCopyAttempt } from './conditions/outlook.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';

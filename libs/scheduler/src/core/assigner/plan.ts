@@ -43,8 +43,8 @@ import { takeRangeReads } from './conditions/repairs.js';
 import { countFree } from './queues/tracked-node.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
-import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
-import { awaitFinishedItems } from './stopping/stopping.js';
+import { type Located, planSecondAttempts } from './second-attempts.js';
+import { awaitFinishedItems } from './stopping.js';
 import { isPaused } from './conditions/store-errors.js';
 
 /**

@@ -14,7 +14,7 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
-import type { Incident, ReadCause } from './checks/incidents.js';
+import type { Incident, ReadCause } from './incidents.js';
 import { JobFits } from './fit/job-fits.js';
 import { JobAttempts } from './queues/job-attempts.js';
 import { NodeQueue } from './queues/node-queue.js';
@@ -23,7 +23,7 @@ import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { RankedQueue } from './queues/ranked-queue.js';
 import type { LiveAttempt, TrackedNode } from './queues/tracked-node.js';
-import { ItemTimes } from './second-attempts/item-times.js';
+import { ItemTimes } from './item-times.js';
 
 /** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
 export interface StoreErrors {

@@ -1,6 +1,6 @@
 import type { Failure, JobState, NodeFit, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { ReadCause } from './checks/incidents.js';
+import type { ReadCause } from './incidents.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { startRepair } from './conditions/repairs.js';
 import { restoreFits } from './fit/reports.js';

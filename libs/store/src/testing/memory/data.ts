@@ -18,7 +18,7 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
-import type { TemporaryKey } from '../../ports/joining/nodes.js';
+import type { TemporaryKey } from '../../ports/admission.js';
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
 import type { JobNode } from '../../ports/participants.js';
 import { getAge } from '../../core/input.js';

@@ -1,6 +1,5 @@
 import { type RegisteredNode, takePage } from '@das/contracts';
-import { checkRemoval, decideAdmission, toInvitation } from '../../ports/joining/admission.js';
-import { checkRegistration, isTemporary } from '../../ports/joining/nodes.js';
+import { checkRegistration, checkRemoval, decideAdmission, isTemporary, toInvitation } from '../../ports/admission.js';
 import { requireAdmin } from '../../ports/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
 import { read as readToken, revokeToken } from './tokens.js';

@@ -9,7 +9,7 @@ export function setDeadline(job: TrackedJob, now: number): void {
   job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
 }
 
-/** Fails the job if its deadline has passed. If no part of the job runs, the message says why, for example because the nodes are drained. */
+/** Fails the job if its deadline has passed. If no part of the job runs, the message gives the reason, for example that the nodes are drained. */
 export function failLateJob(state: AssignerState, job: TrackedJob, now: number): void {
   if (job.deadline > now || job.fatal !== undefined) return;
   const { spec } = job.record;

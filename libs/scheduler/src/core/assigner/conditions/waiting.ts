@@ -1,17 +1,31 @@
-import { type Waiting, calculateStartGapMs, explainPause, formatList, waitingJobsMax } from '@das/contracts';
-import { type JobId, formatDuration } from '@das/kernel';
-import { explainFetching } from './fetch-notice.js';
+import { calculateStartGapMs, explainPause, formatList, waitingJobsMax, type Waiting } from '@das/contracts';
+import { formatBytes, formatDuration, type JobId } from '@das/kernel';
+import { countOnce, type AssignerState, type TrackedJob, type TrackedNode } from '../state.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
 import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
+import { listAttemptsOn, listCopies } from './outlook.js';
 import { type Room, countHostRoom, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
-import { type AssignerState, type TrackedJob, type TrackedNode, countOnce } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
+
+/** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if there are none. */
+function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
+  const attempts = listCopies(state, job).flatMap((node) => listAttemptsOn(node, job));
+  const fetching = attempts.filter(
+    ({ waitsForFiles, onCopy, node }) => waitsForFiles && ((onCopy?.bytes ?? 0) > 0 || job.fits.isFetching(node)),
+  );
+  if (fetching.length === 0) return undefined;
+  const names = [...new Set(fetching.map(({ node }) => node))];
+  const bytes = fetching.reduce((sum, { onCopy }) => sum + (onCopy?.bytes ?? 0), 0);
+  const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)} so far)`;
+  const text = `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} fetching your files${amount}.`;
+  return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.liveSlots) };
+}
 
 /** A job that could use more slots, and the reason why it does not get them. */
 export interface WaitingJob {

@@ -1,0 +1,69 @@
+import {
+  Fault,
+  type PolicyTexts,
+  type ReplyOf,
+  type RequestOf,
+  checkPolicyChanges,
+  getPolicyText,
+  parsePolicy,
+  policyNames,
+  type setPolicy,
+} from '@das/contracts';
+import { requireAdmin } from '@das/store';
+import type { Database, Query } from '../database/database.js';
+import { sql, toTable } from '../database/sql.js';
+import { readToken } from './tokens.js';
+import { countExpiredJobs } from './retention.js';
+
+/** The policies of the cluster. Nothing is cached, so that no instance deletes data by an outdated value. */
+export class PolicyTable {
+  constructor(private readonly db: Database) {}
+
+  /** @throws Fault STORE_UNAVAILABLE. */
+  async read(query: Query = this.db.query): Promise<PolicyTexts> {
+    const rows = await query<{ name: string; value: string }>(sql`select name, value from policies`);
+    return Object.fromEntries(rows.map(({ name, value }) => [name, value]));
+  }
+
+  /**
+   * Gives each policy without a row its initial text, or its default. So neither a later node nor the default of a later version changes
+   * it. Returns the names in `initial` that have another stored text.
+   */
+  async initialize(initial: PolicyTexts): Promise<string[]> {
+    let stored = await this.read();
+    // Most starts do not write, so they do not wait for a standby.
+    if (policyNames.some((name) => !(name in stored))) {
+      const rows = policyNames.map((name) => ({ name, value: getPolicyText(initial, name) }));
+      await this.db.query(
+        sql`insert into policies select * from ${toTable(rows, 'name text, value text')} on conflict do nothing`,
+      );
+      stored = await this.read();
+    }
+    return Object.keys(initial).filter((name) => initial[name] !== stored[name]);
+  }
+
+  /** @throws Fault UNAUTHORIZED; REQUEST_INVALID; DELETION_UNCONFIRMED with the number of jobs. Nothing is changed then. */
+  set({ proof, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
+    return this.db.runTransaction(async (query) => {
+      requireAdmin((await readToken(query, proof)).token);
+      // Two changes can be valid alone, and contradict each other.
+      await query(sql`lock table policies in exclusive mode`);
+      const [stored, change] = [await this.read(query), { [name]: value }];
+      checkPolicyChanges(stored, change);
+      const isNewRetention = name === 'job-retention' && value !== stored[name];
+      const expiredJobs = isNewRetention ? await countExpiredJobs(query, parsePolicy(change, name)) : 0;
+      if (expiredJobs > 0 && !mayDelete) throw createUnconfirmedFault(`${name} ${value}`, expiredJobs);
+      await query(
+        sql`insert into policies values (${name}, ${value}) on conflict (name) do update set value = excluded.value`,
+      );
+      return { expiredJobs };
+    });
+  }
+}
+
+const createUnconfirmedFault = (change: string, jobs: number): Fault =>
+  new Fault(
+    'DELETION_UNCONFIRMED',
+    `${change} would delete ${jobs} ended ${jobs === 1 ? 'job' : 'jobs'} with all results`,
+    { hint: 'nothing was changed; to confirm, repeat the request with mayDelete' },
+  );

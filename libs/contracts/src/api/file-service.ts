@@ -1,0 +1,29 @@
+import { z } from 'zod';
+import { jobAttemptSchema } from '../access/file-requests.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
+import { nodeIdSchema } from '../values/ids.js';
+import { defineRoute } from './define.js';
+import { ofJob } from './fields.js';
+import { filePollReplySchema, filePollSchema } from './file-relay.js';
+
+export const pollFileStreams = defineRoute({
+  summary:
+    'Wait for nodes that run a job on a copy and want a stream to its files. `das` uses this route for its file service. ' +
+    'No token replaces the key: WORKSPACE_KEY_MISSING. If no node may copy the job: SCOPE_MISSING. After ' +
+    'the end of the job: JOB_ENDED.',
+  http: 'POST /v1/jobs/{id}/workspace',
+  scope: 'submit',
+  headers: z.object({ [workspaceKeyHeader]: workspaceKeySchema.describe('The key with which the job was submitted') }),
+  request: ofJob.extend(filePollSchema.shape),
+  reply: filePollReplySchema,
+});
+
+export const findAttemptNode = defineRoute({
+  summary:
+    'Get the node that may return the files of an attempt. The file service asks before it accepts changes. ' +
+    'If the attempt has ended, the reply has no node.',
+  http: 'GET /v1/jobs/{id}/workspace/attempt',
+  scope: 'submit',
+  request: ofJob.extend(jobAttemptSchema.shape),
+  reply: z.object({ node: nodeIdSchema.optional() }),
+});

@@ -1,0 +1,43 @@
+import { setImmediate } from 'node:timers/promises';
+import type { Clock } from '@das/kernel';
+
+/** Resolves after `ms`, or as soon as the signal is aborted. In both cases, the listener on the signal is removed. */
+export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  if (signal?.aborted === true) return Promise.resolve();
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      cancel();
+      signal?.removeEventListener('abort', finish);
+      resolve();
+    };
+    const cancel = clock.callAfter(ms, finish);
+    signal?.addEventListener('abort', finish);
+  });
+}
+
+/**
+ * Settles like `work`, or rejects with the error from `fault` as soon as the signal is aborted. An abort does not stop the work itself: the
+ * caller must do that. The later result of `work` is ignored. The listener on the signal is removed in both cases.
+ */
+export async function unlessAborted<T>(
+  signal: AbortSignal | undefined,
+  work: Promise<T>,
+  fault: () => Error,
+): Promise<T> {
+  if (signal === undefined) return work;
+  work.catch(() => undefined);
+  let stop = (): void => undefined;
+  const aborted = new Promise<never>((_, reject) => {
+    stop = () => reject(fault());
+    if (signal.aborted) stop();
+    else signal.addEventListener('abort', stop, { once: true });
+  });
+  try {
+    return await Promise.race([aborted, work]);
+  } finally {
+    signal.removeEventListener('abort', stop);
+  }
+}
+
+/** Lets timers, signals and I/O run. Call it regularly in a long series of synchronous calls. */
+export const yieldTurn = (): Promise<void> => setImmediate();
