@@ -149,7 +149,7 @@ function listBuildPaths() {
     'tsconfig.json',
     'tsconfig.base.json',
     'package-lock.json',
-    'vite.config.mjs',
+    'tools/package/vite.config.mjs',
     'tools/package/load-bundle.cjs',
     'apps/dashboard/index.html',
     'apps/dashboard/vite.config.mjs',

@@ -9,7 +9,7 @@ import { globSync } from 'tinyglobby';
 setFlagsFromString('--no-wasm-tier-up --no-wasm-dynamic-tiering');
 const { PositionEncoding, Workspace } = await import('@astral-sh/ruff-wasm-nodejs');
 
-const settings = parse(readFileSync('ruff.toml', 'utf8'));
+const settings = parse(readFileSync('tools/lint/ruff.toml', 'utf8'));
 const ruff = new Workspace(settings, PositionEncoding.Utf16);
 const findFiles = (patterns) => globSync(patterns, { ignore: ['**/{node_modules,dist}/**', ...settings.exclude] });
 const unformatted = findFiles(settings.format.exclude);

@@ -10,7 +10,7 @@ const { build } = await import('vite');
 const { formatAs } = await import('../format.mjs');
 const contracts = await import('@das/contracts');
 const { declareType } = await import('./declare-type.mjs');
-const { provideRoutes } = await import('../../vite.config.mjs');
+const { provideRoutes } = await import('./vite.config.mjs');
 
 const root = resolve(import.meta.dirname, '../..');
 const compiled = join(root, 'libs/sdk/dist');

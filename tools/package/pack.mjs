@@ -79,9 +79,10 @@ function addFontLicences(folder) {
 }
 
 /** Bundles a project again, because its `dist` in the clone keeps old files and has no licences. */
-const bundle = (project, folder) =>
+const bundle = (project, folder, configFile) =>
   build({
     root: join(root, project),
+    configFile,
     logLevel: 'warn',
     build: { outDir: join(folder, project, 'dist'), emptyOutDir: true, license: { fileName: 'LICENSES.md' } },
   });
@@ -89,7 +90,7 @@ const bundle = (project, folder) =>
 // With another value, the page would contain the development build of React.
 process.env.NODE_ENV = 'production';
 await packFolder(process.argv[2], async (folder) => {
-  await bundle('.', folder);
+  await bundle('.', folder, join(root, 'tools/package/vite.config.mjs'));
   await bundle('apps/dashboard', folder);
   addFontLicences(folder);
   copyFiles(folder);

@@ -3,7 +3,7 @@
  * bundle moves them to `dist/`.
  */
 
-/** Only the bundle defines this constant (vite.config.mjs). */
+/** Only the bundle defines this constant (tools/package/vite.config.mjs). */
 declare const DAS_IS_BUNDLE: true | undefined;
 const isBundle = typeof DAS_IS_BUNDLE !== 'undefined';
 

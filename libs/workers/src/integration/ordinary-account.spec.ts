@@ -34,7 +34,7 @@ async function runAsOrdinaryUser(): Promise<Result[]> {
     process.execPath,
     'node_modules/jest/bin/jest.js',
     '-c',
-    'jest.config.mjs',
+    'tools/test/jest.config.mjs',
     '--rootDir',
     'libs/workers',
   ];

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { defineConfig, normalizePath } from 'vite';
-import { programs } from './libs/kernel/dist/installation.js';
-import { deferValues } from './tools/package/defer-values.mjs';
-import { readCommit } from './tools/prepare.mjs';
+import { programs } from '../../libs/kernel/dist/installation.js';
+import { deferValues } from './defer-values.mjs';
+import { readCommit } from '../prepare.mjs';
 
-const root = normalizePath(import.meta.dirname);
+const root = normalizePath(resolve(import.meta.dirname, '../..'));
 const entries = {
   das: 'apps/cli/dist/main.js',
   // The command as a library, for tools/das.cjs.
@@ -70,7 +70,7 @@ const skipParserCompilation = 'globalThis.__zod_globalConfig = { jitless: true }
 const addStartFiles = {
   name: 'add-start-files',
   async generateBundle(_, bundle) {
-    const { heapGrowthFlag } = await import('./libs/platform/dist/service/heap-growth.js');
+    const { heapGrowthFlag } = await import('../../libs/platform/dist/service/heap-growth.js');
     const node = `require('v8').setFlagsFromString('${heapGrowthFlag}');\n`;
     const preludes = { node, das: skipParserCompilation, cli: skipParserCompilation };
     const emitted = [];
@@ -92,6 +92,7 @@ const addStartFiles = {
 };
 
 export default defineConfig({
+  root,
   plugins: [provideRoutes, copyProtoFiles, computeLate, addStartFiles],
   define: { DAS_IS_BUNDLE: 'true' },
   ssr: { noExternal: true },

@@ -1,17 +1,20 @@
 // Jest runs in CommonJS mode: swc turns our ESM TypeScript and the ESM-only packages into CommonJS.
 // (ESM mode fails on Node 20 where a CommonJS package requires Nest.)
+import { join } from 'node:path';
+
 const transform = { legacyDecorator: true, decoratorMetadata: true };
 const swc = (parser) => ({
   sourceMaps: 'inline',
   module: { type: 'commonjs' },
   jsc: { target: 'es2022', parser, keepClassNames: true, ...(parser.syntax === 'typescript' ? { transform } : {}) },
 });
-const root = import.meta.dirname;
+const root = join(import.meta.dirname, '../..');
 
 /** `nx test` runs one project with `--rootDir <project>`, through tools/test/task.mjs. That program sets DAS_TEST_FILES. */
 export default {
   // With one ID, all projects share the transformed files.
   id: 'das',
+  rootDir: root,
   testEnvironment: `${root}/tools/test/environment.mjs`,
   cacheDirectory: `${root}/node_modules/.cache/jest`,
   // Stops tests that hang. The timeout is long, so that tests also pass on a busy machine. Tests check durations with a virtual clock.
