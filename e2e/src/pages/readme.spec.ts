@@ -1,4 +1,5 @@
 // @tier always
+// ssh/readme.spec.ts runs the commands that need files or further machines.
 import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
