@@ -263,7 +263,7 @@ export const folders = {
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
-    'file-relay': ['cluster', 'operations', 'shared', 'submission'],
+    switchboard: ['cluster', 'operations', 'shared', 'submission'],
   },
   'libs/supervisor': {
     client: [],

@@ -2,7 +2,7 @@ import { SystemClock, findNextDue } from './clock.js';
 import { createId } from './ids.js';
 import { createLogger } from './logging.js';
 import { NestLogger } from './service/nest-logger.js';
-import { WarningRelay } from './service/warning-relay.js';
+import { WarningPublisher } from './service/warning-publisher.js';
 import { FakeClock } from '@das/testing';
 
 describe('SystemClock', () => {
@@ -130,17 +130,17 @@ describe('NestLogger', () => {
   });
 });
 
-describe('WarningRelay', () => {
+describe('WarningPublisher', () => {
   it('publishes nothing before it is open, and then at most ten messages per second', () => {
     const clock = new FakeClock();
-    const relay = new WarningRelay();
+    const publisher = new WarningPublisher();
     const published: string[] = [];
-    relay.pass('warn', 'early');
-    relay.open(clock, (_level, message) => void published.push(message));
-    for (let n = 0; n < 20; n += 1) relay.pass('warn', `w${n}`);
+    publisher.pass('warn', 'early');
+    publisher.open(clock, (_level, message) => void published.push(message));
+    for (let n = 0; n < 20; n += 1) publisher.pass('warn', `w${n}`);
     expect(published).toEqual(Array.from({ length: 10 }, (_, n) => `w${n}`));
     clock.advance(1_000);
-    relay.pass('error', 'x'.repeat(5_000));
+    publisher.pass('error', 'x'.repeat(5_000));
     expect(published.at(-1)).toHaveLength(4_000);
   });
 });

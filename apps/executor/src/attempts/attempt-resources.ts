@@ -22,7 +22,7 @@ import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
 import { BlockCache } from '../copies/block-cache.js';
 import { FileLink } from '../copies/file-link.js';
-import { ApiRoutes, RelayDialer } from '../copies/relay-dialer.js';
+import { ApiRoutes, SwitchboardDialer } from '../copies/dialer.js';
 import { Copies } from '../environments/copies.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
@@ -161,7 +161,7 @@ export class AttemptResources {
       clock,
       folders,
       python: python.path,
-      createLink: (spec) => new FileLink(new RelayDialer(this.bus, routes, spec), clock),
+      createLink: (spec) => new FileLink(new SwitchboardDialer(this.bus, routes, spec), clock),
       openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
     return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };

@@ -4,7 +4,7 @@ import { StoppedError } from '@das/store-client';
 import { FakeClock, flushPromises } from '@das/testing';
 import { FakeDialer, createSocketPair } from '../testing/streams.js';
 import { FileLink } from './file-link.js';
-import { ApiRoutes, type Dialing } from './relay-dialer.js';
+import { ApiRoutes, type Dialing } from './dialer.js';
 
 const attempt = { job: parseJobId('j-1'), generation: 1, part: formatPartId('map', 0, 2, 0), attempt: 1 };
 const done = { answer: 'done' } as const;
@@ -123,8 +123,8 @@ describe('without a stream, a node', () => {
   });
 });
 
-it('tries the address of the relay, and then the one of the invitation', () => {
+it('tries the address of the switchboard, and then the one of the invitation', () => {
   const routes = new ApiRoutes(['https://joined'], undefined);
-  const tried = [1, 2, 3].map(() => [routes.choose('https://relay'), routes.reportFailure()][0]);
-  expect(tried).toEqual(['https://relay', 'https://joined', 'https://relay']);
+  const tried = [1, 2, 3].map(() => [routes.choose('https://switchboard'), routes.reportFailure()][0]);
+  expect(tried).toEqual(['https://switchboard', 'https://joined', 'https://switchboard']);
 });

@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream';
 import type { FileReply } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { StreamServer } from '@das/workspace';
-import type { Dialing } from '../copies/relay-dialer.js';
+import type { Dialing } from '../copies/dialer.js';
 
 type Answer = ConstructorParameters<typeof StreamServer>[2];
 
@@ -22,7 +22,7 @@ export function createSocketPair(canPass = (): boolean => true): [Duplex, Duplex
   return ends;
 }
 
-/** A relay in memory. Each stream leads to `answer`, unless `outcome` is set. */
+/** A switchboard in memory. Each stream leads to `answer`, unless `outcome` is set. */
 export class FakeDialer {
   isCutOff = false;
   hasHeardService = false;

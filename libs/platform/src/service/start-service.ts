@@ -32,7 +32,7 @@ import { type ServiceApplication, startApplication } from './service-application
 import { type CredentialError, StartError } from '../start-error.js';
 import { isExported, startTracing, type Tracing } from '../telemetry/exporters.js';
 import { RecentLog } from './recent-log.js';
-import { WarningRelay } from './warning-relay.js';
+import { WarningPublisher } from './warning-publisher.js';
 
 /**
  * Replacements for NATS, the clock and the log, for tests and for programs that embed a service. The service closes the bus and the event
@@ -88,7 +88,7 @@ export async function startService(
 ): Promise<RunningService> {
   const config = loadCommonConfig(env);
   const identity = { node: config.DAS_NODE, service: definition.name };
-  const relay = new WarningRelay();
+  const publisher = new WarningPublisher();
   const recent = new RecentLog(definition.name, options.clock ?? new SystemClock());
   // Load the module only if logs are exported, because loading it takes time and memory.
   const exported = isExported(env, 'logs')
@@ -99,7 +99,7 @@ export async function startService(
     createLogger({
       ...identity,
       level: config.DAS_LOG_LEVEL,
-      onWarning: (level, text) => relay.pass(level, text),
+      onWarning: (level, text) => publisher.pass(level, text),
       onLine: (...line) => {
         recent.add(...line);
         exported?.write(...line);
@@ -110,7 +110,9 @@ export async function startService(
   closers.add(() => exported?.close());
   closers.add(() => tracing.shutdown());
   try {
-    return await tracing.run(() => start({ definition, env, config, log, tracing, closers, relay, recent, options }));
+    return await tracing.run(() =>
+      start({ definition, env, config, log, tracing, closers, publisher, recent, options }),
+    );
   } catch (error) {
     await closers.close();
     throw error;
@@ -124,18 +126,18 @@ interface StartContext {
   readonly log: Logger;
   readonly tracing: Tracing;
   readonly closers: Closers;
-  readonly relay: WarningRelay;
+  readonly publisher: WarningPublisher;
   readonly recent: RecentLog;
   readonly options: StartOptions;
 }
 
 async function start(input: StartContext): Promise<RunningService> {
-  const { definition, config, log, closers, relay } = input;
+  const { definition, config, log, closers, publisher } = input;
   const clock = input.options.clock ?? new SystemClock();
   const startedAt = clock.now();
   const { context, attributes } = await createContext(input, clock);
   await checkNameIsFree(context);
-  relay.open(clock, (level, message) =>
+  publisher.open(clock, (level, message) =>
     context.bus.publish(serviceLog, {
       node: config.DAS_NODE,
       service: definition.name,

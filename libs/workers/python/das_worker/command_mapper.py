@@ -16,7 +16,7 @@ from .failures import Limit
 from .input_copies import InputCopies
 from .item_values import BadItem
 from .items import Items, NotAResult, Refused, result_of
-from .output_relay import OutputRelay
+from .output_forwarder import OutputForwarder
 from .piping import Run
 from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
 from .started import Outcome
@@ -133,7 +133,7 @@ class CommandMapper(Reporter):
         journal = self.state.journal
         if journal and not journal.start(number, item):
             return None
-        out, cleanup = OutputRelay(self.channel, self.command, number), ExitStack()
+        out, cleanup = OutputForwarder(self.channel, self.command, number), ExitStack()
         try:
             if journal and (earlier := journal.find_result(number, item)):
                 return partial(self._finish, number, item, out, partial(out.replay, earlier))
@@ -147,7 +147,7 @@ class CommandMapper(Reporter):
             return partial(Outcome, partial(self.fail, failed(fault)), True)
         return partial(self._finish, number, item, out, partial(self._wait, run, out, cleanup))
 
-    def _wait(self, run: Run, out: OutputRelay, cleanup: ExitStack) -> JsonObject:
+    def _wait(self, run: Run, out: OutputForwarder, cleanup: ExitStack) -> JsonObject:
         with cleanup:
             self.command.finish(run)
         ending = out.describe(run)
@@ -155,7 +155,7 @@ class CommandMapper(Reporter):
             return {'ending': ending}
         return {'failure': {**self.command.failure_of(run, out.tail), 'ending': ending}}
 
-    def _finish(self, number: int, item: bytes, out: OutputRelay, wait: Callable[[], JsonObject]) -> Outcome:
+    def _finish(self, number: int, item: bytes, out: OutputForwarder, wait: Callable[[], JsonObject]) -> Outcome:
         try:
             result = wait()
             outcome = self._to_outcome(result, out)
@@ -169,7 +169,7 @@ class CommandMapper(Reporter):
             journal.end(number, item, {**result, **output}, outcome.is_failure)
         return outcome
 
-    def _to_outcome(self, result: JsonObject, out: OutputRelay) -> Outcome:
+    def _to_outcome(self, result: JsonObject, out: OutputForwarder) -> Outcome:
         """Raises NotAResult or Limit."""
         if 'failure' in result:
             return Outcome(partial(self.fail, result['failure']), True)
@@ -183,7 +183,7 @@ class CommandMapper(Reporter):
         self._add_line(line)
         self.flush()
 
-    def _start(self, number: int, item: bytes, out: OutputRelay, cleanup: ExitStack) -> Run:
+    def _start(self, number: int, item: bytes, out: OutputForwarder, cleanup: ExitStack) -> Run:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
         from standard input. Close `cleanup` when the command has ended."""
         files, path, source = self.command.files, None, None

@@ -45,7 +45,7 @@ const modules = [
   'once',
   'items',
   'started',
-  'output_relay',
+  'output_forwarder',
   'command_mapper',
   'batches',
   'overlap',

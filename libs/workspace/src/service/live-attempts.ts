@@ -11,7 +11,7 @@ interface Check {
   isPending: boolean;
 }
 
-/** A node only claims its attempt in a request, because the relay cannot read the stream. So the service asks the cluster. */
+/** A node only claims its attempt in a request, because the switchboard cannot read the stream. So the service asks the cluster. */
 export class LiveAttempts {
   readonly #checks = new LRUCache<string, Check>({ max: attemptsMax });
 

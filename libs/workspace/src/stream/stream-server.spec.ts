@@ -28,7 +28,7 @@ describe('the keys of a stream', () => {
   const secure = ([near, far]: Socket[], seenNode = node.publicKey) =>
     Promise.allSettled([node.secure(near!, service.publicKey, 'node'), service.secure(far!, seenNode, 'service')]);
 
-  it('hide the content from the relay', async () => {
+  it('hide the content from the switchboard', async () => {
     const [[near, left], [right, far]] = [await connectPair(), await connectPair()];
     const seen: Buffer[] = [];
     left

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 HEAD = struct.Struct('<QB')
 
 
-class OutputRelay:
+class OutputForwarder:
     def __init__(self, channel: Channel, command: Command, item: int) -> None:
         self._channel, self._command, self._item = channel, command, item
         self._size = 0

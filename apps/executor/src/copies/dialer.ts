@@ -6,7 +6,7 @@ import { type ServiceBus, listen } from '@das/messaging';
 import { dialUpgrade, getTunnelSocket } from '@das/platform/basics';
 import { StreamKey } from '@das/workspace';
 
-/** A relay that has lost its power never replies, but another one takes over (ms). */
+/** A switchboard that has lost its power never replies, but another one takes over (ms). */
 const replyMs = 4_000;
 
 type Outcome = ReplyOf<typeof openFileStream>;
@@ -26,9 +26,9 @@ export class ApiRoutes {
     private readonly tunnelFolder: string | undefined,
   ) {}
 
-  /** Returns the address to try for a relay. */
-  choose(relayUrl: string): string {
-    const urls = [...new Set([relayUrl, ...this.joinedUrls])];
+  /** Returns the address to try for a switchboard. */
+  choose(switchboardUrl: string): string {
+    const urls = [...new Set([switchboardUrl, ...this.joinedUrls])];
     return urls[this.#failures % urls.length]!;
   }
 
@@ -47,13 +47,13 @@ export class ApiRoutes {
 }
 
 /** Opens streams to the file service of one job, through the API node at which that service polls. Never throws. */
-export class RelayDialer {
+export class SwitchboardDialer {
   /** Whether the service has ever been there. */
   hasHeardService = false;
   readonly close: Cancel;
   /** A client usually stays with the node that has received its submission. */
-  #relay: NodeId;
-  /** The relay of the latest stream. */
+  #switchboard: NodeId;
+  /** The switchboard of the latest stream. */
   #opened: NodeId | undefined;
 
   constructor(
@@ -61,10 +61,15 @@ export class RelayDialer {
     private readonly routes: ApiRoutes,
     { job, contact }: Pick<JobSpec, 'job' | 'contact'>,
   ) {
-    this.#relay = contact;
-    this.close = listen(bus, filesServed, ({ node }) => void ([this.#relay, this.hasHeardService] = [node, true]), {
-      key: job,
-    });
+    this.#switchboard = contact;
+    this.close = listen(
+      bus,
+      filesServed,
+      ({ node }) => void ([this.#switchboard, this.hasHeardService] = [node, true]),
+      {
+        key: job,
+      },
+    );
   }
 
   /** A node that is cut off knows nothing about the service. */
@@ -74,8 +79,8 @@ export class RelayDialer {
 
   /** `attempt` proves that this node runs the job. */
   async dial(attempt: AttemptRef): Promise<Dialing> {
-    const [key, relay] = [new StreamKey(), this.#relay];
-    const offer = await this.#ask(relay, attempt, key.publicKey);
+    const [key, switchboard] = [new StreamKey(), this.#switchboard];
+    const offer = await this.#ask(switchboard, attempt, key.publicKey);
     if (offer.outcome !== 'offered') return offer;
     const url = this.routes.choose(offer.url);
     const socket = await this.routes.dial(`${url}${offer.target}`).catch(getErrorMessage);
@@ -84,14 +89,15 @@ export class RelayDialer {
       return { outcome: 'failed', problem: `${this.bus.node} cannot reach ${url} (${socket})` };
     }
     const secured = await key.secure(socket, offer.publicKey, 'node').catch(getErrorMessage);
-    if (typeof secured === 'string') return { outcome: 'failed', problem: `it did not dial ${relay} (${secured})` };
-    [this.hasHeardService, this.#opened] = [true, relay];
+    if (typeof secured === 'string')
+      return { outcome: 'failed', problem: `it did not dial ${switchboard} (${secured})` };
+    [this.hasHeardService, this.#opened] = [true, switchboard];
     return { outcome: 'opened', socket: secured };
   }
 
   /** Extends the lease of the open stream. */
   extend(attempt: AttemptRef): Promise<Outcome> {
-    return this.#ask(this.#opened ?? this.#relay, attempt);
+    return this.#ask(this.#opened ?? this.#switchboard, attempt);
   }
 
   async #ask(node: NodeId, attempt: AttemptRef, publicKey?: string): Promise<Outcome> {

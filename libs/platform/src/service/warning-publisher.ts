@@ -2,12 +2,12 @@ import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 
 /** Maximum number of warnings published per second. Further warnings are only in the log of the service. */
-const relayedPerSecondMax = 10;
+const publishedPerSecondMax = 10;
 
 /**
  * Publishes the warnings and errors of a service to the cluster (`telemetry.log`), up to a maximum rate, while the service is connected.
  */
-export class WarningRelay {
+export class WarningPublisher {
   #publish: ((level: 'warn' | 'error', message: string) => void) | undefined;
   #clock: Clock | undefined;
   #second = 0;
@@ -24,6 +24,6 @@ export class WarningRelay {
     if (second !== this.#second) this.#passed = 0;
     this.#second = second;
     this.#passed += 1;
-    if (this.#passed <= relayedPerSecondMax) this.#publish(level, message.slice(0, limits.messageChars));
+    if (this.#passed <= publishedPerSecondMax) this.#publish(level, message.slice(0, limits.messageChars));
   }
 }

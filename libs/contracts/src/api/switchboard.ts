@@ -6,12 +6,12 @@ import { attemptRefSchema } from '../store/attempt.js';
 import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
 
 /*
- * The relay is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
+ * The switchboard is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
  * one stream (ADR 108). It passes on their public keys, and cannot read the stream.
  */
 
-/** The limits on which a node, the relay and the file service must agree (ms). */
-export const fileRelayLimits = {
+/** The limits on which a node, the switchboard and the file service must agree (ms). */
+export const switchboardLimits = {
   /** A poll waits for a node for at most this time. */
   pollMs: 5_000,
   /** Both ends must dial within this time after the offer. */
@@ -28,7 +28,7 @@ const streamOfferSchema = z.object({
   target: z
     .string()
     .regex(/^\/v1\/streams\/[\w.%-]{1,200}\/[\da-f]{32}$/)
-    .describe('names the relay and a ticket; any API node accepts one HTTP upgrade of this target'),
+    .describe('names the switchboard and a ticket; any API node accepts one HTTP upgrade of this target'),
   publicKey,
 });
 /** The data with which one end dials. `publicKey` belongs to the other end. */
@@ -55,14 +55,17 @@ export const openFileStream = defineNodeOperation(
   'open',
   z.object({ node: nodeIdSchema, attempt: attemptRefSchema, publicKey: publicKey.optional() }),
   z.discriminatedUnion('outcome', [
-    streamOfferSchema.extend({ outcome: z.literal('offered'), url: z.string().max(300).describe('of the relay') }),
+    streamOfferSchema.extend({
+      outcome: z.literal('offered'),
+      url: z.string().max(300).describe('of the switchboard'),
+    }),
     z.object({ outcome: z.literal('refused'), refusal: copyRefusalSchema }),
     z.object({ outcome: z.enum(['extended', 'again', 'staleAttempt']) }),
   ]),
   aboutSender,
 );
 
-/** The file service of a job polls at this node. The relay repeats the message with each poll. */
+/** The file service of a job polls at this node. The switchboard repeats the message with each poll. */
 export const filesServed = defineKeyedAnnouncement(
   'copies.served',
   z.object({ job: jobIdSchema, node: nodeIdSchema }),

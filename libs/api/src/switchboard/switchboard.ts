@@ -31,7 +31,7 @@ type Outcome = ReplyOf<typeof openFileStream>;
 
 /** Gives the nodes of a job streams to the file service that polls at this node (ADR 108). */
 @Injectable()
-export class FileRelay implements OnModuleInit, OnModuleDestroy {
+export class Switchboard implements OnModuleInit, OnModuleDestroy {
   readonly #jobs = new Map<JobId, { readonly served: ServedJob; readonly cancels: readonly Cancel[] }>();
   #isStopping = false;
 
