@@ -144,7 +144,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     codeText,
     language,
     bundle,
-    pack,
+    encoded,
     entry,
     venv,
     python,
@@ -156,7 +156,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
         { venv, python, workspace },
       );
     const code = await this.resources.context.code
-      .readEntry(bundle, { entry, language, venv, pack })
+      .readEntry(bundle, { entry, language, venv, encoded })
       .catch(throwObjectFault);
     const script = { language: code.language, filename: code.entry, text: code.text };
     try {

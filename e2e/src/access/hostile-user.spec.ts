@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Bundle, type BundleFile, createBundle, packChunks, sha256 } from '@das/bundles';
+import { type Bundle, type BundleFile, createBundle, encodeBundle, sha256 } from '@das/bundles';
 import { type JobView, api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -45,7 +45,7 @@ function toBundle(texts: Record<string, string>, ...objects: BundleFile[]): Bund
 function submitBundle(user: Rest, bundle: Bundle, options: object = {}): Promise<JobView> {
   const form = new FormData();
   form.set('spec', JSON.stringify({ ...oneItem, ...options }));
-  form.set('code', new Blob([Buffer.concat([...packChunks(bundle)])]), 'code');
+  form.set('code', new Blob([Buffer.concat([...encodeBundle(bundle)])]), 'code');
   return user.call(api.submitJob, {}, { upload: form });
 }
 

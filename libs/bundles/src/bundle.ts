@@ -52,18 +52,18 @@ const describeFile = ({ path, executable, data }: InputFile): BundleFile => ({
 export const toInvalidCodeFault = ({ message, expected }: InvalidBundleError): Fault =>
   new Fault('CODE_INVALID', `the code bundle: ${message}`, { field: 'code', expected });
 
-/** The first bytes of every pack. {@link packChunks} describes the format. */
-export const packMagic = 'DASB';
+/** The first bytes of every encoded bundle. {@link encodeBundle} describes the format. */
+export const bundleMagic = 'DASB';
 
 /**
- * Encodes a bundle as a pack, for messages and for the store. A pack is the archive format of this project. It consists of `DASB`, the
+ * Encodes a bundle for messages and for the store. The result is the archive format of this project. It consists of `DASB`, the
  * length of the manifest (4 bytes, little-endian), the manifest, and the contents of the files in the order of the manifest. It is not
  * compressed, so that the same bundle always has the same bytes. Yields chunks with the size of a page. The last chunk can be smaller.
  */
-export function* packChunks({ manifest, contents }: Bundle): Generator<Uint8Array, void> {
+export function* encodeBundle({ manifest, contents }: Bundle): Generator<Uint8Array, void> {
   const text = Buffer.from(manifest);
   const head = Buffer.alloc(8);
-  head.write(packMagic, 'latin1');
+  head.write(bundleMagic, 'latin1');
   head.writeUInt32LE(text.length, 4);
   let pieces: Uint8Array[] = [];
   let bytes = 0;

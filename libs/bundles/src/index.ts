@@ -1,4 +1,4 @@
-export { type Bundle, createBundle, toInvalidCodeFault, packChunks, sha256 } from './bundle.js';
+export { type Bundle, createBundle, toInvalidCodeFault, encodeBundle, sha256 } from './bundle.js';
 export { type BundleFile, InvalidBundleError, countBytes } from './core/manifest.js';
 export { chooseEntry } from './core/entry.js';
 export { parseRequirements, requirementsFile } from './core/requirements.js';
@@ -8,8 +8,8 @@ export { escapeTarNames } from './archive/tar-names.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';
 export { defaultRules, listFolder, type FoundFile } from './folder/read-folder.js';
 export { type LocalBundle, readBundle } from './folder/read-bundle.js';
-export { listPack, unpack } from './unpack.js';
-export { BundleCache, type BundleLease, type FetchPack } from './cache/bundle-cache.js';
+export { listEncoded, unpack } from './unpack.js';
+export { BundleCache, type BundleLease, type FetchBundle } from './cache/bundle-cache.js';
 export { type CacheOptions, FolderCache, type MakeFolder } from './cache/folder-cache.js';
 export { PackBuilder, cutFromPack, type BuiltPack, type PackedFile } from './pack-builder.js';
 export { hashFile, readChunks, readFileChunks } from './hash-file.js';

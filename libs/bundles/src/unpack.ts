@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
-import { type InputFile, hashManifest, packMagic } from './bundle.js';
-import { type BundleFile, InvalidBundleError, listPacked, manifestBytesMax, parseManifest } from './core/manifest.js';
+import { type InputFile, hashManifest, bundleMagic } from './bundle.js';
+import { type BundleFile, InvalidBundleError, listEmbedded, manifestBytesMax, parseManifest } from './core/manifest.js';
 
 /** Reads exact numbers of bytes from a stream of chunks. */
 class ByteReader {
@@ -46,7 +46,7 @@ export interface FileSink {
 }
 
 /**
- * Reads the files of a pack (an encoded bundle) one after the other, except for objects. Only one chunk is in memory at a time. `digest` is the expected
+ * Reads the files of an encoded bundle one after the other, except for objects. Only one chunk is in memory at a time. `digest` is the expected
  * digest, if it is known.
  * @throws InvalidBundleError if the data does not match a digest. The caller must then delete the written files.
  */
@@ -58,19 +58,19 @@ export async function unpack(
   const reader = new ByteReader(chunks);
   const manifest = await readManifestText(reader, digest);
   const files = parseManifest(manifest);
-  for (const file of listPacked(files)) await unpackFile(reader, file, await open(file));
+  for (const file of listEmbedded(files)) await unpackFile(reader, file, await open(file));
   if (!(await reader.isAtEnd())) throw new InvalidBundleError('it has more bytes than its manifest states');
   return { manifest, files };
 }
 
-/** Returns the files that a pack lists. Reads only the beginning of the pack. @throws InvalidBundleError. */
-export const listPack = async (chunks: AsyncIterable<Uint8Array>, digest: string): Promise<BundleFile[]> =>
+/** Returns the files that an encoded bundle lists. Reads only the beginning of the encoded bundle. @throws InvalidBundleError. */
+export const listEncoded = async (chunks: AsyncIterable<Uint8Array>, digest: string): Promise<BundleFile[]> =>
   parseManifest(await readManifestText(new ByteReader(chunks), digest));
 
 async function readManifestText(reader: ByteReader, digest: string | undefined): Promise<string> {
   const head = await reader.readExactly(8);
   const size = head.readUInt32LE(4);
-  if (head.toString('latin1', 0, 4) !== packMagic || size > manifestBytesMax)
+  if (head.toString('latin1', 0, 4) !== bundleMagic || size > manifestBytesMax)
     throw new InvalidBundleError('it does not begin like a bundle');
   const manifest = (await reader.readExactly(size)).toString('utf8');
   if (digest !== undefined && hashManifest(manifest) !== digest)
@@ -93,8 +93,8 @@ async function unpackFile(reader: ByteReader, file: BundleFile, sink: FileSink):
   if (hash.digest('hex') !== file.digest) throw new InvalidBundleError(`${file.path} does not match its digest`);
 }
 
-/** Reads the files of a pack (an encoded bundle) that a client sent. @throws InvalidBundleError. */
-export async function readPack(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
+/** Reads the files of an encoded bundle that a client sent. @throws InvalidBundleError. */
+export async function decodeBundle(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
   const files: InputFile[] = [];
   const listed = await unpack(toChunks(bytes), undefined, (file) => {
     const pieces: Uint8Array[] = [];

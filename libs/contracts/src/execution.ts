@@ -149,7 +149,9 @@ export const inspectScript = defineNodeOperation(
     filename: z.string().max(200),
     codeText: z.string().max(limits.codeBytesMax).describe('text of the script; empty for a bundle'),
     bundle: digestSchema.optional(),
-    pack: storedObjectSchema.optional().describe('stored copy of the bundle, which a worker cannot find without a job'),
+    encoded: storedObjectSchema
+      .optional()
+      .describe('stored copy of the bundle, which a worker cannot find without a job'),
     venv: venvSchema.optional(),
     python: pythonSchema.optional(),
     workspace: digestSchema.optional().describe('the interpreter of this workspace parses the script'),

@@ -32,8 +32,8 @@ describe('an opened input', () => {
     ['gzip in two members', Buffer.concat([gzipSync(text.slice(0, 10)), gzipSync(text.slice(10))])],
     ['UTF-16', Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['UTF-16 in gzip', gzipSync(Buffer.from(`\ufeff${text}`, 'utf16le'))],
-  ])('is unpacked and converted to UTF-8: %s', async (_, packed) => {
-    const { bytes } = await openInput('x', chunks(packed));
+  ])('is unpacked and converted to UTF-8: %s', async (_, compressed) => {
+    const { bytes } = await openInput('x', chunks(compressed));
     expect(await read(bytes)).toBe(text);
   });
 

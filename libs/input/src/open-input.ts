@@ -1,7 +1,7 @@
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import type { FileHead } from './core/detect-format.js';
-import { type TextEncoding, detectEncoding, detectPacking, signatureBytes, unpackers } from './core/packing.js';
+import { type TextEncoding, detectEncoding, detectCompression, signatureBytes, unpackers } from './core/compression.js';
 import { InputError } from './input-error.js';
 import { type Peeked, peek } from './peek.js';
 
@@ -28,10 +28,10 @@ export async function openInput(
   isLive = false,
   allowance = createGrowthAllowance(),
 ): Promise<OpenedInput> {
-  const packed = await peek(source, { bytesMax: signatureBytes, isLive });
+  const compressed = await peek(source, { bytesMax: signatureBytes, isLive });
   try {
-    const peeked = await peek(unpack(name, packed, allowance), { bytesMax: headBytesMax, isLive });
-    const close = (): void => [peeked, packed].forEach((stream) => stream.close());
+    const peeked = await peek(unpack(name, compressed, allowance), { bytesMax: headBytesMax, isLive });
+    const close = (): void => [peeked, compressed].forEach((stream) => stream.close());
     // Cut the head to a fixed length, so that the detected format does not depend on the sizes of the chunks.
     const start = peeked.head.subarray(0, headBytesMax);
     if (isParquet(start))
@@ -44,7 +44,7 @@ export async function openInput(
     const isWhole = peeked.isWhole && start.length === peeked.head.length;
     return { name, head, isWhole, bytes: toUtf8(peeked.bytes, encoding), close };
   } catch (error) {
-    packed.close();
+    compressed.close();
     throw error;
   }
 }
@@ -64,11 +64,11 @@ const createNotTextError = (name: string): InputError =>
   new InputError(`${name} is not text`, { hint: formatFilesHint(name) });
 
 function unpack(name: string, { head, bytes }: Peeked, allowance: GrowthAllowance): Bytes {
-  const packing = detectPacking(head);
-  if (packing === undefined) return bytes;
-  if (packing === 'gzip') return gunzip(name, bytes, allowance);
-  const command = `${unpackers[packing]} ${name === standardInputName ? 'FILE' : name}`;
-  throw new InputError(`${name} is compressed with ${packing}`, {
+  const compression = detectCompression(head);
+  if (compression === undefined) return bytes;
+  if (compression === 'gzip') return gunzip(name, bytes, allowance);
+  const command = `${unpackers[compression]} ${name === standardInputName ? 'FILE' : name}`;
+  throw new InputError(`${name} is compressed with ${compression}`, {
     expected: 'text, or gzip',
     hint: `unpack it first: ${command} | das run …; ${formatFilesHint(name)}`,
   });
@@ -79,7 +79,7 @@ const growthMax = 200;
 /** A whole input may grow by this size in addition (bytes), because small generated files can be very uniform. */
 const freeGrowthBytes = 2 ** 20;
 
-/** The size that the gzip files of an input may still produce. It rises with each packed byte. */
+/** The size that the gzip files of an input may still produce. It rises with each compressed byte. */
 interface GrowthAllowance {
   bytes: number;
 }
@@ -96,11 +96,11 @@ async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance):
   const unzip = createGunzip();
   // If reading `source` fails, the loop below throws the error. So ignore it here.
   pipeline(source, unzip).catch(() => undefined);
-  let packedBytes = 0;
+  let compressedBytes = 0;
   try {
     for await (const chunk of unzip as Bytes) {
-      allowance.bytes += growthMax * (unzip.bytesWritten - packedBytes) - chunk.length;
-      packedBytes = unzip.bytesWritten;
+      allowance.bytes += growthMax * (unzip.bytesWritten - compressedBytes) - chunk.length;
+      compressedBytes = unzip.bytesWritten;
       if (allowance.bytes < 0) throw createGrowthError(name);
       yield chunk;
     }

@@ -1,4 +1,4 @@
-import { createBundle, packChunks, sha256 } from '@das/bundles';
+import { createBundle, encodeBundle, sha256 } from '@das/bundles';
 import { isIntact } from './is-intact.js';
 import type { ObjectStorage } from './ports/object-storage.js';
 
@@ -7,7 +7,7 @@ const bundle = createBundle([{ path: 'main.py', executable: false, data }]);
 
 it.each([
   ['file', { sha256: sha256(data) }, data],
-  ['bundle', { sha256: bundle.digest, files: 1 }, Buffer.concat([...packChunks(bundle)])],
+  ['bundle', { sha256: bundle.digest, files: 1 }, Buffer.concat([...encodeBundle(bundle)])],
 ])('tells a good %s from one that is changed, short or missing', async (_, name, good) => {
   const check = (page: Uint8Array | undefined) =>
     isIntact({ get: async (_key: string, at: number) => [page][at] } as unknown as ObjectStorage, {

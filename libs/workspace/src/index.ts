@@ -9,7 +9,7 @@ export {
   listNextBlocks,
   measureBlock,
   selectNeighbours,
-} from './core/copies/packs.js';
+} from './core/copies/batches.js';
 export { hasOwnZone } from './core/copies/zones.js';
 export { comparePlaces } from './core/places.js';
 export { type JobNote, type Proof, type ProvenCode, findForgery } from './core/proof.js';

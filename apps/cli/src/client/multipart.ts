@@ -5,7 +5,7 @@ import { formatExactJson } from '@das/input';
 export interface CodeUpload {
   readonly filename: string;
   readonly bytes?: Uint8Array;
-  readonly pack?: () => Iterable<Uint8Array>;
+  readonly encode?: () => Iterable<Uint8Array>;
 }
 
 /** A file of the input. */
@@ -43,7 +43,7 @@ export async function* createMultipartBody(
   if (code) {
     yield Buffer.from(head('code', 'application/octet-stream', escapeFilename(code.filename)));
     if (code.bytes !== undefined) yield code.bytes;
-    yield* code.pack?.() ?? [];
+    yield* code.encode?.() ?? [];
     yield Buffer.from('\r\n');
   }
   for (const { name, open } of input ?? []) {

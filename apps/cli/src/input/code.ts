@@ -7,7 +7,7 @@ import {
   chooseEntry,
   findCaseConflicts,
   listFolder,
-  packChunks,
+  encodeBundle,
   readArchive,
   readBundle,
 } from '@das/bundles';
@@ -228,7 +228,7 @@ export async function createCodeParts(
   const named = { filename, entry, language, text: bytes && Buffer.from(bytes).toString() };
   if (await isStored(client, bundle.digest))
     return { spec: { code: { ...named, bundle: bundle.digest } }, code: undefined };
-  return { spec: { code: named }, code: { filename, pack: () => packChunks(bundle) } };
+  return { spec: { code: named }, code: { filename, encode: () => encodeBundle(bundle) } };
 }
 
 async function isStored(client: Pick<ClusterClient, 'call'>, digest: string): Promise<boolean> {

@@ -2,7 +2,7 @@
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { type Bundle, createBundle, packChunks } from '@das/bundles';
+import { type Bundle, createBundle, encodeBundle } from '@das/bundles';
 import { type JobSpec, type Language, assignParts, functionsSchema, inspectScript, jobDefaults } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
@@ -52,7 +52,7 @@ describe('the executor and code bundles', () => {
   const bundle = (texts: Readonly<Record<string, string>>): Bundle =>
     createBundle(Object.entries(texts).map(([path, text]) => ({ path, executable: false, data: Buffer.from(text) })));
   const storeBundle = (one: Bundle): string => {
-    store.chunks(one.digest, [...packChunks(one)]);
+    store.chunks(one.digest, [...encodeBundle(one)]);
     return one.digest;
   };
   const createSpec = (code: string, filename = 'main.py', language: Language = 'python'): JobSpec => ({
@@ -114,8 +114,8 @@ describe('the executor and code bundles', () => {
       hint: expect.stringContaining('submit the job again'),
     });
     const one = bundle({ 'main.py': 'def map(n): return 7' });
-    const [pack] = [...packChunks(one)];
-    store.chunks(one.digest, [Buffer.concat([(pack ?? Buffer.of()).subarray(0, -3), Buffer.from('xxx')])]);
+    const [encoded] = [...encodeBundle(one)];
+    store.chunks(one.digest, [Buffer.concat([(encoded ?? Buffer.of()).subarray(0, -3), Buffer.from('xxx')])]);
     const damaged = await run(createSpec(one.digest));
     expect(damaged[0]?.fatal).toMatchObject({ code: 'CODE_CORRUPT', message: expect.stringContaining('main.py') });
     expect(new Set(store.doubted.seen)).toEqual(new Set([one.digest]));

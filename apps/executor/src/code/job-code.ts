@@ -47,7 +47,7 @@ export interface EntryQuery {
   readonly language: Language | undefined;
   readonly venv: string | undefined;
   /** The stored copy of the bundle. */
-  readonly pack?: StoredObject | undefined;
+  readonly encoded?: StoredObject | undefined;
 }
 
 export interface CodeContext {
@@ -102,9 +102,9 @@ export class JobCode {
    * @throws Fault CODE_INVALID if the entry does not exist; REQUIREMENTS_UNAVAILABLE if no package source is configured; the errors of
    * {@link take}.
    */
-  async readEntry(digest: string, { entry: wanted, language: given, venv, pack }: EntryQuery): Promise<Entry> {
-    const fetch = pack && (() => Promise.resolve(this.context.objects.read(pack)));
-    const lease = await this.#reportIfDamaged(pack ?? digest, this.context.bundles.lease(digest, fetch));
+  async readEntry(digest: string, { entry: wanted, language: given, venv, encoded }: EntryQuery): Promise<Entry> {
+    const fetch = encoded && (() => Promise.resolve(this.context.objects.read(encoded)));
+    const lease = await this.#reportIfDamaged(encoded ?? digest, this.context.bundles.lease(digest, fetch));
     return withRelease(lease, async () => {
       const { entry, language } = selectEntry(lease, wanted, given);
       this.context.layers.check(await readRequirements(lease, language, venv));

@@ -1,6 +1,6 @@
 import type { StoreClient } from '@das/store-client';
 import { join } from 'node:path';
-import { BundleCache, type FetchPack } from '@das/bundles';
+import { BundleCache, type FetchBundle } from '@das/bundles';
 import type { ObjectClient } from '@das/objects';
 import type { FoundPython, ToolSandbox } from '@das/sandbox';
 import type { ServiceContext } from '@das/platform';
@@ -26,7 +26,7 @@ export async function openJobCode(
     bytesMax: cacheBytesMax.code,
     onFault: (message: string) => log.warn({}, message),
   };
-  const fetch: FetchPack = async (digest) => {
+  const fetch: FetchBundle = async (digest) => {
     const [object] = await objects.find([digest]);
     return object && objects.read(object);
   };

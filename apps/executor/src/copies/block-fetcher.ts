@@ -105,43 +105,43 @@ export class BlockFetcher {
     const { windowBytes } = this.link.meter;
     for (const queue of this.#queues)
       while (queue.size > 0 && this.#flyingBytes < windowBytes && !this.#isClosed && !this.link.isIdle) {
-        const pack = this.#takePack(queue, Math.min(fileMessageBytes, windowBytes / 2));
-        if (pack.length > 0) this.#request(pack).catch(() => this.#queues.forEach((one) => one.clear()));
+        const batch = this.#takeBatch(queue, Math.min(fileMessageBytes, windowBytes / 2));
+        if (batch.length > 0) this.#request(batch).catch(() => this.#queues.forEach((one) => one.clear()));
       }
   }
 
-  #takePack(queue: Map<string, Wish>, bytesMax: number): Wish[] {
-    const pack: Wish[] = [];
+  #takeBatch(queue: Map<string, Wish>, bytesMax: number): Wish[] {
+    const batch: Wish[] = [];
     let bytes = 0;
     for (const wish of queue.values()) {
-      if (pack.length === fileMessagePaths || (pack.length > 0 && bytes + measureBlock(wish) > bytesMax)) break;
+      if (batch.length === fileMessagePaths || (batch.length > 0 && bytes + measureBlock(wish) > bytesMax)) break;
       queue.delete(wish.key);
       if (!this.#lacks(wish) || wish.isWanted?.() === false) continue;
-      bytes += measureBlock(pack[pack.push(wish) - 1]!);
+      bytes += measureBlock(batch[batch.push(wish) - 1]!);
     }
-    return pack;
+    return batch;
   }
 
-  #request(pack: readonly Wish[]): Promise<Outcome[]> {
-    const bytes = pack.reduce((sum, wish) => sum + measureBlock(wish), 0);
+  #request(batch: readonly Wish[]): Promise<Outcome[]> {
+    const bytes = batch.reduce((sum, wish) => sum + measureBlock(wish), 0);
     this.#flyingBytes += bytes;
-    const reading = this.#read(pack).finally(() => {
-      for (const { key } of pack) if (this.#pending.get(key) === settled) this.#pending.delete(key);
+    const reading = this.#read(batch).finally(() => {
+      for (const { key } of batch) if (this.#pending.get(key) === settled) this.#pending.delete(key);
       this.#flyingBytes -= bytes;
       this.sendGuesses();
     });
     const settled = reading.catch(() => undefined);
-    for (const { key } of pack) this.#pending.set(key, settled);
+    for (const { key } of batch) this.#pending.set(key, settled);
     return reading;
   }
 
-  async #read(pack: readonly Wish[]): Promise<Outcome[]> {
-    const blocks = pack.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
-    const mayCompress = this.link.meter.isSlow && pack.every(({ isSoftware }) => isSoftware);
+  async #read(batch: readonly Wish[]): Promise<Outcome[]> {
+    const blocks = batch.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
+    const mayCompress = this.link.meter.isSlow && batch.every(({ isSoftware }) => isSoftware);
     const reply = await this.link.ask({ ask: 'read', blocks, mayCompress });
-    if (reply.answer === 'refused') return pack.map(() => reply);
-    if (reply.answer !== 'read' || reply.blocks.length !== pack.length) throw createInvalidError();
-    const outcomes = await Promise.all(pack.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
+    if (reply.answer === 'refused') return batch.map(() => reply);
+    if (reply.answer !== 'read' || reply.blocks.length !== batch.length) throw createInvalidError();
+    const outcomes = await Promise.all(batch.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
     freeMemory(reply.blocks.flatMap(({ content }) => content ?? []));
     return outcomes;
   }

@@ -65,11 +65,11 @@ abstract class GenerationEntity {
   @PrimaryColumn('smallint') generation!: number;
 }
 
-/** NDJSON of a sequence of items, compressed if `packed`. `bytes` is the uncompressed size. */
+/** NDJSON of a sequence of items, compressed if `compressed`. `bytes` is the uncompressed size. */
 abstract class LinesEntity extends GenerationEntity {
   @Column('bigint') to_item!: number;
   @Column('int') bytes!: number;
-  @Column('boolean') packed!: boolean;
+  @Column('boolean') compressed!: boolean;
   @Column('bytea') data!: Buffer;
 }
 
@@ -174,7 +174,7 @@ export class BlobEntity {
   @PrimaryColumn('int') chunk!: number;
   @Column('bigint') touched_at!: number;
   @Column('bytea') data!: Buffer;
-  @Column('boolean') packed!: boolean;
+  @Column('boolean') compressed!: boolean;
 }
 
 /** A copy of an object. While the object is being uploaded, `pages` is the number of pages that are confirmed as stored. */

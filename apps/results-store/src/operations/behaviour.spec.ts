@@ -215,7 +215,7 @@ describe('the store in Postgres', () => {
       await s.commit(job, part, { rows: [{ row, text: texts[i]! }] });
     }
     expect(await s.readOutput(job)).toBe(texts.join(''));
-    const stored = await sql<{ packed: boolean }>('select packed from outputs order by from_item');
-    expect(stored.map(({ packed }) => packed)).toEqual([false, true, true]);
+    const stored = await sql<{ compressed: boolean }>('select compressed from outputs order by from_item');
+    expect(stored.map(({ compressed }) => compressed)).toEqual([false, true, true]);
   });
 });

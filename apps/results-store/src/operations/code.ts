@@ -1,5 +1,5 @@
 import { BlobEntity } from '../database/entities.js';
-import { unpack } from '../tables/pack.js';
+import { decompress } from '../tables/compression.js';
 import type { StoreOperation } from './operation.js';
 
 /** Reads one chunk of a script. */
@@ -8,5 +8,5 @@ export const readBlob: StoreOperation<'readBlob'> = async (db, { digest, chunk }
     await entities.countBy(BlobEntity, { digest }),
     await entities.findOneBy(BlobEntity, { digest, chunk }),
   ]);
-  return { body: { found: blob !== null, chunks }, raw: blob === null ? new Uint8Array() : await unpack(blob) };
+  return { body: { found: blob !== null, chunks }, raw: blob === null ? new Uint8Array() : await decompress(blob) };
 };

@@ -1,5 +1,5 @@
 import type { Committed } from '@das/store';
-import type { Packed } from '../tables/pack.js';
+import type { StoredBytes } from '../tables/compression.js';
 import type { FactsRow } from '../tables/job-rows.js';
 import type { StoreReply, StoreRequest } from './operation.js';
 import type { FoundPart } from '../tables/part-rows.js';
@@ -10,7 +10,7 @@ export type CommitReply = Awaited<StoreReply<'commitPart'>>;
 /** One commit. Its rows are compressed before the transaction starts. */
 export interface CommitTask {
   readonly request: CommitRequest;
-  readonly data: readonly Packed[];
+  readonly data: readonly StoredBytes[];
 }
 
 /** The result of one commit in a batch. */

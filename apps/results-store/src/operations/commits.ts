@@ -12,7 +12,7 @@ import type { JobId, PartId } from '@das/kernel';
 import type { Database, WriteAtCommit, Query } from '../database/database.js';
 import { sql } from '../database/sql.js';
 import { type NewOutput, createOutputInsert } from '../tables/output-rows.js';
-import { pack } from '../tables/pack.js';
+import { compress } from '../tables/compression.js';
 import { restart, seal } from './input.js';
 import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
 import { type FactsRow, lockJobs } from '../tables/job-rows.js';
@@ -37,7 +37,7 @@ import type { CommitRequest, CommitReply, CommitTask, CommitOutcome } from './co
  * @throws Fault REQUEST_INVALID if the raw bytes do not match the rows.
  */
 export async function commitTask(request: CommitRequest, raw: Uint8Array): Promise<CommitTask> {
-  return { request, data: await Promise.all(sliceRows(request.rows, raw).map(pack)) };
+  return { request, data: await Promise.all(sliceRows(request.rows, raw).map(compress)) };
 }
 
 /**
@@ -188,7 +188,7 @@ function collectOutputs({ task, job, decision }: CommitOutcome, laterCommits: nu
   const errors = decision.errorLines.map(({ item, text }): NewOutput => {
     const data = Buffer.from(text);
     const row = { kind: 'map' as const, bucket: 0, from: item, to: item + 1, seq: 0, bytes: data.length };
-    return { job, row, failed: true, data: { packed: false, data }, laterCommits };
+    return { job, row, failed: true, data: { compressed: false, data }, laterCommits };
   });
   return [...own, ...errors];
 }

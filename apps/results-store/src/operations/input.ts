@@ -15,7 +15,7 @@ import {
 import type { Query, WriteAtCommit } from '../database/database.js';
 import { nowMs, raw, sql } from '../database/sql.js';
 import { createOutputInsert } from '../tables/output-rows.js';
-import { pack } from '../tables/pack.js';
+import { compress } from '../tables/compression.js';
 import {
   type FactsRow,
   type RecordRow,
@@ -36,7 +36,7 @@ const headColumns = sql`no, from_item as "from", to_item as "to", digest`;
 export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, lines) => {
   const { block, attempt } = request;
   checkBlock(block, lines);
-  const stored = await pack(lines);
+  const stored = await compress(lines);
   return db.runTransaction(async (query, writeAtCommit) => {
     // Both statements share a round trip. The second one runs after the lock is granted, so it sees all earlier changes.
     const [job, row] = await Promise.all([lockJob(query, request.job, 'no key update'), readStartRow(query, request)]);
@@ -54,8 +54,8 @@ export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, li
       writeAtCommit(
         sql`
         with moved as (update jobs set items = ${block.to}, touched_at = ${nowMs}, added_at = ${nowMs} where no = ${job.no})
-        insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
-        values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.packed},
+        insert into blocks (job_no, generation, no, from_item, to_item, bytes, compressed, digest, data)
+        values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.compressed},
           ${block.digest}, ${Buffer.from(stored.data)})`,
         'changesRows',
       );
@@ -115,7 +115,7 @@ async function referToObjects(query: Query, { no }: FactsRow, objects: readonly 
 
 export const keepResults: StoreOperation<'keepResults'> = async (db, request, bytes) => {
   const { rows = [], gaps = [], totals } = request;
-  const data = await Promise.all(sliceRows(rows, bytes).map(pack));
+  const data = await Promise.all(sliceRows(rows, bytes).map(compress));
   return db.runTransaction(async (query) => {
     const job = await lockJob(query, request.job, 'no key update');
     checkKeptResults(job);

@@ -3,7 +3,7 @@ import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
 import { toColumnText } from '../tables/job-rows.js';
-import { pack } from '../tables/pack.js';
+import { compress } from '../tables/compression.js';
 import type { StoreRequest } from './operation.js';
 
 type Request = StoreRequest<'createJob'>;
@@ -65,8 +65,8 @@ const insertCode = (text: string): Sql => sql`code as (
   on conflict (digest, chunk) do update set touched_at = excluded.touched_at),`;
 
 async function insertBlock({ digest }: BlockHead, raw: Uint8Array): Promise<Sql> {
-  const { packed, data } = await pack(raw);
+  const { compressed, data } = await compress(raw);
   return sql`block as (
-    insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
-    select no, 1, 0, 0, items, ${raw.length}, ${packed}, ${digest}, ${Buffer.from(data)} from job),`;
+    insert into blocks (job_no, generation, no, from_item, to_item, bytes, compressed, digest, data)
+    select no, 1, 0, 0, items, ${raw.length}, ${compressed}, ${digest}, ${Buffer.from(data)} from job),`;
 }

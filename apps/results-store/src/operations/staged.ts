@@ -5,7 +5,7 @@ import type { Database, Query, WriteAtCommit } from '../database/database.js';
 import type { OpenPartEntity } from '../database/entities.js';
 import { type Sql, sql } from '../database/sql.js';
 import { selectCommitNumber } from '../tables/output-rows.js';
-import { type Packed, pack } from '../tables/pack.js';
+import { type StoredBytes, compress } from '../tables/compression.js';
 import { type FactsRow, lockJob } from '../tables/job-rows.js';
 import type { StoreOperation, StoreRequest } from './operation.js';
 import { toPartKey, lockOpenParts, openPart } from '../tables/part-rows.js';
@@ -19,7 +19,7 @@ const listKey = ({ no, generation }: FactsRow, { kind, from, to, tries }: Stored
 export const stageOutput: StoreOperation<'stageOutput'> = async (db, request, raw) => {
   const { attempt, runId = '', rows } = request;
   if (rows.length === 0 && (await mayStillCommit(db, attempt))) return { outcome: 'staged' };
-  const data = await Promise.all(sliceRows(rows, raw).map(pack));
+  const data = await Promise.all(sliceRows(rows, raw).map(compress));
   return db.runTransaction(async (query) => {
     const job = await lockJob(query, attempt.job, 'key share');
     if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
@@ -55,11 +55,11 @@ async function mayStillCommit(
   return rows.some((row) => mayCommit(openPart(row), attempt));
 }
 
-const createRowInsert = (run: Sql, row: OutputRow, { packed, data }: Packed): Sql => sql`
-  insert into staged_outputs (${runColumns}, kind, bucket, from_item, to_item, seq, bytes, packed, data)
-  values (${run}, ${encodeOutputKind(row.kind)}, ${row.bucket}, ${row.from}, ${row.to}, ${row.seq}, ${row.bytes}, ${packed}, ${Buffer.from(data)})
+const createRowInsert = (run: Sql, row: OutputRow, { compressed, data }: StoredBytes): Sql => sql`
+  insert into staged_outputs (${runColumns}, kind, bucket, from_item, to_item, seq, bytes, compressed, data)
+  values (${run}, ${encodeOutputKind(row.kind)}, ${row.bucket}, ${row.from}, ${row.to}, ${row.seq}, ${row.bytes}, ${compressed}, ${Buffer.from(data)})
   on conflict (${runColumns}, kind, bucket, from_item, seq)
-  do update set to_item = excluded.to_item, bytes = excluded.bytes, packed = excluded.packed, data = excluded.data`;
+  do update set to_item = excluded.to_item, bytes = excluded.bytes, compressed = excluded.compressed, data = excluded.data`;
 
 /**
  * Checks that the attempt has not staged too many rows.
@@ -87,8 +87,8 @@ export function commitStaged(
   const endsInside = part.kind === 'map' ? sql`s.to_item <= d.t` : sql`s.from_item < d.t`;
   const commit = selectCommitNumber(sql`s.job_no`, sql`${laterCommits ?? null}::int`);
   writeAtCommit(sql`
-    insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data, commit_no)
-    select job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, false, data, ${commit} from staged_outputs s
+    insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data, commit_no)
+    select job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, false, data, ${commit} from staged_outputs s
     where (${runColumns}) = (${key}, ${attempt.attempt}, ${runId}) and exists (
       select from unnest(${done.map(({ from }) => from)}::bigint[], ${done.map(({ to }) => to)}::bigint[]) as d(f, t)
       where s.from_item >= d.f and ${endsInside})`);

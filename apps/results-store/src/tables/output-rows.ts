@@ -2,14 +2,14 @@ import type { OutputRow } from '@das/contracts';
 import { type Sql, inline, sql, toTable } from '../database/sql.js';
 import { encodeOutputKind } from './codes.js';
 import type { FactsRow } from './job-rows.js';
-import type { Packed } from './pack.js';
+import type { StoredBytes } from './compression.js';
 
 /** A row of output that is about to be stored. */
 export interface NewOutput {
   readonly job: FactsRow;
   readonly row: OutputRow;
   readonly failed: boolean;
-  readonly data: Packed;
+  readonly data: StoredBytes;
   /** Set if the commit of the row has a number: how many numbered commits of the job follow it in the same transaction. */
   readonly laterCommits?: number | undefined;
 }
@@ -43,12 +43,12 @@ export function createOutputInsert(outputs: readonly NewOutput[]): Sql {
       f: row.from,
       t: row.to,
     };
-    return { ...key, s: row.seq, n: row.bytes, p: data.packed, e: failed, later: laterCommits, ...place };
+    return { ...key, s: row.seq, n: row.bytes, p: data.compressed, e: failed, later: laterCommits, ...place };
   });
   const bytes = Buffer.concat(outputs.map(({ data }) => data.data));
   const columns =
     'j int, g smallint, kind smallint, later int, b smallint, f bigint, t bigint, s int, n int, p boolean, e boolean, o int, l int';
-  return sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data, commit_no)
+  return sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data, commit_no)
     select j, g, kind, b, f, t, s, n, p, e, substring(${bytes}::bytea from o + 1 for l), ${selectCommitNumber(sql`j`, sql`later`)}
     from ${toTable(heads, columns)}`;
 }

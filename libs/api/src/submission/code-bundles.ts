@@ -4,9 +4,9 @@ import {
   type BundleFile,
   InvalidBundleError,
   countBytes,
-  listPack,
+  listEncoded,
   toInvalidCodeFault,
-  packChunks,
+  encodeBundle,
   readUploadedArchive,
 } from '@das/bundles';
 import { Fault, type JobSpec, type StoredObject } from '@das/contracts';
@@ -22,7 +22,7 @@ import type { Caller } from '../shared/caller.js';
 /** A bundle that is stored as an object. */
 export interface StoredBundle {
   readonly digest: string;
-  readonly pack: StoredObject;
+  readonly encoded: StoredObject;
   readonly size: NonNullable<JobSpec['bundle']>;
   /** The files that are separate objects. */
   readonly objects: readonly BundleFile[];
@@ -59,7 +59,7 @@ export class CodeBundles {
     const stored = await this.#find(digest, caller);
     if (stored !== undefined) return stored;
     const objects = this.objects.open(caller);
-    await objects.store(packChunks(bundle), { bundle: { digest, files: files.length } });
+    await objects.store(encodeBundle(bundle), { bundle: { digest, files: files.length } });
     return toStoredBundle(await objects.get(digest), files.length, this.#remember(digest, files));
   }
 
@@ -75,12 +75,13 @@ export class CodeBundles {
 
   /** Returns undefined if the bundle is missing or damaged, so that the client sends it again. */
   async #find(digest: string, caller: Caller): Promise<StoredBundle | undefined> {
-    const [pack] = await this.objects.open(caller).find([digest]);
-    if (pack?.files === undefined || pack.doubted === true) return undefined;
+    const [encoded] = await this.objects.open(caller).find([digest]);
+    if (encoded?.files === undefined || encoded.doubted === true) return undefined;
     try {
       const objects =
-        this.#known.get(digest) ?? this.#remember(digest, await listPack(this.objects.open(caller).read(pack), digest));
-      return toStoredBundle(pack, pack.files, objects);
+        this.#known.get(digest) ??
+        this.#remember(digest, await listEncoded(this.objects.open(caller).read(encoded), digest));
+      return toStoredBundle(encoded, encoded.files, objects);
     } catch (error) {
       if (!(error instanceof InvalidBundleError || (error instanceof Fault && error.code === 'OBJECT_NOT_FOUND')))
         throw error;
@@ -97,13 +98,13 @@ export class CodeBundles {
   }
 }
 
-function toStoredBundle(pack: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
+function toStoredBundle(encoded: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
   const size = {
     files,
-    bytes: pack.bytes + countBytes(objects),
+    bytes: encoded.bytes + countBytes(objects),
     ...(objects.length > 0 && { objects: objects.length }),
   };
-  return { digest: pack.sha256, pack, size, objects };
+  return { digest: encoded.sha256, encoded, size, objects };
 }
 
 async function openArchive(archive: Uint8Array, clock: Clock): Promise<Bundle> {

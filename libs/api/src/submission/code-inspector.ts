@@ -40,7 +40,7 @@ export class CodeInspector {
     if (bundle) await this.bundles.checkObjects(bundle, caller);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const inspected = await this.scripts.inspect(submission, bundle?.pack);
+    const inspected = await this.scripts.inspect(submission, bundle?.encoded);
     const { functions: defined, entry, language, params: schema } = inspected;
     const known = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle

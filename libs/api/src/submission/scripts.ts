@@ -54,10 +54,10 @@ export class Scripts {
   ) {}
 
   /**
-   * Returns the functions that a script defines. `pack` is the stored copy of its bundle.
+   * Returns the functions that a script defines. `encoded` is the stored copy of its bundle.
    * @throws Fault SCRIPT_SYNTAX with line and text; SERVICE_UNAVAILABLE if no executor replies.
    */
-  async inspect(submission: CheckedSubmission, pack?: StoredObject): Promise<Inspected> {
+  async inspect(submission: CheckedSubmission, encoded?: StoredObject): Promise<Inspected> {
     const { code, command, venv, placement, hosts } = submission;
     const workspace = command === undefined ? submission.workspace : undefined;
     // In place, the version of the node's own Python does not matter.
@@ -79,7 +79,14 @@ export class Scripts {
     const digest = sha256Hex([bundle === undefined ? 'text' : 'bundle', language ?? '', where, ...about].join('\n'));
     const known = this.#known.get(digest);
     if (known !== undefined && (workspace === undefined || isComplete(known, text))) return known;
-    const source = { language, filename, codeText: text, bundle, pack: bundle === undefined ? undefined : pack, entry };
+    const source = {
+      language,
+      filename,
+      codeText: text,
+      bundle,
+      encoded: bundle === undefined ? undefined : encoded,
+      entry,
+    };
     const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts });
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);

@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { InvalidBundleError, countBytes, listPacked } from '../core/manifest.js';
+import { InvalidBundleError, countBytes, listEmbedded } from '../core/manifest.js';
 import type { ArchiveReply } from './uploaded-archive.js';
 import { readArchive } from './read-archive.js';
 
@@ -10,7 +10,7 @@ async function read(archive: Uint8Array): Promise<ArchiveReply> {
     const { digest, manifest, files, contents } = await readArchive(archive);
     // The contents are first copied into one buffer, which is then transferred to the main thread. They cannot be transferred directly,
     // because they may be parts of larger buffers.
-    const bytes = new Uint8Array(countBytes(listPacked(files)));
+    const bytes = new Uint8Array(countBytes(listEmbedded(files)));
     let at = 0;
     for (const content of contents) {
       bytes.set(content, at);

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { type ZipOptions, zipSync } from 'fflate';
 import { Header, create } from 'tar';
 import { createTestFolder } from '@das/testing/folder';
-import { type Bundle, createBundle, packChunks } from '../bundle.js';
+import { type Bundle, createBundle, encodeBundle } from '../bundle.js';
 import { InvalidBundleError } from '../core/manifest.js';
 import { readBundle } from '../folder/read-bundle.js';
 import { listFolder } from '../folder/read-folder.js';
@@ -40,7 +40,7 @@ describe('the digest of a bundle', () => {
   });
   const readTestFolder = async (): Promise<Bundle> => readBundle(await listFolder(folder));
 
-  it('is the same for a folder, a tar, a compressed tar, a zip and a pack, with any order and file times', async () => {
+  it('is the same for a folder, a tar, a compressed tar, a zip and an encoded bundle, with any order and file times', async () => {
     const bundle = await readTestFolder();
     expect(bundle.digest).toBe(golden);
     await utimes(join(folder, 'main.py'), 1, 1);
@@ -54,7 +54,7 @@ describe('the digest of a bundle', () => {
       'lib/': bytes(''),
       'main.py': bytes('import lib.größe\n'),
     });
-    const archives = [zip, gnu, Buffer.concat([...packChunks(bundle)])];
+    const archives = [zip, gnu, Buffer.concat([...encodeBundle(bundle)])];
     for (const name of ['a.tar', 'a.tgz']) archives.push(await readFile(join(folder, name)));
     for (const archive of archives) expect((await readArchive(archive)).digest).toBe(golden);
   });

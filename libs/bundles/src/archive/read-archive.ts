@@ -1,8 +1,8 @@
-import { type Bundle, type InputFile, createBundle, packMagic } from '../bundle.js';
+import { type Bundle, type InputFile, createBundle, bundleMagic } from '../bundle.js';
 import { type BundleFile, InvalidBundleError } from '../core/manifest.js';
-import { readPack } from '../unpack.js';
+import { decodeBundle } from '../unpack.js';
 
-export type ArchiveKind = 'pack' | 'zip' | 'gzip' | 'tar';
+export type ArchiveKind = 'encoded' | 'zip' | 'gzip' | 'tar';
 
 /** Number of bytes that {@link findArchiveKind} needs. The signature of a tar archive begins at offset 257. */
 export const archiveHeadBytes = 512;
@@ -13,7 +13,7 @@ export const archiveHeadBytes = 512;
  */
 export function findArchiveKind(bytes: Uint8Array): ArchiveKind | undefined {
   const head = Buffer.from(bytes.subarray(0, archiveHeadBytes)).toString('latin1');
-  if (head.startsWith(packMagic)) return 'pack';
+  if (head.startsWith(bundleMagic)) return 'encoded';
   if (head.startsWith('PK\x03\x04') || head.startsWith('PK\x05\x06')) return 'zip';
   if (head.startsWith('\x1f\x8b')) return 'gzip';
   return head.slice(257, 262) === 'ustar' ? 'tar' : undefined;
@@ -27,8 +27,8 @@ export async function readArchive(bytes: Uint8Array): Promise<Bundle> {
 /** The libraries for zip and tar are loaded late, because they would delay every `das run`. */
 function readEntries(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
   switch (findArchiveKind(bytes)) {
-    case 'pack':
-      return readPack(bytes);
+    case 'encoded':
+      return decodeBundle(bytes);
     case 'zip':
       return import('./zip.js').then(({ readZip }) => readZip(bytes));
     case 'gzip':

@@ -5,7 +5,7 @@ import { limits } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { zipSync } from 'fflate';
 import { Header } from 'tar';
-import { createBundle, packChunks } from '../bundle.js';
+import { createBundle, encodeBundle } from '../bundle.js';
 import { archiveReadMs, readUploadedArchive } from './uploaded-archive.js';
 
 const path = 'data.bin';
@@ -23,7 +23,7 @@ const formats = Object.entries<(data: Uint8Array) => Uint8Array>({
   'tar.gz': (data) => gzipSync(toTar(data)),
   zip: (data) => zipSync({ [path]: data }),
   'zip without compression': (data) => zipSync({ [path]: data }, { level: 0 }),
-  pack: (data) => Buffer.concat([...packChunks(toBundle(data))]),
+  encoded: (data) => Buffer.concat([...encodeBundle(toBundle(data))]),
 });
 /** Sizes of the file: around the size that needs a thread (16 KiB), above one piece of the tar parser (64 KiB), and above one page. */
 const sizes = [0, 14_848, 16_385, 70_000, limits.pageBytesMax + 1];

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { type Clock, getErrorMessage, withTimeout } from '@das/kernel';
 import { locateProgram } from '@das/kernel/installation';
 import type { Bundle } from '../bundle.js';
-import { type BundleFile, InvalidBundleError, listPacked } from '../core/manifest.js';
+import { type BundleFile, InvalidBundleError, listEmbedded } from '../core/manifest.js';
 import { readArchive } from './read-archive.js';
 
 /** Reply of the thread that reads an archive. `bytes` contains the contents of all files in their order. */
@@ -44,7 +44,7 @@ export async function readUploadedArchive(archive: Uint8Array, clock: Pick<Clock
     });
     if ('invalid' in reply) throw new InvalidBundleError(reply.invalid, reply.expected);
     const { bytes, ...bundle } = reply;
-    return { ...bundle, contents: cutContents(listPacked(bundle.files), bytes) };
+    return { ...bundle, contents: cutContents(listEmbedded(bundle.files), bytes) };
   } finally {
     await worker.terminate();
   }

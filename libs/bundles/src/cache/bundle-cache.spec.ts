@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
-import { type Bundle, createBundle, packChunks, sha256 } from '../bundle.js';
+import { type Bundle, createBundle, encodeBundle, sha256 } from '../bundle.js';
 import { BundleCache, type BundleCacheOptions } from './bundle-cache.js';
 
 const clock = { now: () => 1_700_000_000_000 } as unknown as Clock;
@@ -27,7 +27,7 @@ describe('BundleCache', () => {
   let faults: string[];
   let ids: number;
   const store = (added: Bundle): string => {
-    stored.set(added.digest, [...packChunks(added)]);
+    stored.set(added.digest, [...encodeBundle(added)]);
     return added.digest;
   };
   const open = async (bytesMax = 1_000_000, more: Partial<BundleCacheOptions> = {}): Promise<BundleCache> => {
@@ -143,14 +143,14 @@ describe('BundleCache', () => {
     const cache = await open();
     await expect(cache.lease('0'.repeat(64))).rejects.toMatchObject({ code: 'CODE_NOT_FOUND', retryable: false });
     const one = bundle('1');
-    const pack = Buffer.concat([...packChunks(one)]);
-    const wrong = [pack.subarray(0, -1), Buffer.concat([pack, pack]), Buffer.from('x'), Buffer.from(pack)];
-    wrong[3]!.writeUInt8(pack.at(-1)! ^ 1, pack.length - 1);
+    const encoded = Buffer.concat([...encodeBundle(one)]);
+    const wrong = [encoded.subarray(0, -1), Buffer.concat([encoded, encoded]), Buffer.from('x'), Buffer.from(encoded)];
+    wrong[3]!.writeUInt8(encoded.at(-1)! ^ 1, encoded.length - 1);
     for (const chunks of wrong) {
       stored.set(one.digest, [chunks]);
       await expect(cache.lease(one.digest)).rejects.toMatchObject({ code: 'CODE_CORRUPT', retryable: false });
     }
-    stored.set(one.digest, [...packChunks(bundle('2'))]);
+    stored.set(one.digest, [...encodeBundle(bundle('2'))]);
     await expect(cache.lease(one.digest)).rejects.toThrow('its manifest does not match the digest');
     expect(await readdir(folder)).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@das/contracts';
-import { type BundleFile, InvalidBundleError, quotePath, countBytes, listPacked } from '../core/manifest.js';
+import { type BundleFile, InvalidBundleError, quotePath, countBytes, listEmbedded } from '../core/manifest.js';
 import {
   type PlaceObject,
   getCodeFolder,
@@ -13,13 +13,13 @@ import {
 import { type CacheOptions, type Content, FolderCache, type MakeFolder } from './folder-cache.js';
 
 /**
- * Starts to read a pack (an encoded bundle) from the store. Resolves with undefined if the store does not have the pack. The iteration
- * throws OBJECT_NOT_FOUND if a piece of the pack is missing.
+ * Starts to read an encoded bundle from the store. Resolves with undefined if the store does not have the encoded bundle. The iteration
+ * throws OBJECT_NOT_FOUND if a piece of the encoded bundle is missing.
  */
-export type FetchPack = (digest: string) => Promise<AsyncIterable<Uint8Array> | undefined>;
+export type FetchBundle = (digest: string) => Promise<AsyncIterable<Uint8Array> | undefined>;
 
 export interface BundleCacheOptions extends CacheOptions {
-  readonly fetch: FetchPack;
+  readonly fetch: FetchBundle;
   /** Without this function, the cache omits the files that are objects. That is enough to parse a script. */
   readonly placeObject?: PlaceObject;
 }
@@ -68,7 +68,7 @@ export class BundleCache {
    * @throws Fault CODE_NOT_FOUND if the store does not have the bundle; Fault CODE_CORRUPT if the stored bundle is damaged; an error of
    * `fetch`; file system errors.
    */
-  async lease(digest: string, fetch?: FetchPack): Promise<BundleLease> {
+  async lease(digest: string, fetch?: FetchBundle): Promise<BundleLease> {
     const { path, facts, release } = await this.#folders.lease(digest, this.#createFetcher(digest, fetch));
     const folder = getCodeFolder(path);
     return { folder, files: facts.files, readBytes: (file) => readListed(folder, facts.files, file), release };
@@ -79,9 +79,9 @@ export class BundleCache {
       for (let tries = 1; ; tries += 1) {
         try {
           const path = join(empty, String(tries));
-          const pack = await fetch(digest);
-          if (pack === undefined) throw createNotFoundFault(digest);
-          const files = await unpackInto(path, pack, digest, this.options.placeObject);
+          const encoded = await fetch(digest);
+          if (encoded === undefined) throw createNotFoundFault(digest);
+          const files = await unpackInto(path, encoded, digest, this.options.placeObject);
           return {
             path,
             bytes: countBytes(files),
@@ -108,7 +108,7 @@ async function readListed(folder: string, files: readonly BundleFile[], path: st
 
 async function adoptFolder(path: string, digest: string, hasObjects: boolean): Promise<Content<Facts>> {
   const listed = await readManifest(path, digest);
-  const files = hasObjects ? listed : listPacked(listed);
+  const files = hasObjects ? listed : listEmbedded(listed);
   await fingerprintFolder(path, files);
   return { bytes: countBytes(files), facts: { files, fingerprint: undefined } };
 }

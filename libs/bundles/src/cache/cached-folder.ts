@@ -3,7 +3,7 @@ import { chmod, lstat, mkdir, open, readFile, readdir, writeFile } from 'node:fs
 import { join } from 'node:path';
 import { hashManifest } from '../bundle.js';
 import { hashFile } from '../hash-file.js';
-import { type BundleFile, InvalidBundleError, listPacked, parseManifest } from '../core/manifest.js';
+import { type BundleFile, InvalidBundleError, listEmbedded, parseManifest } from '../core/manifest.js';
 import { unpack } from '../unpack.js';
 
 /*
@@ -47,7 +47,7 @@ export async function unpackInto(
   for (const made of folders) await chmod(made, 0o755);
   await writeFile(join(folder, manifestName), manifest, { mode: 0o444 });
   await chmod(folder, 0o755);
-  return placeObject ? files : listPacked(files);
+  return placeObject ? files : listEmbedded(files);
 }
 
 /** Creates the missing parent folders of a file. `made` contains the folders that exist. The new folders are added to it. */

@@ -59,7 +59,7 @@ describe('formatManifest and parseManifest', () => {
     expect(() => formatManifest([file('a', { bytes: 64 * 1024 * 1024 }), file('b')])).toThrow('64 MiB');
   });
 
-  it('mark objects, which do not count for the size of the pack', () => {
+  it('mark objects, which do not count for the size of the encoded bundle', () => {
     const files = [file('a', { bytes: 64 * 1024 ** 3, isObject: true }), file('b')];
     expect(parseManifest(formatManifest(files))).toEqual(files);
   });

@@ -8,7 +8,7 @@ export interface BundleFile {
   readonly bytes: number;
   /** SHA-256 of the contents, in hexadecimal. */
   readonly digest: string;
-  /** Set if the contents are not in the pack, but in the object with this digest. */
+  /** Set if the contents are not in the encoded bundle, but in the object with this digest. */
   readonly isObject?: true;
 }
 
@@ -85,7 +85,7 @@ function checkFiles(files: readonly BundleFile[]): void {
     throw new InvalidBundleError(`more than ${limits.bundleFilesMax} folders`, 'fewer folders');
   const both = files.find(({ path }) => folders.has(path))?.path;
   if (both !== undefined) throw new InvalidBundleError(`${quotePath(both)} is both a file and a folder`);
-  checkBytes(countBytes(listPacked(files)));
+  checkBytes(countBytes(listEmbedded(files)));
   checkObjectCount(files.filter(({ isObject }) => isObject).length);
 }
 
@@ -113,8 +113,8 @@ export function checkBytes(bytes: number): void {
   );
 }
 
-/** Returns the files whose contents are in the pack. */
-export const listPacked = (files: readonly BundleFile[]): BundleFile[] => files.filter(({ isObject }) => !isObject);
+/** Returns the files whose contents are in the encoded bundle. */
+export const listEmbedded = (files: readonly BundleFile[]): BundleFile[] => files.filter(({ isObject }) => !isObject);
 
 /** Returns the total size of the files. */
 export const countBytes = (files: readonly BundleFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);

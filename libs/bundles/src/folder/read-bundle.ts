@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { detectLanguage } from '@das/contracts';
 import { type Bundle, type InputFile, createBundle } from '../bundle.js';
 import { type BundleFile, checkCount } from '../core/manifest.js';
-import { chooseObjects } from '../core/packing.js';
+import { chooseObjects } from '../core/choose-objects.js';
 import { hashFile } from '../hash-file.js';
 import type { FoundFile } from './read-folder.js';
 

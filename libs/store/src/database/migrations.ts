@@ -45,7 +45,7 @@ const up = [
 
   `create table blocks (
     from_item bigint not null, to_item bigint not null, job_no integer not null, no integer not null, bytes integer not null,
-    generation smallint not null, packed boolean not null, digest text not null, data bytea not null,
+    generation smallint not null, compressed boolean not null, digest text not null, data bytea not null,
     primary key (job_no, generation, no)
   )`,
   `create index blocks_items on blocks (job_no, generation, to_item)`,
@@ -73,7 +73,7 @@ const up = [
   `create table outputs (
     from_item bigint not null, to_item bigint not null, job_no integer not null, seq integer not null, bytes integer not null,
     commit_no integer not null default 0, generation smallint not null, kind smallint not null, bucket smallint not null,
-    packed boolean not null, failed boolean not null, data bytea not null,
+    compressed boolean not null, failed boolean not null, data bytea not null,
     primary key (job_no, generation, kind, bucket, from_item, seq)
   )`,
   `create index outputs_commits on outputs (job_no, commit_no, from_item, seq) where commit_no > 0`,
@@ -87,12 +87,12 @@ const up = [
     part_from bigint not null, part_to bigint not null, from_item bigint not null, to_item bigint not null,
     job_no integer not null, attempt integer not null, seq integer not null, bytes integer not null,
     generation smallint not null, part_kind smallint not null, part_tries smallint not null,
-    kind smallint not null, bucket smallint not null, packed boolean not null, run text not null default '', data bytea not null,
+    kind smallint not null, bucket smallint not null, compressed boolean not null, run text not null default '', data bytea not null,
     primary key (job_no, generation, part_kind, part_from, part_to, part_tries, attempt, run, kind, bucket, from_item, seq)
   )`,
   `create table blobs (
     digest text not null, chunk integer not null, touched_at bigint not null default ${now}, data bytea not null,
-    packed boolean not null default false, primary key (digest, chunk)
+    compressed boolean not null default false, primary key (digest, chunk)
   )`,
 
   `create table objects (

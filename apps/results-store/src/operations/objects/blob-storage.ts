@@ -4,7 +4,7 @@ import { type Clock, formatBytes } from '@das/kernel';
 import type { Database } from '../../database/database.js';
 import { BlobEntity, ObjectEntity } from '../../database/entities.js';
 import { sql } from '../../database/sql.js';
-import { pack, unpack } from '../../tables/pack.js';
+import { compress, decompress } from '../../tables/compression.js';
 
 /**
  * Interval at which the total size of all objects is read from the database (ms). Other instances store objects too, so this instance
@@ -26,18 +26,18 @@ export class BlobObjectStorage implements ObjectStorage {
 
   async put(key: string, page: number, bytes: Uint8Array): Promise<void> {
     await this.#checkSpace(bytes.length);
-    const { packed, data } = await pack(bytes);
+    const { compressed, data } = await compress(bytes);
     await this.db.query(
-      sql`insert into blobs (digest, chunk, packed, data) values (${key}, ${page}, ${packed}, ${Buffer.from(data)})
-       on conflict (digest, chunk) do update set touched_at = excluded.touched_at, packed = excluded.packed, data = excluded.data`,
+      sql`insert into blobs (digest, chunk, compressed, data) values (${key}, ${page}, ${compressed}, ${Buffer.from(data)})
+       on conflict (digest, chunk) do update set touched_at = excluded.touched_at, compressed = excluded.compressed, data = excluded.data`,
     );
   }
 
   async get(key: string, page: number): Promise<Uint8Array | undefined> {
-    const [blob] = await this.db.query<{ packed: boolean; data: Buffer }>(
-      sql`select packed, data from blobs where digest = ${key} and chunk = ${page}`,
+    const [blob] = await this.db.query<{ compressed: boolean; data: Buffer }>(
+      sql`select compressed, data from blobs where digest = ${key} and chunk = ${page}`,
     );
-    return blob && unpack(blob);
+    return blob && decompress(blob);
   }
 
   async delete(key: string): Promise<void> {

@@ -4,7 +4,7 @@ import type { JobEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import { encodeOutputKind } from '../../tables/codes.js';
 import { requireRow } from '../../tables/job-rows.js';
-import { pack, unpack } from '../../tables/pack.js';
+import { compress, decompress } from '../../tables/compression.js';
 import type { StoreOperation } from '../operation.js';
 
 const kind = inline(encodeOutputKind('command'));
@@ -21,7 +21,7 @@ export const appendCommandOutput: StoreOperation<'appendCommandOutput'> = async 
   { job, from, stdoutBytes, run },
   raw,
 ) => {
-  const { packed, data } = await pack(raw);
+  const { compressed, data } = await compress(raw);
   return db.runTransaction(async (query) => {
     const [found] = await query<{ no: number; generation: number; now: number }>(
       sql`select no, generation, ${nowMs} as now from jobs where id = ${job} for key share`,
@@ -29,8 +29,8 @@ export const appendCommandOutput: StoreOperation<'appendCommandOutput'> = async 
     if (found === undefined) return { outcome: 'jobDeleted' };
     if (raw.length > 0)
       await query(
-        sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
-         values (${found.no}, ${found.generation}, ${kind}, 0, ${from}, ${stdoutBytes}, 0, ${raw.length}, ${packed}, false,
+        sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data)
+         values (${found.no}, ${found.generation}, ${kind}, 0, ${from}, ${stdoutBytes}, 0, ${raw.length}, ${compressed}, false,
            ${Buffer.from(data.buffer, data.byteOffset, data.length)}) on conflict do nothing`,
       );
     // A repeated request can arrive after newer ones. It must not replace the result of the command.
@@ -48,7 +48,7 @@ interface OutputRow extends Pick<JobEntity, 'state' | 'finished_at'> {
   readonly from: number | null;
   readonly stdoutBytes: number;
   readonly filled: number;
-  readonly packed: boolean;
+  readonly compressed: boolean;
   readonly data: Buffer;
 }
 
@@ -65,7 +65,7 @@ const positions = { both: sql`from_item`, stdout: sql`to_item`, stderr: sql`(fro
  */
 const selectRows = (job: string, position: Sql, from: number): Sql => sql`
   select j.state, j.finished_at, j.command, ${nowMs} as now, page.* from jobs j left join lateral (
-    select from_item as "from", to_item as "stdoutBytes", packed, filled,
+    select from_item as "from", to_item as "stdoutBytes", compressed, filled,
       case when filled <= ${pageBytesMax} or filled = bytes then data end as data from (
       select *, sum(bytes) over (order by from_item rows unbounded preceding)::bigint as filled from (
         select * from outputs where job_no = j.no and generation = j.generation and kind = ${kind} and bucket = 0
@@ -89,6 +89,6 @@ export const readCommandOutput: StoreOperation<'readCommandOutput'> = async (db,
       ...(command !== null && 'startedAt' in command && { run: command as CommandRun }),
       ...(endedAt !== null && { endedAgoMs: Math.max(0, now - endedAt) }),
     },
-    raw: Buffer.concat(await Promise.all(page.map(unpack))),
+    raw: Buffer.concat(await Promise.all(page.map(decompress))),
   };
 };

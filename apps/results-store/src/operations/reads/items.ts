@@ -6,7 +6,7 @@ import { BlockEntity } from '../../database/entities.js';
 import { inline, sql } from '../../database/sql.js';
 import type { BlockCache } from '../../tables/block-cache.js';
 import { findJob } from '../../tables/job-rows.js';
-import { unpack } from '../../tables/pack.js';
+import { decompress } from '../../tables/compression.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
 import { findInput } from '../retries.js';
 
@@ -55,11 +55,11 @@ async function withBytes(db: Database, cache: BlockCache, heads: readonly HeadRo
   const missing = heads.filter(({ no }) => !known.get(no)).map(({ no }) => no);
   if (missing.length > 0) {
     const loaded = await cache.share(`${name(0)} ${missing.join()}`, async () => {
-      const rows = await db.query<{ no: number; packed: boolean; data: Buffer }>(
-        sql`select no, packed, data from blocks where job_no = ${jobNo} and generation = ${generation} and no = any(${missing}::int[])`,
+      const rows = await db.query<{ no: number; compressed: boolean; data: Buffer }>(
+        sql`select no, compressed, data from blocks where job_no = ${jobNo} and generation = ${generation} and no = any(${missing}::int[])`,
       );
       const blocks = new Map<number, Uint8Array>();
-      for (const row of rows) blocks.set(row.no, cache.put(name(row.no), await unpack(row)));
+      for (const row of rows) blocks.set(row.no, cache.put(name(row.no), await decompress(row)));
       return blocks;
     });
     for (const [no, bytes] of loaded) known.set(no, bytes);

@@ -4,7 +4,7 @@ import { encodeOutputKind, outputKinds, decodeCode } from '../../tables/codes.js
 import { waitForStandbySql } from '../../database/database.js';
 import type { JobEntity } from '../../database/entities.js';
 import { type Sql, empty, inline, nowMs, sql } from '../../database/sql.js';
-import { unpack } from '../../tables/pack.js';
+import { decompress } from '../../tables/compression.js';
 import { type FactsRow, requireRow } from '../../tables/job-rows.js';
 import type { StoreOperation } from '../operation.js';
 
@@ -19,7 +19,7 @@ interface OutputRecord {
   /** Total size of this row and all rows before it in the page (bytes). */
   readonly filled: number;
   readonly failed: boolean;
-  readonly packed: boolean;
+  readonly compressed: boolean;
   readonly data: Buffer;
 }
 
@@ -47,7 +47,7 @@ const getOrder = (byCommit: boolean): Sql => (byCommit ? sql`commit_no, from_ite
  */
 const createOutputSql = (job: string, skipFailed: boolean, mayFitMore: boolean, rows: Sql, byCommit: boolean) => sql`
   select j.state, j.generation, j.results_of, ${confirmedSql} as confirmed, page.* from jobs j left join lateral (
-    select kind, bucket, from_item as "from", to_item as "to", seq, bytes, filled, failed, packed, commit_no as commit,
+    select kind, bucket, from_item as "from", to_item as "to", seq, bytes, filled, failed, compressed, commit_no as commit,
       case when filled <= ${inline(limits.pageBytesMax)} or filled = bytes or ${mayFitMore} then data end as data from (
       select *, sum(bytes) over (order by ${getOrder(byCommit)} rows unbounded preceding) as filled from (
         ${rows} ${skipFailed ? sql`and not failed` : empty}
@@ -83,7 +83,7 @@ function selectRowsByCommit(commit: number, { from, seq }: RowPosition): Sql {
   return sql`select * from ((${committed}) union all
     (select ${rowColumns}, 0 from (${selectAllRows(isKept)}) as kept order by from_item, seq ${limit})) as both_kinds where true`;
 }
-const rowColumns = sql`kind, bucket, from_item, to_item, seq, bytes, failed, packed, data`;
+const rowColumns = sql`kind, bucket, from_item, to_item, seq, bytes, failed, compressed, data`;
 
 export const readOutput: StoreOperation<'readOutput'> = async (db, request) => {
   const commit = request.after?.commit;
@@ -124,12 +124,12 @@ export const readOutput: StoreOperation<'readOutput'> = async (db, request) => {
         state,
         generation,
       },
-      raw: await unpackRows(page.rows),
+      raw: await decompressRows(page.rows),
     };
   }
 };
 
-type HeadedOutput = StoredOutputRow & { readonly packed: boolean; readonly data: Buffer };
+type HeadedOutput = StoredOutputRow & { readonly compressed: boolean; readonly data: Buffer };
 
 const decodeOutput = (row: OutputRecord): HeadedOutput => ({ ...row, kind: decodeCode(outputKinds, row.kind) });
 const toStoredRow = ({ kind, bucket, from, to, seq, bytes, failed }: HeadedOutput): StoredOutputRow => ({
@@ -142,6 +142,6 @@ const toStoredRow = ({ kind, bucket, from, to, seq, bytes, failed }: HeadedOutpu
   failed,
 });
 
-async function unpackRows(rows: readonly HeadedOutput[]): Promise<Uint8Array> {
-  return Buffer.concat(await Promise.all(rows.map(unpack)));
+async function decompressRows(rows: readonly HeadedOutput[]): Promise<Uint8Array> {
+  return Buffer.concat(await Promise.all(rows.map(decompress)));
 }

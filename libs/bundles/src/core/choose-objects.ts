@@ -9,8 +9,8 @@ type SizedFile = Pick<BundleFile, 'path' | 'bytes'>;
 const packedFileBytesMax = 1024 * 1024;
 
 /**
- * Returns the paths of the files that become objects: the large files, and the largest of the others if the pack is full.
- * Source files are packed first and in any size, because a node parses them without the objects.
+ * Returns the paths of the files that become objects: the large files, and the largest of the others if the encoded bundle is full.
+ * Source files are embedded first and in any size, because a node parses them without the objects.
  * @throws InvalidBundleError if a file is too large for an object, or if there are too many objects.
  */
 export function chooseObjects(files: readonly SizedFile[], isScript: (path: string) => boolean): ReadonlySet<string> {

@@ -1,21 +1,21 @@
 /** Formats of compressed files. Only gzip is unpacked. */
-export type Packing = 'gzip' | 'zstd' | 'bzip2' | 'xz' | 'zip';
+export type Compression = 'gzip' | 'zstd' | 'bzip2' | 'xz' | 'zip';
 export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
-const signatures: readonly (readonly [Packing, readonly number[]])[] = [
+const signatures: readonly (readonly [Compression, readonly number[]])[] = [
   ['gzip', [0x1f, 0x8b, 0x08]],
   ['zstd', [0x28, 0xb5, 0x2f, 0xfd]],
   ['bzip2', [0x42, 0x5a, 0x68]],
   ['xz', [0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00]],
   ['zip', [0x50, 0x4b, 0x03, 0x04]],
 ];
-/** Number of bytes that {@link detectPacking} needs. */
+/** Number of bytes that {@link detectCompression} needs. */
 export const signatureBytes = 10;
 /** In a bzip2 file, a digit and a magic number follow `BZh`. This pattern checks them, because a text can also begin with `BZh`. */
 const bzip2Rest = /^[1-9](1AY&SY|\x17rE8P)/;
 
 /** The commands that unpack each format to standard output. */
-export const unpackers: Readonly<Record<Packing, string>> = {
+export const unpackers: Readonly<Record<Compression, string>> = {
   gzip: 'gzip -dc',
   zstd: 'zstd -dc',
   bzip2: 'bzip2 -dc',
@@ -24,7 +24,7 @@ export const unpackers: Readonly<Record<Packing, string>> = {
 };
 
 /** Returns the compression, or undefined if the bytes are not compressed. */
-export function detectPacking(head: Uint8Array): Packing | undefined {
+export function detectCompression(head: Uint8Array): Compression | undefined {
   const found = signatures.find(([, bytes]) => bytes.every((byte, at) => head[at] === byte))?.[0];
   if (found !== 'bzip2') return found;
   return bzip2Rest.test(String.fromCharCode(...head.subarray(3, signatureBytes))) ? found : undefined;

@@ -1,4 +1,4 @@
-import { chooseObjects } from './packing.js';
+import { chooseObjects } from './choose-objects.js';
 
 const mib = 1024 * 1024;
 const choose = (sizes: Record<string, number>): string[] =>
@@ -18,7 +18,7 @@ describe('chooseObjects', () => {
     expect(choose({ ...sources, ...others })).toEqual(['large', 'node_modules/a/b.js']);
   });
 
-  it('chooses small files when the pack is full', () =>
+  it('chooses small files when the encoded bundle is full', () =>
     expect(choose({ ...createMany(65), 'z.py': mib })).toEqual(['data/1063', 'data/1064']));
 
   it('refuses a file that is too large for an object, and too many objects', () => {

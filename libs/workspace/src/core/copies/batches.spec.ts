@@ -1,5 +1,5 @@
 import { type FileEntry, fileBlockBytes } from '@das/contracts';
-import { type KnownFile, type WantedBlock, listNextBlocks, selectNeighbours } from './packs.js';
+import { type KnownFile, type WantedBlock, listNextBlocks, selectNeighbours } from './batches.js';
 
 const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): KnownFile => ({
   path,
