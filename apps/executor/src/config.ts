@@ -132,7 +132,7 @@ export const getPipSources = ({ DAS_PIP_SOURCE: source }: ExecutorConfig) =>
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_CODE_CACHE ?? `${DAS_HOME}/code`, node);
 
-/** Returns the directory for the blocks that copies have fetched. No sandbox shows it. */
+/** Returns the directory for the extents that copies have fetched. No sandbox shows it. */
 export const getCopyCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'copies', node);
 

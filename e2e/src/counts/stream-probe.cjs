@@ -6,8 +6,8 @@ const kinds = new Map();
 const { parse, stringify } = JSON;
 
 /** Only the requests about the work are exact. All others depend on the programs of the machine. */
-function isAboutWork({ ask, path, paths, blocks }) {
-  const named = path ?? paths?.at(-1) ?? blocks?.[0].path;
+function isAboutWork({ ask, path, paths, extents }) {
+  const named = path ?? paths?.at(-1) ?? extents?.[0].path;
   return named === undefined ? ask !== 'profile' : named.startsWith(`${process.cwd()}/`);
 }
 
@@ -23,7 +23,7 @@ JSON.parse = (...args) => {
 };
 
 JSON.stringify = (head, ...rest) => {
-  for (const { content = 0 } of head?.answer === 'read' ? head.blocks : [])
+  for (const { content = 0 } of head?.answer === 'read' ? head.extents : [])
     if (kinds.get(head.id)) add(counts.work, 'bytes of inputs', content);
     else add(counts.software, 'software: kB', Math.ceil(content / 1_000));
   return stringify(head, ...rest);

@@ -4,10 +4,10 @@ export { Habits } from './core/copies/habits.js';
 export { LinkMeter } from './core/copies/link-meter.js';
 export {
   type KnownFile,
-  type WantedBlock,
-  listBlocks,
-  listNextBlocks,
-  measureBlock,
+  type WantedExtent,
+  listExtents,
+  listNextExtents,
+  measureExtent,
   selectNeighbours,
 } from './core/copies/batches.js';
 export { hasOwnZone } from './core/copies/zones.js';
@@ -31,7 +31,7 @@ export {
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
 export {
-  type Block,
+  type Extent,
   type Listing,
   type SoftwareUser,
   type View,

@@ -20,7 +20,7 @@ import { openJobCode } from '../code/open-job-code.js';
 import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
-import { BlockCache } from '../copies/block-cache.js';
+import { ExtentCache } from '../copies/extent-cache.js';
 import { FileLink } from '../copies/file-link.js';
 import { ApiRoutes, SwitchboardDialer } from '../copies/dialer.js';
 import { Copies } from '../environments/copies.js';
@@ -162,7 +162,7 @@ export class AttemptResources {
       folders,
       python: python.path,
       createLink: (spec) => new FileLink(new SwitchboardDialer(this.bus, routes, spec), clock),
-      openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
+      openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
     });
     return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };
   }

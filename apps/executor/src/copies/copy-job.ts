@@ -1,8 +1,8 @@
 import process from 'node:process';
 import type { CopySettings, FileReply, JobAttempt } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import type { BlockCache } from './block-cache.js';
-import { BlockFetcher } from './block-fetcher.js';
+import type { ExtentCache } from './extent-cache.js';
+import { ExtentFetcher } from './extent-fetcher.js';
 import { FactBatcher } from './fact-batcher.js';
 import type { FileLink } from './file-link.js';
 import { Profile, type Profiles } from './profiles.js';
@@ -11,7 +11,7 @@ import { SoftwareIndex } from './software-index.js';
 
 export interface CopyJobContext {
   readonly link: FileLink;
-  readonly cache: BlockCache;
+  readonly cache: ExtentCache;
   readonly profiles: Profiles;
   readonly owner: string;
   readonly clock: Pick<Clock, 'monotonic'>;
@@ -26,10 +26,10 @@ export interface Software {
 /** The state that the parts of one job share on this node. */
 export class CopyJob {
   readonly link: FileLink;
-  readonly blocks: BlockFetcher;
+  readonly extents: ExtentFetcher;
   readonly batcher: FactBatcher;
-  /** The files that a view tries before it asks for a block begin with these texts. */
-  readonly blockPrefixes: readonly string[];
+  /** The files that a view tries before it asks for an extent begin with these texts. */
+  readonly extentPrefixes: readonly string[];
   /** The attempts whose records the file service can delete. The next part passes them on. */
   readonly committed: JobAttempt[] = [];
   /** The causes for which parts have gone home, and which have a note. */
@@ -47,8 +47,8 @@ export class CopyJob {
 
   constructor(private readonly context: CopyJobContext) {
     const { link, cache, owner } = context;
-    [this.link, this.blocks, this.batcher] = [link, new BlockFetcher(link, cache, owner), new FactBatcher(link)];
-    this.blockPrefixes = this.blocks.prefixes.map((prefix) => cache.locate(prefix));
+    [this.link, this.extents, this.batcher] = [link, new ExtentFetcher(link, cache, owner), new FactBatcher(link)];
+    this.extentPrefixes = this.extents.prefixes.map((prefix) => cache.locate(prefix));
   }
 
   get clock(): CopyJobContext['clock'] {
@@ -62,7 +62,7 @@ export class CopyJob {
   get software(): Software {
     if (this.#software !== undefined) return this.#software;
     const index = new SoftwareIndex(this.link, this.batcher);
-    return (this.#software = { index, guesses: new SoftwareGuesses(this.link, index, this.blocks, this.profile) });
+    return (this.#software = { index, guesses: new SoftwareGuesses(this.link, index, this.extents, this.profile) });
   }
 
   /** Asks for the settings. The parts that start together share the request. */
@@ -99,7 +99,7 @@ export class CopyJob {
   /** Closes the stream, and deletes the files other than software. Never rejects. */
   close(): Promise<void> {
     this.link.close();
-    return this.blocks.close();
+    return this.extents.close();
   }
 
   async #recall(): Promise<void> {

@@ -9,7 +9,7 @@ import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
 import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
 import { FakeDialer } from '../testing/streams.js';
-import { BlockCache } from './block-cache.js';
+import { ExtentCache } from './extent-cache.js';
 import { CopyJob } from './copy-job.js';
 import { CopyPart } from './copy-part.js';
 import { FileLink } from './file-link.js';
@@ -52,7 +52,7 @@ async function createMachines() {
     node,
     notes: [] as string[],
     asked: [] as FileRequest['ask'][],
-    cache: await BlockCache.open(join(node, 'cache'), 1e9),
+    cache: await ExtentCache.open(join(node, 'cache'), 1e9),
     service: await openService(),
     before: async (_request: FileRequest): Promise<void> => undefined,
     restart: async () => {
@@ -81,7 +81,7 @@ function createJob(machines: Machines, owner = 'ann'): CopyJob {
 
 async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
-  const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
+  const spec = { input: { kind: 'extents', files: true } } as JobSpec;
   const part = new CopyPart({
     spec,
     assignment: { ...attempt, copy } as Assignment,
@@ -105,8 +105,8 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   const read = async (name: string): Promise<string> => {
     const path = join(machines.home, name);
     await source.stat(join(path, '..'));
-    const block = await source.fetch(path, (await source.stat(path)).entry!, 0);
-    return 'file' in block ? readFileSync(block.file, 'utf8') : block.error;
+    const extent = await source.fetch(path, (await source.stat(path)).entry!, 0);
+    return 'file' in extent ? readFileSync(extent.file, 'utf8') : extent.error;
   };
   const write = async (name: string, bytes: Buffer): Promise<void> => {
     const [path, content] = [join(machines.folder, name), join(machines.node, name)];
@@ -223,10 +223,10 @@ it('fetches no file that the items neither read nor name, and keeps only softwar
   await part.source.list(machines.folder);
   for (const name of ['project/a.txt', 'bin/a.py']) await read(name);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py', 'project/a.txt']);
-  await machines.cache.removeScope(job.blocks.prefixes[1]);
+  await machines.cache.removeScope(job.extents.prefixes[1]);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
   await read('project/a.txt');
-  await BlockCache.open(folder, 1e9);
+  await ExtentCache.open(folder, 1e9);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
 });
 
@@ -286,7 +286,7 @@ describe('the paths that a program has used', () => {
     ]);
     await machines.service.answer({ node: 'evil', request: { ask: 'profile', used } });
     const reads: unknown[] = [];
-    machines.before = async (request) => void (request.ask === 'read' && reads.push(request.blocks.length));
+    machines.before = async (request) => void (request.ask === 'read' && reads.push(request.extents.length));
     expect([await waitForGuess(machines, createJob(machines)), reads]).toEqual(['bin/a.py', [1]]);
   });
 });
@@ -335,10 +335,10 @@ it('sends no guess while the node has no part of the job', async () => {
   const path = join(machines.home, 'bin/a.py');
   const { entry } = await part.source.stat(path);
   part.discard(false);
-  job.blocks.prefetch([{ path, entry: entry!, block: 0 }], { isSoftware: true });
-  expect(job.blocks.has({ path, entry: entry!, block: 0 }, true)).toBe(false);
+  job.extents.prefetch([{ path, entry: entry!, extent: 0 }], { isSoftware: true });
+  expect(job.extents.has({ path, entry: entry!, extent: 0 }, true)).toBe(false);
   await startPart(machines, job);
-  expect(job.blocks.has({ path, entry: entry!, block: 0 }, true)).toBe(true);
+  expect(job.extents.has({ path, entry: entry!, extent: 0 }, true)).toBe(true);
 });
 
 it('kills the worker and commits nothing after a refusal', async () => {

@@ -88,7 +88,7 @@ export class CopyPart {
 
   /** The parts of a job share their requests, so each byte counts for the part that reports next. */
   get fetchedBytes(): number {
-    return (this.#fetchedBytes += this.context.job.blocks.takeFetchedBytes());
+    return (this.#fetchedBytes += this.context.job.extents.takeFetchedBytes());
   }
 
   get requests(): number {

@@ -2,16 +2,16 @@ import { resolve } from 'node:path';
 import {
   type FileReply,
   type PathFacts,
-  fileBlockBytes,
+  fileExtentBytes,
   fileMessageBytes,
   fileMessagePaths,
   filePathCharsMax,
 } from '@das/contracts';
-import { type WantedBlock, listAncestors, listBlocks } from '@das/workspace';
+import { type WantedExtent, listAncestors, listExtents } from '@das/workspace';
 import type { CopyJob } from './copy-job.js';
 
-/** A part fetches up to this number of blocks of its inputs in advance. */
-const inputBlocksMax = (64 * 1024 * 1024) / fileBlockBytes;
+/** A part fetches up to this number of extents of its inputs in advance. */
+const inputExtentsMax = (64 * 1024 * 1024) / fileExtentBytes;
 
 /** An older guess is renewed before its first use (ms). An item must see a file that another process has made while its part ran. */
 const freshMs = 500;
@@ -86,9 +86,9 @@ export class PartGuesses {
     this.#learnHabit?.(path);
   }
 
-  /** Call it for each block that an item needs. A program that reads only the head of a large file must not cause all of it to travel. */
-  noteBlock({ path, entry, block }: WantedBlock, isInSequence: boolean): void {
-    if (!this.#items.has(path) || (entry.bytes > fileMessageBytes && !(isInSequence && block >= 3))) return;
+  /** Call it for each extent that an item needs. A program that reads only the head of a large file must not cause all of it to travel. */
+  noteExtent({ path, entry, extent }: WantedExtent, isInSequence: boolean): void {
+    if (!this.#items.has(path) || (entry.bytes > fileMessageBytes && !(isInSequence && extent >= 3))) return;
     this.job.profile.habits.readsItems = true;
     void this.#prefetchInputs();
   }
@@ -115,7 +115,7 @@ export class PartGuesses {
 /** Fetches the files that the items of a waiting part name, if earlier items have read theirs. */
 export function prefetchInputs(job: CopyJob, items: readonly string[], signal: AbortSignal): void {
   if (!job.profile.habits.readsItems) return;
-  const asking = items.slice(0, inputBlocksMax).map(async (path) => [path, await job.batcher.ask(path)] as const);
+  const asking = items.slice(0, inputExtentsMax).map(async (path) => [path, await job.batcher.ask(path)] as const);
   Promise.all(asking).then(
     (inputs) => queueInputs(job, inputs, () => !signal.aborted),
     () => undefined,
@@ -127,9 +127,9 @@ function queueInputs(
   inputs: readonly (readonly [string, Partial<PathFacts> | undefined])[],
   isWanted: () => boolean,
 ): void {
-  const blocks: WantedBlock[] = [];
+  const extents: WantedExtent[] = [];
   for (const [path, { zone, entry } = {}] of inputs)
     if ((zone === 'work' || zone === 'readable') && entry?.kind === 'file')
-      blocks.push(...listBlocks({ path, entry }, 0, inputBlocksMax - blocks.length));
-  job.blocks.prefetch(blocks, { isSoftware: false, isWanted });
+      extents.push(...listExtents({ path, entry }, 0, inputExtentsMax - extents.length));
+  job.extents.prefetch(extents, { isSoftware: false, isWanted });
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, fileMessagePaths } from '@das/contracts';
-import { type Block, type Listing, type ViewSource, type WantedBlock, listNextBlocks } from '@das/workspace';
+import { type Extent, type Listing, type ViewSource, type WantedExtent, listNextExtents } from '@das/workspace';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { PartGuesses } from './part-guesses.js';
@@ -30,8 +30,8 @@ export class PartSource implements ViewSource {
     });
   }
 
-  get blockPrefixes(): readonly string[] {
-    return this.job.blockPrefixes;
+  get extentPrefixes(): readonly string[] {
+    return this.job.extentPrefixes;
   }
 
   /** Returns the edition for the worker of this part. Must be called before all questions, which then need not wait for it. */
@@ -40,7 +40,7 @@ export class PartSource implements ViewSource {
     const renewing = this.#askEdition().finally(() => (this.#chosen = this.job.software));
     this.#renewed = renewing.catch(() => undefined);
     const edition = await renewing;
-    this.job.blocks.sendGuesses();
+    this.job.extents.sendGuesses();
     if (isFirst) this.#guesses.foreseeStart();
     return edition;
   }
@@ -77,8 +77,8 @@ export class PartSource implements ViewSource {
     return (await this.line.ask({ ask: 'attributes', path }, 'attributes')).attributes;
   }
 
-  async fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
-    const answer = await this.line.guard(this.#fetchWithGuesses({ path, entry, block }));
+  async fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
+    const answer = await this.line.guard(this.#fetchWithGuesses({ path, entry, extent }));
     if (!('refusal' in answer)) return answer;
     // Items in place rewrite these files at any time, and programs do without them.
     if (answer.refusal.kind === 'changed' && this.#find(path)?.zone === 'cache') return { error: 'ESTALE' };
@@ -145,17 +145,17 @@ export class PartSource implements ViewSource {
     throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
 
-  /** The needed block goes first. */
-  #fetchWithGuesses(wanted: WantedBlock): ReturnType<CopyJob['blocks']['fetch']> {
-    const [{ blocks }, { index, guesses }, { path, block }] = [this.job, this.#software, wanted];
+  /** The needed extent goes first. */
+  #fetchWithGuesses(wanted: WantedExtent): ReturnType<CopyJob['extents']['fetch']> {
+    const [{ extents }, { index, guesses }, { path, extent }] = [this.job, this.#software, wanted];
     const isSoftware = index.isSoftware(path);
-    const isInSequence = block > 0 && blocks.has({ ...wanted, block: block - 1 }, isSoftware);
-    const ahead = listNextBlocks(wanted, isSoftware, isInSequence);
-    if (isSoftware && block === 0) guesses.expectLibraries(wanted);
-    const fetching = blocks.fetch(wanted, isSoftware);
+    const isInSequence = extent > 0 && extents.has({ ...wanted, extent: extent - 1 }, isSoftware);
+    const ahead = listNextExtents(wanted, isSoftware, isInSequence);
+    if (isSoftware && extent === 0) guesses.expectLibraries(wanted);
+    const fetching = extents.fetch(wanted, isSoftware);
     if (isSoftware) guesses.follow(wanted, ahead);
-    else blocks.prefetch(ahead, { isSoftware, isUrgent: true, isWanted: () => this.line.isOpen });
-    this.#guesses.noteBlock(wanted, isInSequence);
+    else extents.prefetch(ahead, { isSoftware, isUrgent: true, isWanted: () => this.line.isOpen });
+    this.#guesses.noteExtent(wanted, isInSequence);
     return fetching;
   }
 }

@@ -9,7 +9,7 @@ export class Profile {
   readonly habits = new Habits();
   readonly #used = new Set<string>();
   /** It also has files that were fetched ahead, and that the program may never use. */
-  readonly #blocks = new LRUCache<string, Set<number>>({ max: 2 * profileLimits.paths });
+  readonly #extents = new LRUCache<string, Set<number>>({ max: 2 * profileLimits.paths });
 
   /** A full profile can consist of paths that the program no longer uses. */
   get isFull(): boolean {
@@ -21,14 +21,14 @@ export class Profile {
     if (!this.isFull) this.#used.add(path);
   }
 
-  addBlock(path: string, block: number): void {
-    const blocks = this.#blocks.get(path) ?? new Set<number>();
-    if (blocks.size < profileLimits.blocks) this.#blocks.set(path, blocks.add(block));
+  addExtent(path: string, extent: number): void {
+    const extents = this.#extents.get(path) ?? new Set<number>();
+    if (extents.size < profileLimits.extents) this.#extents.set(path, extents.add(extent));
   }
 
   /** Returns the paths in the order of their first use. */
   list(): UsedPaths {
-    return [...this.#used].map((path) => [path, [...(this.#blocks.get(path) ?? [])]]);
+    return [...this.#used].map((path) => [path, [...(this.#extents.get(path) ?? [])]]);
   }
 }
 

@@ -1,7 +1,7 @@
 import { basename, dirname, extname, join } from 'node:path';
 import type { UsedPaths } from '@das/contracts';
-import { type KnownFile, type WantedBlock, listBlocks, selectNeighbours } from '@das/workspace';
-import type { BlockFetcher } from './block-fetcher.js';
+import { type KnownFile, type WantedExtent, listExtents, selectNeighbours } from '@das/workspace';
+import type { ExtentFetcher } from './extent-fetcher.js';
 import type { FileLink } from './file-link.js';
 import type { Profile } from './profiles.js';
 import type { SoftwareIndex } from './software-index.js';
@@ -23,7 +23,7 @@ export class SoftwareGuesses {
   constructor(
     private readonly link: Pick<FileLink, 'ask' | 'meter' | 'isIdle'>,
     private readonly index: SoftwareIndex,
-    private readonly blocks: BlockFetcher,
+    private readonly extents: ExtentFetcher,
     private readonly profile: Profile,
   ) {}
 
@@ -36,25 +36,25 @@ export class SoftwareGuesses {
         .map((path) => this.index.guess(path)),
     );
     this.#prefetch(
-      used.flatMap(([path, blocks]) => this.#listKnown(path, blocks)),
+      used.flatMap(([path, extents]) => this.#listKnown(path, extents)),
       false,
     );
   }
 
-  /** Call it before the first block of a file is requested. The libraries are then known before the loader searches them. */
+  /** Call it before the first extent of a file is requested. The libraries are then known before the loader searches them. */
   expectLibraries({ path, entry }: KnownFile): void {
     const mayBeLoaded = (entry.mode & 0o111) !== 0 || /\.(so(\.\d+)*|node)$/.test(path);
     if (mayBeLoaded && this.#isFirst(path)) this.#followHints(path).catch(() => undefined);
   }
 
-  /** Call it when a program reads a block. `ahead` are the next blocks of its file. */
-  follow(wanted: WantedBlock, ahead: readonly WantedBlock[]): void {
-    const { path, block } = wanted;
+  /** Call it when a program reads an extent. `ahead` are the next extents of its file. */
+  follow(wanted: WantedExtent, ahead: readonly WantedExtent[]): void {
+    const { path, extent } = wanted;
     const neighbours = selectNeighbours(wanted, this.index.known.listFiles(dirname(path)));
     this.profile.addPath(path);
-    this.profile.addBlock(path, block);
+    this.profile.addExtent(path, extent);
     this.#prefetch([...ahead, ...neighbours.filter((one) => this.index.isSoftware(one.path))], true);
-    if (block === 0) void this.#followScan(path);
+    if (extent === 0) void this.#followScan(path);
     const root = this.link.meter.isFar && /\.pyc?$/.test(path) ? this.#findPackage(path) : undefined;
     if (root !== undefined && this.#isFirst(root)) void this.#fetchPackage(root, { ...packageLimits });
   }
@@ -66,25 +66,25 @@ export class SoftwareGuesses {
   async #followHints(program: string): Promise<void> {
     const reply = await this.link.ask({ ask: 'hints', path: program });
     if (reply.answer !== 'hints') return;
-    for (const { path, facts, blocks } of reply.paths) {
+    for (const { path, facts, extents } of reply.paths) {
       this.index.learn(path, facts);
-      if (blocks.length > 0) this.#guessed.add(path);
+      if (extents.length > 0) this.#guessed.add(path);
     }
     this.#prefetch(
-      reply.paths.flatMap(({ path, blocks }) => this.#listKnown(path, blocks)),
+      reply.paths.flatMap(({ path, extents }) => this.#listKnown(path, extents)),
       true,
     );
   }
 
-  #listKnown(path: string, blocks: readonly number[]): WantedBlock[] {
+  #listKnown(path: string, extents: readonly number[]): WantedExtent[] {
     const file = this.index.findFile(path);
-    return file === undefined ? [] : blocks.map((block) => ({ ...file, block }));
+    return file === undefined ? [] : extents.map((extent) => ({ ...file, extent }));
   }
 
-  #prefetch(blocks: readonly WantedBlock[], isUrgent: boolean): void {
-    // A view reads cached blocks without a question, so this is the only place that sees them.
-    for (const { path, block } of blocks) this.profile.addBlock(path, block);
-    this.blocks.prefetch(blocks, { isSoftware: true, isUrgent });
+  #prefetch(extents: readonly WantedExtent[], isUrgent: boolean): void {
+    // A view reads cached extents without a question, so this is the only place that sees them.
+    for (const { path, extent } of extents) this.profile.addExtent(path, extent);
+    this.extents.prefetch(extents, { isSoftware: true, isUrgent });
   }
 
   /** Python reads a file in each of its hundreds of `.dist-info` folders, one after the other. */
@@ -95,7 +95,7 @@ export class SoftwareGuesses {
     const siblings = [...(this.index.findNames(parent) ?? [])]
       .filter((one) => one.endsWith(type))
       .slice(0, scanFolders.most);
-    const open = async (folder: string): Promise<WantedBlock[]> => {
+    const open = async (folder: string): Promise<WantedExtent[]> => {
       await this.index.guess(folder);
       await this.index.open(folder, false);
       return this.#listKnown(join(folder, name), [0]);
@@ -128,7 +128,7 @@ export class SoftwareGuesses {
       ({ entry }) => entry.bytes <= packageLimits.fileBytes && (left.bytes -= entry.bytes) >= 0,
     );
     this.#prefetch(
-      small.flatMap((file) => listBlocks(file, 0, Infinity)),
+      small.flatMap((file) => listExtents(file, 0, Infinity)),
       false,
     );
   }

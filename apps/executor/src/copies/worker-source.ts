@@ -1,5 +1,5 @@
 import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
-import type { Block, Listing, SoftwareUser, ViewSource } from '@das/workspace';
+import type { Extent, Listing, SoftwareUser, ViewSource } from '@das/workspace';
 import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
@@ -11,8 +11,8 @@ export class WorkerSource implements SoftwareUser {
   #meter: WaitMeter | undefined;
   readonly #waiting: Array<(part: ViewSource) => void> = [];
 
-  get blockPrefixes(): readonly string[] | undefined {
-    return this.#part?.blockPrefixes;
+  get extentPrefixes(): readonly string[] | undefined {
+    return this.#part?.extentPrefixes;
   }
 
   /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
@@ -49,8 +49,8 @@ export class WorkerSource implements SoftwareUser {
     return this.#ask((part) => part.readAttributes(path));
   }
 
-  fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
-    return this.#ask((part) => part.fetch(path, entry, block));
+  fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
+    return this.#ask((part) => part.fetch(path, entry, extent));
   }
 
   refuse(refusal: CopyRefusal): void {

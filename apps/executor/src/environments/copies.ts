@@ -2,7 +2,7 @@ import { type Assignment, type JobSpec, type CopySettings } from '@das/contracts
 import type { Clock, JobId } from '@das/kernel';
 import { lowerProcessLimit } from '@das/workspace';
 import { SoftwareViews, ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
-import type { BlockCache } from '../copies/block-cache.js';
+import type { ExtentCache } from '../copies/extent-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart, type LaunchInView } from '../copies/copy-part.js';
 import type { FileLink } from '../copies/file-link.js';
@@ -20,7 +20,7 @@ export interface CopiesContext extends OwnContext {
   readonly python: string;
   readonly createLink: (spec: JobSpec) => FileLink;
   readonly folders: Pick<FolderAccess, 'grant'>;
-  readonly openCache: () => Promise<BlockCache>;
+  readonly openCache: () => Promise<ExtentCache>;
 }
 
 /** The end of a job can go unnoticed. */
@@ -33,7 +33,7 @@ export class Copies implements Environments {
   readonly #jobs = new Map<JobId, CopyJob>();
   readonly #profiles = new Profiles();
   readonly #software: SoftwareViews;
-  #cache: Promise<BlockCache> | undefined;
+  #cache: Promise<ExtentCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
   constructor(private readonly context: CopiesContext) {
@@ -135,7 +135,7 @@ export class Copies implements Environments {
     });
   }
 
-  #openCache(): Promise<BlockCache> {
+  #openCache(): Promise<ExtentCache> {
     return (this.#cache ??= this.context.openCache().catch(({ code }: NodeJS.ErrnoException) => {
       this.#cache = undefined;
       throw createRefusal(`it cannot open its cache (${code})`, 'Make room on its disk');

@@ -7,10 +7,10 @@ import { limits } from '../values/limits.js';
  * every message with these schemas.
  */
 
-/** A file travels, and is cached, in blocks of this size (bytes). */
-export const fileBlockBytes = 256 * 1024;
+/** A file travels, and is cached, in extents of this size (bytes). */
+export const fileExtentBytes = 256 * 1024;
 /** A request or a reply contains at most this much content (bytes). */
-export const fileMessageBytes = 4 * fileBlockBytes;
+export const fileMessageBytes = 4 * fileExtentBytes;
 /** A request or a reply names at most this number of paths. */
 export const fileMessagePaths = 256;
 /** A path has at most this length. */
@@ -152,11 +152,11 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type FileChange = z.infer<typeof fileChangeSchema>;
 
-/** A profile names at most this number of paths, and of blocks for each. */
-export const profileLimits = { paths: 8_192, blocks: 1_024 } as const;
-const blockIndexes = z.array(z.int().min(0)).max(profileLimits.blocks);
-/** The software that a program has used, with the blocks that it has read. */
-const usedPaths = z.array(z.tuple([path, blockIndexes])).max(profileLimits.paths);
+/** A profile names at most this number of paths, and of extents for each. */
+export const profileLimits = { paths: 8_192, extents: 1_024 } as const;
+const extentIndexes = z.array(z.int().min(0)).max(profileLimits.extents);
+/** The software that a program has used, with the extents that it has read. */
+const usedPaths = z.array(z.tuple([path, extentIndexes])).max(profileLimits.paths);
 export type UsedPaths = z.infer<typeof usedPaths>;
 
 export const fileRequestSchema = z.discriminatedUnion('ask', [
@@ -177,12 +177,12 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
       .min(0)
       .max(fileMessagePaths * 2),
   }),
-  /** Guesses the libraries of a program, and the blocks that the loader will read. */
+  /** Guesses the libraries of a program, and the extents that the loader will read. */
   z.object({ ask: z.literal('hints'), path }),
-  /** Together, the blocks have at most {@link fileMessageBytes}. */
+  /** Together, the extents have at most {@link fileMessageBytes}. */
   z.object({
     ask: z.literal('read'),
-    blocks: several(z.object({ path, version: digestSchema, block: z.int().min(0) })),
+    extents: several(z.object({ path, version: digestSchema, extent: z.int().min(0) })),
     mayCompress: z.boolean().optional(),
   }),
   z.object({ ask: z.literal('attributes'), path }),
@@ -255,7 +255,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   }),
   z.object({
     answer: z.literal('hints'),
-    paths: z.array(z.object({ path, facts: pathFactsSchema, blocks: blockIndexes })).max(profileLimits.paths),
+    paths: z.array(z.object({ path, facts: pathFactsSchema, extents: extentIndexes })).max(profileLimits.paths),
   }),
   /** If the number has changed, the node must forget the answers that hold for the whole job. */
   z.object({ answer: z.literal('edition'), edition: z.int().min(0) }),
@@ -266,10 +266,10 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     next: z.int().min(1).optional(),
     error: errorName.optional(),
   }),
-  /** A block has a refusal of its own, because the node also asks for blocks that no item has read yet. */
+  /** An extent has a refusal of its own, because the node also asks for extents that no item has read yet. */
   z.object({
     answer: z.literal('read'),
-    blocks: several(
+    extents: several(
       z.object({
         content: content.optional(),
         isCompressed: z.literal(true).optional().describe('with Brotli'),

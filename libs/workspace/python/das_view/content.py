@@ -132,11 +132,11 @@ class Content:
         return self.file
 
     def _list_old_pieces(self, start: int, end: int) -> Iterator[tuple[int, int]]:
-        """Returns the pieces of a range that no item has written. Each lies within one block."""
-        block_bytes = self._source.block_bytes
+        """Returns the pieces of a range that no item has written. Each lies within one extent."""
+        extent_bytes = self._source.extent_bytes
         while start < end:
             index = bisect.bisect_right(self._bounds, start)
-            stop = min(end, start - start % block_bytes + block_bytes, *self._bounds[index : index + 1])
+            stop = min(end, start - start % extent_bytes + extent_bytes, *self._bounds[index : index + 1])
             if index % 2 == 0:
                 yield start, stop
             start = stop

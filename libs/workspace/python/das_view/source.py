@@ -21,13 +21,13 @@ if TYPE_CHECKING:
     Key = tuple[Any, ...]
     T = TypeVar('T')
 
-# A cache that deletes a block this often before it can be read is too small.
+# A cache that deletes an extent this often before it can be read is too small.
 LOSSES_MAX = 5
 
 
 class Source:
-    def __init__(self, send: Callable[[JsonObject], None], block_bytes: int, prefixes: Sequence[str]) -> None:
-        self.block_bytes = block_bytes
+    def __init__(self, send: Callable[[JsonObject], None], extent_bytes: int, prefixes: Sequence[str]) -> None:
+        self.extent_bytes = extent_bytes
         self._prefixes = prefixes
         self._send = send
         self._numbers = itertools.count()
@@ -57,22 +57,22 @@ class Source:
             one['name']: binascii.a2b_base64(one['value']) if 'value' in one else None for one in answer['attributes']
         }
 
-    def fetch(self, path: str, entry: JsonObject, block: int) -> str:
-        """Returns the file of a block in the cache."""
-        question = {'ask': 'fetch', 'path': path, 'entry': entry, 'block': block}
-        answer = self._ask(('fetch', entry['version'], block), question)
+    def fetch(self, path: str, entry: JsonObject, extent: int) -> str:
+        """Returns the file of an extent in the cache."""
+        question = {'ask': 'fetch', 'path': path, 'entry': entry, 'extent': extent}
+        answer = self._ask(('fetch', entry['version'], extent), question)
         if 'error' in answer:
             raise Failure.from_name(answer['error'])
         return answer['file']
 
     def read(self, path: str, entry: JsonObject, offset: int, size: int) -> bytes:
-        """Returns bytes of one block."""
-        block, start = divmod(offset, self.block_bytes)
-        key = ('fetch', entry['version'], block)
+        """Returns bytes of one extent."""
+        extent, start = divmod(offset, self.extent_bytes)
+        key = ('fetch', entry['version'], extent)
         try:
-            data = self._read_cached(entry, block, start, size)
+            data = self._read_cached(entry, extent, start, size)
             if data is None:
-                data = read_file(self.fetch(path, entry, block), start, size)
+                data = read_file(self.fetch(path, entry, extent), start, size)
         except FileNotFoundError:
             self._losses[key] += 1
             if self._losses[key] > LOSSES_MAX:
@@ -101,11 +101,11 @@ class Source:
         """Forgets all answers. The executor knows which of them still hold."""
         self._answers.clear()
 
-    def _read_cached(self, entry: JsonObject, block: int, start: int, size: int) -> bytes | None:
-        """The name of a block contains the version of its file, so a block that exists is valid."""
+    def _read_cached(self, entry: JsonObject, extent: int, start: int, size: int) -> bytes | None:
+        """The name of an extent contains the version of its file, so an extent that exists is valid."""
         for prefix in self._prefixes:
             try:
-                return read_file('%s%s-%d' % (prefix, entry['version'], block), start, size)
+                return read_file('%s%s-%d' % (prefix, entry['version'], extent), start, size)
             except FileNotFoundError:
                 continue
         return None

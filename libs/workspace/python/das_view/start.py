@@ -78,7 +78,7 @@ def create_store(plan: JsonObject) -> None:
 
 
 def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
-    source = Source(executor.send, plan['blockBytes'], plan.get('blockPrefixes', []))
+    source = Source(executor.send, plan['extentBytes'], plan.get('extentPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
     kind = SoftwareOverlay if plan.get('isSoftware') else Overlay
     return kind(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))

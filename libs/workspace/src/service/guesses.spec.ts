@@ -70,7 +70,7 @@ describe('the hints for a program', () => {
     const libraries = [...execFileSync('ldd', [program], { encoding: 'utf8' }).matchAll(/\/\S+/g)].map(([path]) =>
       realpathSync(path),
     );
-    const hinted = (await askHints(program))!.filter(({ blocks }) => blocks.length > 0).map(({ path }) => path);
+    const hinted = (await askHints(program))!.filter(({ extents }) => extents.length > 0).map(({ path }) => path);
     expect(hinted.toSorted()).toEqual([program, ...libraries].toSorted());
   });
 
@@ -79,7 +79,7 @@ describe('the hints for a program', () => {
     home.write({ 'bin/broken': Buffer.concat([Buffer.from('\x7fELF\x02\x01'), Buffer.alloc(200, 0xff)]) });
     await open();
     expect(await askHints(home.at('diary/ls'))).toEqual([]);
-    expect(await askHints(home.at('bin/broken'))).toMatchObject([{ blocks: [] }]);
+    expect(await askHints(home.at('bin/broken'))).toMatchObject([{ extents: [] }]);
   });
 
   it('name no library in a private folder', async () => {

@@ -197,9 +197,9 @@ describe('one round of following a hint is enough', () => {
     const path = home.at(paths[0]!);
     const reply = await home.ask({
       ask: 'read',
-      blocks: [{ path, version: await home.getVersion(paths[0]!), block: 0 }],
+      extents: [{ path, version: await home.getVersion(paths[0]!), extent: 0 }],
     });
-    const refusal = kind === 'read' && reply.answer === 'read' ? reply.blocks[0]!.refusal! : { kind, path };
+    const refusal = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
     const { hint } = explainRefusal(refusal, { home: home.path, folder: home.at('p') });
     expect(hint.split('--include ')[1]).toBe(option);
 

@@ -141,7 +141,7 @@ const toText = (head: Buffer): string => (head.includes(0) ? '\0' : head.toStrin
 
 /** A file that the submitter cannot read has no secret that the service could send. */
 function tryReadHead(walker: Walker, path: string, bytes: number): string {
-  // Each block of a large file causes a search, so only its first page counts.
+  // Each extent of a large file causes a search, so only its first page counts.
   const head = Buffer.allocUnsafe(bytes > searchedBytesMax ? 4_096 : bytes);
   try {
     return readQuietly((flags) => walker.open(path, flags, (file) => toText(head.subarray(0, readSync(file, head)))));

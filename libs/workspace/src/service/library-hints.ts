@@ -49,13 +49,13 @@ export class LibraryHints {
     return names;
   }
 
-  /** Also sets the blocks of the hint. */
+  /** Also sets the extents of the hint. */
   #readNeeds(walker: Walker, path: string, hint: Hint, isProgram: boolean): Partial<ElfNeeds> {
     const { zone, entry } = hint.facts;
     if (zone !== 'software' || entry?.kind !== 'file') return {};
     const needs = this.#needs.get(entry.version) ?? this.#readFile(walker, path);
     this.#needs.set(entry.version, needs);
-    hint.blocks = [...((isProgram && entry.bytes <= wholeBytesMax ? needs.allBlocks : needs.loadedBlocks) ?? [])];
+    hint.extents = [...((isProgram && entry.bytes <= wholeBytesMax ? needs.allExtents : needs.loadedExtents) ?? [])];
     return needs;
   }
 
@@ -87,7 +87,7 @@ class Search {
     const known = this.hints.get(path);
     if (known !== undefined) return known;
     const facts = this.hints.size < limits.paths && path.length <= limits.pathChars ? this.describe(path) : undefined;
-    const hint: Hint = { path, facts: facts ?? { zone: 'hidden' }, blocks: [] };
+    const hint: Hint = { path, facts: facts ?? { zone: 'hidden' }, extents: [] };
     if (facts !== undefined) this.hints.set(path, hint);
     return hint;
   }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { fileBlockBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;
@@ -14,14 +14,14 @@ afterEach(() => (jest.restoreAllMocks(), home.service.close()));
 const list = async (path: string, from = 0) => home.ask({ ask: 'list', path: home.at(path), from });
 
 describe('a node', () => {
-  it('reads a work file in blocks, and never more of a huge one', async () => {
+  it('reads a work file in extents, and never more of a huge one', async () => {
     fs.truncateSync(home.at('p/a.txt'), 100 * 2 ** 30);
     expect(await home.stat('p/a.txt')).toMatchObject({ zone: 'work', entry: { kind: 'file', bytes: 100 * 2 ** 30 } });
-    expect(await home.read('p/a.txt')).toBe('hello'.padEnd(fileBlockBytes, '\0'));
-    expect(await home.read('p/a.txt', { block: Number.MAX_SAFE_INTEGER })).toBe('');
-    const block = { path: home.at('p/a.txt'), version: await home.getVersion('p/a.txt'), block: 1 };
-    const reply = await home.ask({ ask: 'read', blocks: Array.from({ length: 256 }, () => block) });
-    expect(reply.answer === 'read' && reply.blocks.filter(({ content }) => content)).toHaveLength(4);
+    expect(await home.read('p/a.txt')).toBe('hello'.padEnd(fileExtentBytes, '\0'));
+    expect(await home.read('p/a.txt', { extent: Number.MAX_SAFE_INTEGER })).toBe('');
+    const extent = { path: home.at('p/a.txt'), version: await home.getVersion('p/a.txt'), extent: 1 };
+    const reply = await home.ask({ ask: 'read', extents: Array.from({ length: 256 }, () => extent) });
+    expect(reply.answer === 'read' && reply.extents.filter(({ content }) => content)).toHaveLength(4);
   });
 
   it('is refused a file that has changed, unless it is a cache', async () => {
@@ -109,12 +109,12 @@ describe('a hostile node', () => {
 
   it('reads no secret of the project, and nothing through a link', async () => {
     home.write({
-      'p/id': `-----BEGIN RSA PRIVATE KEY-----\n`.padEnd(2 * fileBlockBytes, 'A'),
+      'p/id': `-----BEGIN RSA PRIVATE KEY-----\n`.padEnd(2 * fileExtentBytes, 'A'),
       'p/link': '-> p/.env',
       'p/out': '-> diary',
     });
     expect(await home.read('p/.env')).toBe('refused: read');
-    expect(await home.read('p/id', { block: 1 })).toBe('refused: read');
+    expect(await home.read('p/id', { extent: 1 })).toBe('refused: read');
     expect(await home.stat('p/link')).toMatchObject({ entry: { kind: 'link', target: home.at('p/.env') } });
     expect(await home.read('p/link', { version: await home.getVersion('p/.env') })).toBe('refused: changed');
     expect(await home.read('p/link')).toBe('refused: unsupported');

@@ -6,7 +6,7 @@ import {
   type FileReply,
   type FileRequest,
   type Zone,
-  fileBlockBytes,
+  fileExtentBytes,
   fileMessageBytes,
   fileMessagePaths,
 } from '@das/contracts';
@@ -38,7 +38,7 @@ export function listNames(walker: Walker, folder: string): string[] {
 }
 
 /** The fastest level halves a library. */
-function compress(content: Buffer): Reply<'read'>['blocks'][number] {
+function compress(content: Buffer): Reply<'read'>['extents'][number] {
   const compressed = brotliCompressSync(content, { params: { [zlibConstants.BROTLI_PARAM_QUALITY]: 0 } });
   return compressed.length < content.length ? { content: compressed, isCompressed: true } : { content };
 }
@@ -77,21 +77,21 @@ export class Reader {
     });
   }
 
-  read({ blocks, mayCompress }: Request<'read'>, node: string): Reply<'read'> {
+  read({ extents, mayCompress }: Request<'read'>, node: string): Reply<'read'> {
     let bytes = 0;
     const answers = withWalker((walker) =>
-      blocks.map((block): Reply<'read'>['blocks'][number] => {
+      extents.map((extent): Reply<'read'>['extents'][number] => {
         try {
-          const content = this.#readBlock(walker, block, fileMessageBytes - bytes, node);
+          const content = this.#readExtent(walker, extent, fileMessageBytes - bytes, node);
           if (typeof content === 'string') return { error: content };
           bytes += content.length;
           return mayCompress === true ? compress(content) : { content };
         } catch (error) {
-          return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, block.path) };
+          return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, extent.path) };
         }
       }),
     );
-    return { answer: 'read', blocks: answers };
+    return { answer: 'read', extents: answers };
   }
 
   #listPage(walker: Walker, path: string, from: number, key: string): Reply<'list'> {
@@ -107,10 +107,10 @@ export class Reader {
     return { answer: 'list', names, next };
   }
 
-  /** Returns the content of a block, or the name of an error. */
-  #readBlock(
+  /** Returns the content of an extent, or the name of an error. */
+  #readExtent(
     walker: Walker,
-    { path, version, block }: Request<'read'>['blocks'][number],
+    { path, version, extent }: Request<'read'>['extents'][number],
     bytesMax: number,
     node: string,
   ): Buffer | string {
@@ -123,8 +123,8 @@ export class Reader {
     }
     if (!stats.isFile())
       throw new RefusalError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
-    const start = Math.min(block * fileBlockBytes, Number(stats.size));
-    const bytes = Math.min(fileBlockBytes, Number(stats.size) - start);
+    const start = Math.min(extent * fileExtentBytes, Number(stats.size));
+    const bytes = Math.min(fileExtentBytes, Number(stats.size) - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
     // The folder of `~/.vimrc` would suggest that the node has read the whole home.
     this.log.add(node, basename(path).startsWith('.') ? path : dirname(path), zone);

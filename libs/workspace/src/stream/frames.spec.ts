@@ -17,7 +17,7 @@ function toFrame(head: string, body = ''): Buffer {
 
 it('reads what was written, however the bytes are cut', () => {
   const content = fc.uint8Array().map((bytes) => Buffer.from(bytes));
-  const message = fc.record({ content, path: fc.constant('/\udcff'), blocks: fc.array(fc.record({ content })) });
+  const message = fc.record({ content, path: fc.constant('/\udcff'), extents: fc.array(fc.record({ content })) });
   const property = fc.property(fc.array(message), fc.integer({ min: 1, max: 50 }), (messages, size) => {
     const bytes = Buffer.concat(messages.flatMap((one) => [...encodeFrame(one), heartbeat]));
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>

@@ -10,7 +10,7 @@ const prefixBytes = 8;
 /** It suffices for the facts of one request, also if all are long links. */
 export const headBytesMax = 8 * 1024 * 1024;
 /** The fields of a message whose elements can have a `content`. */
-const listFields = ['blocks', 'pieces'] as const;
+const listFields = ['extents', 'pieces'] as const;
 
 /** The other end has sent something that the protocol does not permit. The message never quotes it. */
 export class FrameError extends Error {}

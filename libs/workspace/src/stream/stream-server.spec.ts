@@ -77,7 +77,7 @@ describe('a hostile node', () => {
 
   it('gets no further reply while it reads none', async () => {
     const [near, far] = await connectPair();
-    const answer = jest.fn((): FileReply => ({ answer: 'read', blocks: [{ content: Buffer.alloc(2 ** 20) }] }));
+    const answer = jest.fn((): FileReply => ({ answer: 'read', extents: [{ content: Buffer.alloc(2 ** 20) }] }));
     const server = new StreamServer(far, new FakeClock(), answer);
     near.write(flood);
     await once(far, 'pause');

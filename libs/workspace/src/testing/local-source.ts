@@ -18,10 +18,10 @@ import {
   type FileEntry,
   type PathFacts,
   type Zone,
-  fileBlockBytes,
+  fileExtentBytes,
 } from '@das/contracts';
 import { Helper } from '../service/helper.js';
-import type { Block, Listing, ViewSource } from '../view/ports.js';
+import type { Extent, Listing, ViewSource } from '../view/ports.js';
 
 const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex');
 /** Returns the version of an entry. */
@@ -33,7 +33,7 @@ const getCode = (error: unknown): string => (error as { code: string }).code;
 export class LocalSource implements ViewSource {
   readonly helper = new Helper();
   readonly refusals: CopyRefusal[] = [];
-  /** The path and the index of each block that the view has requested. */
+  /** The path and the index of each extent that the view has requested. */
   readonly fetched: string[] = [];
   /** Each fetch waits for the result of this function. */
   beforeFetch: (path: string) => unknown = () => undefined;
@@ -63,13 +63,13 @@ export class LocalSource implements ViewSource {
     return (await this.helper.ask('attributes', { path })).attributes;
   }
 
-  async fetch(path: string, { version }: FileEntry, block: number): Promise<Block> {
-    this.fetched.push(`${path}:${block}`);
+  async fetch(path: string, { version }: FileEntry, extent: number): Promise<Extent> {
+    this.fetched.push(`${path}:${extent}`);
     await this.beforeFetch(path);
-    const file = join(this.cache, `${version}-${block}`);
+    const file = join(this.cache, `${version}-${extent}`);
     if (existsSync(file)) return { file };
-    const [handle, buffer] = [openSync(path, 'r'), Buffer.alloc(fileBlockBytes)];
-    writeFileSync(file, buffer.subarray(0, readSync(handle, buffer, 0, fileBlockBytes, block * fileBlockBytes)));
+    const [handle, buffer] = [openSync(path, 'r'), Buffer.alloc(fileExtentBytes)];
+    writeFileSync(file, buffer.subarray(0, readSync(handle, buffer, 0, fileExtentBytes, extent * fileExtentBytes)));
     closeSync(handle);
     chmodSync(file, 0o644);
     return { file };

@@ -92,12 +92,12 @@ export class ServedHome {
     return (await this.stat(path)).entry?.version ?? '0'.repeat(64);
   }
 
-  /** Returns the text of a block, the name of its error, or `refused: KIND`. */
-  async read(path: string, { version = '', block = 0 } = {}): Promise<string | undefined> {
-    const blocks = [{ path: this.at(path), version: version || (await this.getVersion(path)), block }];
-    const reply = await this.ask({ ask: 'read', blocks });
+  /** Returns the text of an extent, the name of its error, or `refused: KIND`. */
+  async read(path: string, { version = '', extent = 0 } = {}): Promise<string | undefined> {
+    const extents = [{ path: this.at(path), version: version || (await this.getVersion(path)), extent }];
+    const reply = await this.ask({ ask: 'read', extents });
     if (reply.answer !== 'read') throw new Error(JSON.stringify(reply));
-    const { content, error, refusal } = reply.blocks[0]!;
+    const { content, error, refusal } = reply.extents[0]!;
     return refusal ? `refused: ${refusal.kind}` : (error ?? Buffer.from(content!).toString());
   }
 }

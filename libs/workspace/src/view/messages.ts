@@ -49,8 +49,8 @@ export interface ViewPlan {
   readonly mounts: readonly ViewMount[];
   /** The kernel may keep the names of the work until the next part begins. */
   readonly keepsNames: boolean;
-  readonly blockBytes: number;
-  readonly blockPrefixes?: readonly string[] | undefined;
+  readonly extentBytes: number;
+  readonly extentPrefixes?: readonly string[] | undefined;
   readonly reserveBytes: number;
   readonly sharedMemoryBytes: number;
   /** The node's limit for the processes of a worker. */
@@ -77,7 +77,7 @@ export type Request =
 /** A request of the daemon to its source. */
 export type Question =
   | { readonly ask: 'stat' | 'list' | 'attributes'; readonly path: string }
-  | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly block: number }
+  | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly extent: number }
   | { readonly ask: 'refuse'; readonly refusal: CopyRefusal };
 
 /** The step at which a start has failed. `code` is the name of the system's error, or empty. */

@@ -6,21 +6,21 @@ import type { StartFailure } from './messages.js';
 /** The names of a folder, or the name of the error with which the submitter could not list it. */
 export type Listing = { readonly names: ReadonlyMap<string, PathFacts> } | { readonly error: string };
 
-/** A block in the cache of the node, or the name of the error with which the submitter could not read it. */
-export type Block = { readonly file: string } | { readonly error: string };
+/** An extent in the cache of the node, or the name of the error with which the submitter could not read it. */
+export type Extent = { readonly file: string } | { readonly error: string };
 
 /**
  * The files of the submitter, as one view gets them. A method rejects after a refusal, or when the file service is unavailable. The view then
  * gives EIO to the program, and the source has already ended the part.
  */
 export interface ViewSource {
-  /** A view first looks for a block in the file `PREFIX` + `VERSION-INDEX`, for each of these prefixes. */
-  readonly blockPrefixes?: readonly string[] | undefined;
+  /** A view first looks for an extent in the file `PREFIX` + `VERSION-INDEX`, for each of these prefixes. */
+  readonly extentPrefixes?: readonly string[] | undefined;
   stat(path: string): Promise<PathFacts>;
   list(path: string): Promise<Listing>;
   readAttributes(path: string): Promise<readonly FileAttribute[]>;
-  /** Fetches the block with this index. The cache may delete its file later, so a view that finds no file retries. */
-  fetch(path: string, entry: FileEntry, block: number): Promise<Block>;
+  /** Fetches the extent with this index. The cache may delete its file later, so a view that finds no file retries. */
+  fetch(path: string, entry: FileEntry, extent: number): Promise<Extent>;
   /** Is called before the program learns that its call has failed, so the part cannot commit even if the program ignores the error. */
   refuse(refusal: CopyRefusal): void;
 }

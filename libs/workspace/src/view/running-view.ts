@@ -108,7 +108,7 @@ export class RunningView implements LaunchedProcess, View {
     // Node.js discards the unread output of a process that has exited.
     const keepErrors = (): void => undefined;
     this.stderr.on('readable', keepErrors);
-    this.#daemon.send({ plan: { ...this.plan, blockPrefixes: this.source.blockPrefixes }, bytecode });
+    this.#daemon.send({ plan: { ...this.plan, extentPrefixes: this.source.extentPrefixes }, bytecode });
     await Promise.race([started, this.exited]);
     const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
     this.stderr.off('readable', keepErrors);
@@ -225,7 +225,7 @@ async function answer(source: ViewSource, question: Question): Promise<object> {
     source.refuse(question.refusal);
     return {};
   }
-  if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.block);
+  if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.extent);
   if (question.ask === 'stat') return source.stat(question.path);
   if (question.ask === 'attributes') return { attributes: await source.readAttributes(question.path) };
   const listing = await source.list(question.path);

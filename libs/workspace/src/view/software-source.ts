@@ -1,7 +1,7 @@
 import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
 import { contains } from '../core/path-names.js';
 import { GivenAnswers } from './given-answers.js';
-import type { Block, Listing, ViewSource } from './ports.js';
+import type { Extent, Listing, ViewSource } from './ports.js';
 
 /** The workers of a view of software, as its source needs them. */
 export interface SoftwareUsers {
@@ -28,7 +28,7 @@ export class SoftwareSource implements ViewSource {
   constructor(
     private readonly folders: readonly string[],
     private readonly users: SoftwareUsers,
-    readonly blockPrefixes: readonly string[] | undefined,
+    readonly extentPrefixes: readonly string[] | undefined,
   ) {}
 
   /** Must be called after each change of the parts. */
@@ -62,9 +62,9 @@ export class SoftwareSource implements ViewSource {
     return this.#ask((part) => part.readAttributes(path));
   }
 
-  fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
+  fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
     return this.#ask(async (part) => {
-      const answer = await part.fetch(path, entry, block);
+      const answer = await part.fetch(path, entry, extent);
       if ('error' in answer) this.answers.addUncheckable();
       return answer;
     });

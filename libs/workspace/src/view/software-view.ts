@@ -13,7 +13,7 @@ export interface SoftwareViewOptions {
   readonly clock: Clock;
   readonly plan: ViewPlan;
   readonly folders: readonly string[];
-  readonly blockPrefixes: readonly string[] | undefined;
+  readonly extentPrefixes: readonly string[] | undefined;
   /** Is called when the job of the view must stop sharing. */
   readonly onRetired: (view: SoftwareView) => void;
   /** Is called when the last worker has left a view whose job has ended, if the view may serve another job. */
@@ -35,7 +35,7 @@ export class SoftwareView {
   #cancelIdle: Cancel = () => undefined;
 
   constructor(private readonly options: SoftwareViewOptions) {
-    const { python, plan, folders, blockPrefixes } = options;
+    const { python, plan, folders, extentPrefixes } = options;
     const users = {
       listParts: () => this.#listParts(),
       killAll: () => this.#users.forEach((kill) => kill()),
@@ -43,7 +43,7 @@ export class SoftwareView {
       refuse: (refusal: CopyRefusal) => this.#refuse(refusal),
       retire: () => this.retire(),
     };
-    this.#source = new SoftwareSource(folders, users, blockPrefixes);
+    this.#source = new SoftwareSource(folders, users, extentPrefixes);
     this.#starting = spawnView(python, plan, this.#source).catch(() => undefined);
     this.ended = this.#starting.then(async (running) => {
       await running?.exited;

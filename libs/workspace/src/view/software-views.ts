@@ -119,7 +119,7 @@ export class SoftwareViews {
       clock: this.clock,
       plan: toSoftwarePlan(plan),
       folders,
-      blockPrefixes: user.blockPrefixes,
+      extentPrefixes: user.extentPrefixes,
       onRetired: () => [...this.#jobs.values()].filter(({ views }) => views.has(view)).forEach(stopSharing),
       onFree: () => this.#keep(view),
     });
@@ -153,7 +153,7 @@ async function selectFolders(folders: readonly string[], user: SoftwareUser, pla
 }
 
 /** The plan has nothing of the job, because the view outlives it. */
-const toSoftwarePlan = ({ store, uid, gid, blockBytes, reserveBytes }: ViewPlan): ViewPlan => ({
+const toSoftwarePlan = ({ store, uid, gid, extentBytes, reserveBytes }: ViewPlan): ViewPlan => ({
   // The next start of the node deletes it, because its name begins like that of a worker's folder.
   store: join(dirname(store), `w-${createId()}-software`),
   isSoftware: true,
@@ -167,8 +167,8 @@ const toSoftwarePlan = ({ store, uid, gid, blockBytes, reserveBytes }: ViewPlan)
   texts: {},
   mounts: [],
   keepsNames: false,
-  blockBytes,
+  extentBytes,
   reserveBytes,
-  sharedMemoryBytes: blockBytes,
+  sharedMemoryBytes: extentBytes,
   processes: 0,
 });

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { release } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { fileBlockBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { until } from '@das/testing';
 import { ViewBench } from '../testing/view-bench.js';
@@ -183,7 +183,7 @@ describe('the end of a part', () => {
   });
 });
 
-describe('the blocks of a file', () => {
+describe('the extents of a file', () => {
   it('are fetched only where a huge file is read', async () => {
     const path = write('huge', '');
     truncateSync(path, 100 * 2 ** 30);
@@ -193,17 +193,17 @@ describe('the blocks of a file', () => {
   });
 
   it('keep their bytes around a write that crosses their border', async () => {
-    const bytes = Buffer.from(Array.from({ length: 3 * fileBlockBytes + 5 }, (_, index) => index % 251));
+    const bytes = Buffer.from(Array.from({ length: 3 * fileExtentBytes + 5 }, (_, index) => index % 251));
     const path = write('large', bytes);
-    await run(`printf abcd | dd of=large bs=4 seek=${fileBlockBytes - 2} oflag=seek_bytes conv=notrunc`);
+    await run(`printf abcd | dd of=large bs=4 seek=${fileExtentBytes - 2} oflag=seek_bytes conv=notrunc`);
     expect(listFetched('large')).toEqual([]);
     await bench.replay.apply((await shell.view.endPart()).changes);
-    bytes.write('abcd', fileBlockBytes - 2);
+    bytes.write('abcd', fileExtentBytes - 2);
     expect(readFileSync(path).equals(bytes)).toBe(true);
   });
 
   it('are requested again after the cache has deleted them', async () => {
-    write('evicted', 'x'.repeat(fileBlockBytes));
+    write('evicted', 'x'.repeat(fileExtentBytes));
     await run('head -c 1 evicted');
     for (const name of readdirSync(bench.source.cache)) rmSync(join(bench.source.cache, name));
     expect(await run('tail -c 1 evicted')).toBe('x');

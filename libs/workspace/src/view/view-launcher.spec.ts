@@ -241,7 +241,7 @@ describe('a view', () => {
         fs.writeSync(1, JSON.parse(question).ask + '\\n' + fs.readFileSync('/proc/' + pid + '/task/' + pid + '/children'));
         process.kill(process.pid, 'SIGKILL');
       });`;
-    const sizes = { blockBytes: 1, reserveBytes: 0, sharedMemoryBytes: 4_096 };
+    const sizes = { extentBytes: 1, reserveBytes: 0, sharedMemoryBytes: 4_096 };
     const plan = { store: join(bench.scratch, 'w-view'), folder: '/', uid: 1, gid: 1, texts: {}, mounts: [], ...sizes };
     const programs = ['../../python/view.py', '../../../sandbox/python'].map((path) => join(__dirname, path));
     const args = ['-e', executor, JSON.stringify(plan), python, '-B', ...programs];

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type CopySettings, fileBlockBytes, limits } from '@das/contracts';
+import { type CopySettings, fileExtentBytes, limits } from '@das/contracts';
 import {
   type Command,
   type JobFolders,
@@ -94,7 +94,7 @@ export async function createViewPlan(
     account: context.account,
     texts: await readTexts(settings),
     mounts: mounts.sort((one, other) => one.target.length - other.target.length),
-    blockBytes: fileBlockBytes,
+    extentBytes: fileExtentBytes,
     reserveBytes: limits.freeDiskBytesMin,
     sharedMemoryBytes: context.limits.memoryBytes,
     processes: context.limits.processes,

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { fileBlockBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import fc from 'fast-check';
 import { ViewBench, connect, python } from '../testing/view-bench.js';
@@ -24,7 +24,7 @@ const listOperations = (names: readonly string[], maxLength: number) =>
       fc.constantFrom(...names),
       path,
       path,
-      fc.constantFrom(0, 1, 5, fileBlockBytes - 2, fileBlockBytes, 2 * fileBlockBytes + 9),
+      fc.constantFrom(0, 1, 5, fileExtentBytes - 2, fileExtentBytes, 2 * fileExtentBytes + 9),
       fc.constantFrom(0o755, 0o700, 0o744),
     ),
     { maxLength, size: 'max' },
@@ -58,7 +58,7 @@ async function startView() {
 async function withFolders<T>(use: (copy: string, original: string) => Promise<T>): Promise<T> {
   const folders = [mkdtempSync(join(bench.project, 'case-')), mkdtempSync(join(bench.root, 'case-'))] as const;
   for (const folder of folders)
-    expect(await runReally(folder, [['setup', '', '', 2 * fileBlockBytes + 3]])).toEqual([null]);
+    expect(await runReally(folder, [['setup', '', '', 2 * fileExtentBytes + 3]])).toEqual([null]);
   const result = await use(...folders);
   for (const folder of folders) rmSync(folder, { recursive: true });
   return result;

@@ -43,7 +43,7 @@ export class CopyAttempt {
     return this.#isFinal || this.hasOtherEffects() || this.#part?.mustStay === true;
   }
 
-  /** Fetches the inputs while the attempt waits for its slot. It keeps only their blocks, because any other answer could become outdated. */
+  /** Fetches the inputs while the attempt waits for its slot. It keeps only their extents, because any other answer could become outdated. */
   prepare(firstPage: FirstPage): void {
     this.#firstPage = firstPage;
     const isWaiting = (): boolean => this.assignment.copy === 'trial' && this.#meter === undefined;

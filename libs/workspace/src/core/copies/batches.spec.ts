@@ -1,5 +1,5 @@
-import { type FileEntry, fileBlockBytes } from '@das/contracts';
-import { type KnownFile, type WantedBlock, listNextBlocks, selectNeighbours } from './batches.js';
+import { type FileEntry, fileExtentBytes } from '@das/contracts';
+import { type KnownFile, type WantedExtent, listNextExtents, selectNeighbours } from './batches.js';
 
 const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): KnownFile => ({
   path,
@@ -17,7 +17,7 @@ const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): 
     version: path,
   },
 });
-const toName = ({ path, block }: WantedBlock): string => `${path}#${block}`;
+const toName = ({ path, extent }: WantedExtent): string => `${path}#${extent}`;
 const select = (file: KnownFile, neighbours: KnownFile[]): string[] => selectNeighbours(file, neighbours).map(toName);
 
 it('adds the small files of the same type', () => {
@@ -36,7 +36,7 @@ it.each([
   [50, false, true, 50],
   [4, true, true, 3],
   [4, true, false, 0],
-])('reads ahead of block %d (software: %s, in sequence: %s) %d blocks', (block, isSoftware, isInSequence, count) => {
-  const wanted = { ...toFile('a', 100.5 * fileBlockBytes), block };
-  expect(listNextBlocks(wanted, isSoftware, isInSequence)).toHaveLength(count);
+])('reads ahead of extent %d (software: %s, in sequence: %s) %d extents', (extent, isSoftware, isInSequence, count) => {
+  const wanted = { ...toFile('a', 100.5 * fileExtentBytes), extent };
+  expect(listNextExtents(wanted, isSoftware, isInSequence)).toHaveLength(count);
 });

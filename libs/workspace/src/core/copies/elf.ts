@@ -1,5 +1,5 @@
 /* Guesses what the dynamic loader reads of a 64-bit ELF file (System V ABI, chapter 5). A wrong guess costs only time. */
-import { fileBlockBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts';
 
 /** Returns up to `bytes` bytes at an offset of the file. */
 export type ReadAt = (offset: number, bytes: number) => Uint8Array;
@@ -9,10 +9,10 @@ export interface ElfNeeds {
   readonly libraries: readonly string[];
   /** The folders of RUNPATH and RPATH. They can contain `$ORIGIN`. */
   readonly folders: readonly string[];
-  /** The blocks with the symbols, the relocations and the data, and the edges of the code. */
-  readonly loadedBlocks: readonly number[];
-  /** The blocks of all segments. */
-  readonly allBlocks: readonly number[];
+  /** The extents with the symbols, the relocations and the data, and the edges of the code. */
+  readonly loadedExtents: readonly number[];
+  /** The extents of all segments. */
+  readonly allExtents: readonly number[];
 }
 
 interface Segment {
@@ -28,9 +28,9 @@ const segmentFlags = { executable: 1, writable: 2 };
 const tags = { needed: 1, strings: 5, rpath: 15, runpath: 29 };
 const [segmentBytes, tagBytes] = [56, 16];
 /** A damaged file must not cause much work. */
-const limits = { segments: 64, tags: 512, textBytes: 1_024, blocks: 512 };
-/** A segment with at most this number of blocks travels as a whole. */
-const smallBlocks = 4;
+const limits = { segments: 64, tags: 512, textBytes: 1_024, extents: 512 };
+/** A segment with at most this number of extents travels as a whole. */
+const smallExtents = 4;
 
 const toView = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
 const readOffset = (view: DataView, at: number): number => Number(view.getBigUint64(at, true));
@@ -47,8 +47,8 @@ export function readElfNeeds(read: ReadAt): ElfNeeds | undefined {
   return {
     libraries: [...(interpreter ? [readText(read, interpreter.offset)] : []), ...listTexts(tags.needed)],
     folders: [...listTexts(tags.runpath), ...listTexts(tags.rpath)].flatMap((text) => text.split(':')),
-    loadedBlocks: limitBlocks(loads.flatMap(listLoadedBlocks)),
-    allBlocks: limitBlocks(loads.flatMap(listBlocks)),
+    loadedExtents: limitExtents(loads.flatMap(listLoadedExtents)),
+    allExtents: limitExtents(loads.flatMap(listExtents)),
   };
 }
 
@@ -81,18 +81,18 @@ function readText(read: ReadAt, offset: number): string {
   return String.fromCodePoint(...bytes.subarray(0, Math.max(0, bytes.indexOf(0))));
 }
 
-function listBlocks({ offset, bytes }: Segment): number[] {
-  const [first, end] = [Math.floor(offset / fileBlockBytes), Math.ceil((offset + bytes) / fileBlockBytes)];
-  return Array.from({ length: Math.min(end - first, limits.blocks) }, (_, index) => first + index);
+function listExtents({ offset, bytes }: Segment): number[] {
+  const [first, end] = [Math.floor(offset / fileExtentBytes), Math.ceil((offset + bytes) / fileExtentBytes)];
+  return Array.from({ length: Math.min(end - first, limits.extents) }, (_, index) => first + index);
 }
 
 /** The first segment has the symbols and the relocations, unless it also has the code. */
-function listLoadedBlocks(segment: Segment): number[] {
-  const [blocks, { offset, flags }] = [listBlocks(segment), segment];
+function listLoadedExtents(segment: Segment): number[] {
+  const [extents, { offset, flags }] = [listExtents(segment), segment];
   const hasTables = offset === 0 && (flags & segmentFlags.executable) === 0;
-  const isWhole = hasTables || (flags & segmentFlags.writable) !== 0 || blocks.length <= smallBlocks;
-  return isWhole ? blocks : [blocks[0]!, blocks.at(-1)!];
+  const isWhole = hasTables || (flags & segmentFlags.writable) !== 0 || extents.length <= smallExtents;
+  return isWhole ? extents : [extents[0]!, extents.at(-1)!];
 }
 
-const limitBlocks = (blocks: readonly number[]): number[] =>
-  [...new Set([0, ...blocks])].filter(Number.isSafeInteger).slice(0, limits.blocks);
+const limitExtents = (extents: readonly number[]): number[] =>
+  [...new Set([0, ...extents])].filter(Number.isSafeInteger).slice(0, limits.extents);

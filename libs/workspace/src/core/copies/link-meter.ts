@@ -2,7 +2,7 @@ const mebibyte = 1024 * 1024;
 /** Smaller frames arrive in one burst, so they say nothing about the link. */
 const sampleBytesMin = 192 * 1024;
 const samplesMax = 7;
-/** A needed block waits behind guesses for about this time (ms). */
+/** A needed extent waits behind guesses for about this time (ms). */
 const queueMs = 40;
 const windowBytes = { least: mebibyte / 2, first: 2 * mebibyte, most: 8 * mebibyte };
 /** Below this rate (bytes per ms; 250 Mbit/s), compression saves more time than it costs the submitter. */

@@ -2,35 +2,35 @@ import { brotliDecompressSync } from 'node:zlib';
 import { type CopyRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { createId, freeMemory } from '@das/platform/basics';
-import { type Block, type WantedBlock, measureBlock } from '@das/workspace';
-import { type BlockCache, toOwnerPrefix, toScopePrefix } from './block-cache.js';
+import { type Extent, type WantedExtent, measureExtent } from '@das/workspace';
+import { type ExtentCache, toOwnerPrefix, toScopePrefix } from './extent-cache.js';
 import { type FileLink, createInvalidError } from './file-link.js';
 
-type Answer = Extract<FileReply, { readonly answer: 'read' }>['blocks'][number];
-/** Has neither field if the block is in the cache. */
+type Answer = Extract<FileReply, { readonly answer: 'read' }>['extents'][number];
+/** Has neither field if the extent is in the cache. */
 type Outcome = { readonly error?: string | undefined; readonly refusal?: CopyRefusal | undefined };
 
-interface Wish extends WantedBlock {
+interface Wish extends WantedExtent {
   readonly key: string;
   readonly isSoftware: boolean;
   readonly isWanted?: (() => boolean) | undefined;
 }
 
-/** How guessed blocks travel. */
+/** How guessed extents travel. */
 export interface Guess {
   readonly isSoftware: boolean;
   /** A program is about to read them, so they pass the other guesses. */
   readonly isUrgent?: boolean;
-  /** When it returns false, the blocks that still wait are dropped. */
+  /** When it returns false, the extents that still wait are dropped. */
   readonly isWanted?: () => boolean;
 }
 
 /** Further guesses are dropped. */
 const queuedMax = 16_384;
 
-/** Fetches the blocks of one job into the cache. Guesses wait in a queue, so a block that a program needs is behind one window at most. */
-export class BlockFetcher {
-  /** The start of the file name of each block. Only software stays in the cache after the job. */
+/** Fetches the extents of one job into the cache. Guesses wait in a queue, so an extent that a program needs is behind one window at most. */
+export class ExtentFetcher {
+  /** The start of the file name of each extent. Only software stays in the cache after the job. */
   readonly prefixes: readonly [software: string, others: string];
   #fetchedBytes = 0;
   readonly #pending = new Map<string, Promise<unknown>>();
@@ -40,7 +40,7 @@ export class BlockFetcher {
 
   constructor(
     private readonly link: Pick<FileLink, 'ask' | 'meter' | 'isIdle'>,
-    private readonly cache: BlockCache,
+    private readonly cache: ExtentCache,
     owner: string,
   ) {
     this.prefixes = [toOwnerPrefix(owner), toScopePrefix(createId())];
@@ -53,14 +53,14 @@ export class BlockFetcher {
     return bytes;
   }
 
-  /** Returns whether a block is in the cache, or on its way. */
-  has(block: WantedBlock, isSoftware: boolean): boolean {
-    return !this.#lacks(this.#toWish(block, isSoftware));
+  /** Returns whether an extent is in the cache, or on its way. */
+  has(extent: WantedExtent, isSoftware: boolean): boolean {
+    return !this.#lacks(this.#toWish(extent, isSoftware));
   }
 
   /** Sends the request before it returns. @throws the errors of the link. */
-  async fetch(block: WantedBlock, isSoftware: boolean): Promise<Block | { readonly refusal: CopyRefusal }> {
-    const wish = this.#toWish(block, isSoftware);
+  async fetch(extent: WantedExtent, isSoftware: boolean): Promise<Extent | { readonly refusal: CopyRefusal }> {
+    const wish = this.#toWish(extent, isSoftware);
     // A guess can have failed for a reason of its own, and the cache can have lost the file.
     if (!this.#lacks(wish)) await this.#pending.get(wish.key);
     const known = this.cache.has(wish.key) ? await this.cache.find(wish.key) : undefined;
@@ -71,28 +71,28 @@ export class BlockFetcher {
   }
 
   /** A guess that fails has no effect. */
-  prefetch(blocks: readonly WantedBlock[], { isSoftware, isUrgent = false, isWanted }: Guess): void {
+  prefetch(extents: readonly WantedExtent[], { isSoftware, isUrgent = false, isWanted }: Guess): void {
     const queue = this.#queues[isUrgent ? 0 : 1];
-    for (const wish of blocks.map((block) => this.#toWish(block, isSoftware, isWanted)))
-      if (queue.size < queuedMax && measureBlock(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
+    for (const wish of extents.map((extent) => this.#toWish(extent, isSoftware, isWanted)))
+      if (queue.size < queuedMax && measureExtent(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
     this.sendGuesses();
   }
 
-  /** Deletes the blocks that are no software. The next start of the node deletes those that remain after an error. */
+  /** Deletes the extents that are no software. The next start of the node deletes those that remain after an error. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.#pending.values());
     await this.cache.removeScope(this.prefixes[1]).catch(() => undefined);
   }
 
-  #toWish({ path, entry, block }: WantedBlock, isSoftware: boolean, isWanted?: () => boolean): Wish {
+  #toWish({ path, entry, extent }: WantedExtent, isSoftware: boolean, isWanted?: () => boolean): Wish {
     return {
       path,
       entry,
-      block,
+      extent,
       isSoftware,
       isWanted,
-      key: `${this.prefixes[isSoftware ? 0 : 1]}${entry.version}-${block}`,
+      key: `${this.prefixes[isSoftware ? 0 : 1]}${entry.version}-${extent}`,
     };
   }
 
@@ -114,16 +114,16 @@ export class BlockFetcher {
     const batch: Wish[] = [];
     let bytes = 0;
     for (const wish of queue.values()) {
-      if (batch.length === fileMessagePaths || (batch.length > 0 && bytes + measureBlock(wish) > bytesMax)) break;
+      if (batch.length === fileMessagePaths || (batch.length > 0 && bytes + measureExtent(wish) > bytesMax)) break;
       queue.delete(wish.key);
       if (!this.#lacks(wish) || wish.isWanted?.() === false) continue;
-      bytes += measureBlock(batch[batch.push(wish) - 1]!);
+      bytes += measureExtent(batch[batch.push(wish) - 1]!);
     }
     return batch;
   }
 
   #request(batch: readonly Wish[]): Promise<Outcome[]> {
-    const bytes = batch.reduce((sum, wish) => sum + measureBlock(wish), 0);
+    const bytes = batch.reduce((sum, wish) => sum + measureExtent(wish), 0);
     this.#flyingBytes += bytes;
     const reading = this.#read(batch).finally(() => {
       for (const { key } of batch) if (this.#pending.get(key) === settled) this.#pending.delete(key);
@@ -136,13 +136,13 @@ export class BlockFetcher {
   }
 
   async #read(batch: readonly Wish[]): Promise<Outcome[]> {
-    const blocks = batch.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
+    const extents = batch.map(({ path, entry, extent }) => ({ path, version: entry.version, extent }));
     const mayCompress = this.link.meter.isSlow && batch.every(({ isSoftware }) => isSoftware);
-    const reply = await this.link.ask({ ask: 'read', blocks, mayCompress });
+    const reply = await this.link.ask({ ask: 'read', extents, mayCompress });
     if (reply.answer === 'refused') return batch.map(() => reply);
-    if (reply.answer !== 'read' || reply.blocks.length !== batch.length) throw createInvalidError();
-    const outcomes = await Promise.all(batch.map((wish, at) => this.#store(wish, reply.blocks[at]!)));
-    freeMemory(reply.blocks.flatMap(({ content }) => content ?? []));
+    if (reply.answer !== 'read' || reply.extents.length !== batch.length) throw createInvalidError();
+    const outcomes = await Promise.all(batch.map((wish, at) => this.#store(wish, reply.extents[at]!)));
+    freeMemory(reply.extents.flatMap(({ content }) => content ?? []));
     return outcomes;
   }
 
@@ -150,9 +150,9 @@ export class BlockFetcher {
     if (outcome.error !== undefined || outcome.refusal !== undefined) return outcome;
     const bytes =
       content && isCompressed
-        ? tryOr(() => brotliDecompressSync(content, { maxOutputLength: measureBlock(wish) }), undefined)
+        ? tryOr(() => brotliDecompressSync(content, { maxOutputLength: measureExtent(wish) }), undefined)
         : content;
-    if (bytes?.length !== measureBlock(wish)) throw createInvalidError();
+    if (bytes?.length !== measureExtent(wish)) throw createInvalidError();
     this.#fetchedBytes += bytes.length;
     return this.cache.store(wish.key, bytes).then(
       () => ({}),

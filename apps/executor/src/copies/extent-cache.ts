@@ -5,24 +5,24 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LRUCache } from 'lru-cache';
 
-/** Begins the key of a block of software. No other submitter can guess its version, and `owner` separates the users even if one could. */
+/** Begins the key of an extent of software. No other submitter can guess its version, and `owner` separates the users even if one could. */
 export const toOwnerPrefix = (owner: string): string =>
   `${createHash('sha256').update(owner).digest('hex').slice(0, 32)}-`;
 
-/** Begins the key of a block that leaves the cache with its scope, or when the node starts again. */
+/** Begins the key of an extent that leaves the cache with its scope, or when the node starts again. */
 export const toScopePrefix = (scope: string): string => `${scope}.`;
 
 /** A file occupies at least this much of a disk (bytes). */
 const fileBytesMin = 4_096;
 
 /** These need half the CPU time of their siblings in `fs/promises`. */
-const [writeBlock, renameBlock] = [promisify(writeWithCallback), promisify(rename)];
+const [writeExtent, renameExtent] = [promisify(writeWithCallback), promisify(rename)];
 
 const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8');
 
-/** The blocks that this node has fetched for copies, one file each. At the limit, it deletes the least recently used ones. */
-export class BlockCache {
-  /** The key of each block, with its size (bytes). Only `#shrink` evicts, because it must wait until the files are deleted. */
+/** The extents that this node has fetched for copies, one file each. At the limit, it deletes the least recently used ones. */
+export class ExtentCache {
+  /** The key of each extent, with its size (bytes). Only `#shrink` evicts, because it must wait until the files are deleted. */
   readonly #keys = new LRUCache<string, string>({ maxSize: Number.MAX_SAFE_INTEGER });
   readonly #storing = new Set<Promise<void>>();
   #writes = 0;
@@ -33,31 +33,31 @@ export class BlockCache {
   ) {}
 
   /**
-   * Opens the cache. It begins empty after a boot, because blocks are not synced and a power cut can damage them.
+   * Opens the cache. It begins empty after a boot, because extents are not synced and a power cut can damage them.
    * @throws file system errors.
    */
-  static async open(folder: string, bytesMax: number, boot = readBootId()): Promise<BlockCache> {
+  static async open(folder: string, bytesMax: number, boot = readBootId()): Promise<ExtentCache> {
     const mark = join(folder, 'boot');
     if ((await readFile(mark, 'utf8').catch(() => undefined)) !== boot)
       await rm(folder, { recursive: true, force: true });
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await writeFile(mark, boot);
-    const cache = new BlockCache(folder, bytesMax);
+    const cache = new ExtentCache(folder, bytesMax);
     await cache.#adoptFiles();
     return cache;
   }
 
-  /** Counts as a use, because a view reads a block without the cache. */
+  /** Counts as a use, because a view reads an extent without the cache. */
   has(key: string): boolean {
     return this.#keys.get(key) !== undefined;
   }
 
-  /** Returns the path that the file of a block has. */
+  /** Returns the path that the file of an extent has. */
   locate(key: string): string {
     return join(this.folder, key);
   }
 
-  /** Returns the file of a block, or undefined if the cache lacks it. */
+  /** Returns the file of an extent, or undefined if the cache lacks it. */
   async find(key: string): Promise<string | undefined> {
     if (this.#keys.get(key) === undefined) return undefined;
     const file = join(this.folder, key);
@@ -66,14 +66,14 @@ export class BlockCache {
     return undefined;
   }
 
-  /** Stores a block. On a full disk, first gives up half of the cache. @throws file system errors; nothing of the block is left then. */
+  /** Stores an extent. On a full disk, first gives up half of the cache. @throws file system errors; nothing of the extent is left then. */
   async store(key: string, content: Uint8Array): Promise<void> {
     const storing = this.#store(key, content);
     this.#storing.add(storing);
     await storing.finally(() => this.#storing.delete(storing));
   }
 
-  /** Deletes the blocks of a scope. @throws file system errors. */
+  /** Deletes the extents of a scope. @throws file system errors. */
   async removeScope(prefix: string): Promise<void> {
     await Promise.allSettled(this.#storing);
     for (const key of [...this.#keys.keys()].filter((one) => one.startsWith(prefix))) {
@@ -95,8 +95,8 @@ export class BlockCache {
   async #write(key: string, content: Uint8Array): Promise<void> {
     const partial = join(this.folder, `${(this.#writes += 1)}.partial`);
     try {
-      await writeBlock(partial, content, { mode: 0o600 });
-      await renameBlock(partial, join(this.folder, key));
+      await writeExtent(partial, content, { mode: 0o600 });
+      await renameExtent(partial, join(this.folder, key));
     } catch (error) {
       await rm(partial, { force: true });
       throw error;
@@ -104,14 +104,14 @@ export class BlockCache {
   }
 
   async #adoptFiles(): Promise<void> {
-    const blocks = [];
+    const extents = [];
     for (const name of await readdir(this.folder)) {
       const file = join(this.folder, name);
       if (name.includes('.')) await rm(file);
-      else if (name !== 'boot') blocks.push({ name, facts: await stat(file) });
+      else if (name !== 'boot') extents.push({ name, facts: await stat(file) });
     }
-    blocks.sort((one, other) => one.facts.mtimeMs - other.facts.mtimeMs);
-    for (const { name, facts } of blocks) this.#record(name, facts.size);
+    extents.sort((one, other) => one.facts.mtimeMs - other.facts.mtimeMs);
+    for (const { name, facts } of extents) this.#record(name, facts.size);
   }
 
   async #shrink(bytesMax: number): Promise<void> {
