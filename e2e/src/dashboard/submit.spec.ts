@@ -43,16 +43,16 @@ describe('the web page below a path of a proxy', () => {
 
   const type = (text: string): Promise<void> => typeScript(page, text);
 
-  it('shows the output of a trial while the trial runs, and stops the trial', async () => {
+  it('shows the output of a sample while the sample runs, and stops the sample', async () => {
     await page.getByRole('link', { name: 'Submit a job' }).click();
     await type(
       'import time\ndef map(n):\n    print("first", flush=True)\n    time.sleep(4)\n    print("second", flush=True)\n    time.sleep(60)\n',
     );
     await page.getByRole('button', { name: 'Try 10 items' }).click();
-    const trial = page.getByRole('region', { name: 'Trial' });
-    await trial.getByText('second').first().waitFor();
-    await trial.getByRole('button', { name: 'Stop' }).click();
-    await trial.getByText('It was stopped.').waitFor();
+    const sample = page.getByRole('region', { name: 'Sample' });
+    await sample.getByText('second').first().waitFor();
+    await sample.getByRole('button', { name: 'Stop' }).click();
+    await sample.getByText('It was stopped.').waitFor();
   });
 
   it('runs the failed items of a job again with a corrected script, with the keyboard alone', async () => {

@@ -9,7 +9,7 @@ import { compare } from './keys.mjs';
 import { flushChars } from './mapping.mjs';
 import { Groups } from './pairs.mjs';
 import { isGenerator } from './script.mjs';
-import { Results, Spool, merged } from './spool.mjs';
+import { Results, Spill, merged } from './spill.mjs';
 
 /** Sends lines of the result in messages of many lines each. */
 class Lines {
@@ -78,24 +78,24 @@ async function receiveGroups(channel, state) {
   return groups;
 }
 
-async function spooled(channel, use) {
-  const spool = new Spool();
+async function spilled(channel, use) {
+  const spill = new Spill();
   try {
-    await receive(channel, (source, raw) => spool.add(source, raw));
-    return await use(spool);
+    await receive(channel, (source, raw) => spill.add(source, raw));
+    return await use(spill);
   } finally {
-    spool.close();
+    spill.close();
   }
 }
 
 export function gather(channel, script, head) {
-  return spooled(channel, async (spool) => {
+  return spilled(channel, async (spill) => {
     const lines = new Lines(channel);
     if (!head.merge)
-      return writeResult(script, lines, await given(script, script.caller('gather')(new Results(spool, head.keyed))));
-    for (const { line } of merged(spool)) lines.raw(line);
+      return writeResult(script, lines, await given(script, script.caller('gather')(new Results(spill, head.keyed))));
+    for (const { line } of merged(spill)) lines.raw(line);
     lines.flush();
-    return spool.lines;
+    return spill.lines;
   });
 }
 

@@ -31,7 +31,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
   };
   const input = {
     '--line-by-line': 'write the items as lines to the standard input of the command, which prints one line for each',
-    '--sample <n>': 'run only the first n items, as a trial that `das jobs` does not list',
+    '--sample <n>': 'run only the first n items, as a sample that `das jobs` does not list',
   };
   const run = addJobOptions(program.command('run [script] [arguments...]'), [
     inputFlags,

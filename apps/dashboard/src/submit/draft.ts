@@ -147,7 +147,7 @@ export function createDraft(
   fields: readonly OptionField[],
   source: NonNullable<Draft['source']>,
 ): Draft {
-  // The copy of a trial is a normal job, and the local files of `origin` do not belong to the page.
+  // The copy of a sample is a normal job, and the local files of `origin` do not belong to the page.
   const { code = { filename: 'job.py' }, command, input, params, sample: _, origin: __, ...options } = submission;
   const { filename, language, text = '' } = code;
   const kind = findKind(code.entry ?? filename, language);

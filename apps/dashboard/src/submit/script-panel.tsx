@@ -12,7 +12,7 @@ import type EditorView from './editor.js';
 import type { Marked } from './editor.js';
 import { examples, toDraft } from './examples.js';
 import styles from './submit.module.css';
-import { type Trial, TrialPanel } from './trial.js';
+import { type Sample, SamplePanel } from './sample.js';
 
 /** Time after the last key press before the script is checked (ms). */
 const typingMs = 400;
@@ -39,14 +39,14 @@ interface Props {
   readonly change: (changes: Partial<Draft>) => void;
   readonly inspection: ReturnType<typeof useInspection>;
   readonly marked: Marked | undefined;
-  readonly trial: Trial;
+  readonly sample: Sample;
   /** A message about opened files. */
   readonly notice: string;
   readonly onFiles: (files: readonly File[]) => void;
 }
 
-/** The editor, the check of the script, and the results of the last trial. */
-export function ScriptPanel({ draft, change, inspection, marked, trial, notice, onFiles }: Props) {
+/** The editor, the check of the script, and the results of the last sample. */
+export function ScriptPanel({ draft, change, inspection, marked, sample, notice, onFiles }: Props) {
   const open = useRef<HTMLInputElement>(null);
   const { line, column, message } = marked ?? {};
   // Creates a new object only if the error has changed, because the editor draws the error again for each new object.
@@ -109,7 +109,7 @@ export function ScriptPanel({ draft, change, inspection, marked, trial, notice, 
         <Check draft={draft} inspection={inspection} />
         {notice !== '' && <span>{notice}</span>}
       </p>
-      <TrialPanel trial={trial} />
+      <SamplePanel sample={sample} />
     </section>
   );
 }

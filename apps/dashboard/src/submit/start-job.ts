@@ -5,10 +5,10 @@ import { getFilePath, packIncluded } from './included-files.js';
 import { type Draft, type InputKind, listGridLines, toCode, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
 
-/** Number of items that a trial runs. */
-export const trialItems = 10;
-/** The node responds to the submission of a trial when the trial has ended, but at the latest after this time (ms). */
-const trialWaitMs = 3_000;
+/** Number of items that a sample runs. */
+export const sampleItems = 10;
+/** The node responds to the submission of a sample when the sample has ended, but at the latest after this time (ms). */
+const sampleWaitMs = 3_000;
 /** Number of files that are uploaded at the same time. */
 const uploadsMax = 4;
 
@@ -40,12 +40,12 @@ export function startJob(form: Form): Promise<JobView> {
 }
 
 /**
- * Runs the first items as a trial. Resolves when the trial has ended, or after {@link trialWaitMs} if it is still running.
+ * Runs the first items as a sample. Resolves when the sample has ended, or after {@link sampleWaitMs} if it is still running.
  * @throws the errors of {@link startJob}.
  */
-export function startTrial(form: Form): Promise<JobView> {
+export function startSample(form: Form): Promise<JobView> {
   const { source, isOnlyFailed } = form.draft;
-  return submitOnce(describeContent('trial', form), async (header) => {
+  return submitOnce(describeContent('sample', form), async (header) => {
     if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header, true);
     const parts = [new File([await readItems(source, isOnlyFailed)], 'items.ndjson')];
     const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: source.id });
@@ -64,9 +64,9 @@ function describeContent(what: string, { draft, input, files, included }: Form):
 async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boolean): Promise<string> {
   const read = async (from: number, limit: number) =>
     (await client.open('GET /v1/jobs/{id}/items', { job: id, from, limit })).text();
-  if (!isOnlyFailed) return read(0, trialItems);
+  if (!isOnlyFailed) return read(0, sampleItems);
   const failures = await client.open('GET /v1/jobs/{id}/failures', { job: id, items: true });
-  const lines = (await failures.text()).trim().split('\n').slice(0, trialItems);
+  const lines = (await failures.text()).trim().split('\n').slice(0, sampleItems);
   // The list of failures does not contain the content of files, so each item is read by its number.
   const numbers = lines.flatMap((line) => (JSON.parse(line) as { item?: number }).item ?? []);
   return (await Promise.all(numbers.map((item) => read(item, 1)))).join('');
@@ -82,14 +82,14 @@ async function prepareItems({ draft, input, files }: Form): Promise<Items> {
   return { input: toInputFormat(draft.format), parts };
 }
 
-async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isTrial = false): Promise<JobView> {
+async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isSample = false): Promise<JobView> {
   const { draft, fields, included } = form;
   const packed = included.length > 0 && (await packIncluded(draft, toCode(draft).code, included));
   // The node validates the submission.
   const spec: object = {
     ...toSpec(draft, fields),
     ...(packed && { code: packed.code }),
-    ...(isTrial && { sample: trialItems }),
+    ...(isSample && { sample: sampleItems }),
     input,
   };
   const body = new FormData();
@@ -97,7 +97,7 @@ async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isT
   if (packed) body.append('code', packed.archive, draft.filename);
   for (const file of parts ?? []) body.append('input', file, file.name);
   const upload = packed || parts !== undefined ? body : spec;
-  return client.call('POST /v1/jobs', { wait: isTrial ? `${trialWaitMs}ms` : undefined }, { upload, headers });
+  return client.call('POST /v1/jobs', { wait: isSample ? `${sampleWaitMs}ms` : undefined }, { upload, headers });
 }
 
 /** Uploads files. Returns references to the stored files. */

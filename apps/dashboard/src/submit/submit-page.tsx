@@ -9,9 +9,9 @@ import { findKind, findRaisingLine, isScript, toInputKind, type Draft } from './
 import type { Marked } from './editor.js';
 import { Options } from './options.js';
 import { ScriptPanel, useInspection } from './script-panel.js';
-import { startJob, startTrial, trialItems } from './start-job.js';
+import { startJob, startSample, sampleItems } from './start-job.js';
 import styles from './submit.module.css';
-import { useTrial } from './trial.js';
+import { useSample } from './sample.js';
 import { useDraft } from './use-draft.js';
 
 /** Maximum size of a script (bytes). */
@@ -74,10 +74,10 @@ function SubmitForm({ draft, fields, change }: FormProps) {
     mutationFn: () => startJob({ draft, fields, input, files, included }),
     onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
-  const started = useMutation({ mutationFn: () => startTrial({ draft, fields, input, files, included }) });
-  const trial = useTrial(started.data);
+  const started = useMutation({ mutationFn: () => startSample({ draft, fields, input, files, included }) });
+  const sample = useSample(started.data);
   const { reset } = started;
-  // When the user opens another script, the results of the last trial are removed, because they belong to the previous script.
+  // When the user opens another script, the results of the last sample are removed, because they belong to the previous script.
   useEffect(() => reset(), [draft.filename, reset]);
   const start = ({ mutate, isPending }: typeof submission): void => {
     if (!isPending && form.current?.reportValidity() === true) mutate();
@@ -115,8 +115,8 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           draft={draft}
           change={change}
           inspection={inspection}
-          marked={findMarked(inspection, trial.job?.failure, draft.filename)}
-          trial={trial}
+          marked={findMarked(inspection, sample.job?.failure, draft.filename)}
+          sample={sample}
           notice={notice}
           onFiles={(taken) => void take(taken)}
         />
@@ -152,7 +152,7 @@ function Head({ title, isBusy, onTry }: HeadProps) {
       </div>
       <div className={ui.actions}>
         <Button disabled={isDisabled} onClick={onTry}>
-          Try {trialItems} items
+          Try {sampleItems} items
         </Button>
         <Button type="submit" strong disabled={isDisabled} aria-keyshortcuts="Control+Enter">
           Submit <kbd className={styles.key}>Ctrl ↵</kbd>
@@ -171,9 +171,9 @@ function Problem({ error }: { readonly error: Error | null }) {
   );
 }
 
-type Failure = NonNullable<ReturnType<typeof useTrial>['job']>['failure'];
+type Failure = NonNullable<ReturnType<typeof useSample>['job']>['failure'];
 
-/** Returns the error to show in the editor: the syntax error that the check found, or else the error of the last trial. */
+/** Returns the error to show in the editor: the syntax error that the check found, or else the error of the last sample. */
 function findMarked(
   { data, isChecked }: ReturnType<typeof useInspection>,
   failure: Failure,

@@ -46,15 +46,15 @@ describe('submitting a job in parts', () => {
     expect((await submit({ format: 'csv', delimiter: '||' })).body).toMatchObject({ field: 'input.delimiter' });
   });
 
-  it('uses only the first items for a trial, and discards the rest of a large upload', async () => {
-    const trial = async (input: object, file?: string) => {
+  it('uses only the first items for a sample, and discards the rest of a large upload', async () => {
+    const sample = async (input: object, file?: string) => {
       const all = post().field('spec', JSON.stringify({ code: { text }, sample: 2, ...input }));
       const { body } = await (file === undefined ? all : all.attach('input', Buffer.from(file), 'lines.ndjson'));
       return api.store.job(body.id);
     };
-    expect(readInput(await trial({}, manyLines))).toBe(manyLines.slice(0, 2 * manyLines.indexOf('\n') + 2));
-    expect(readInput(await trial({ input: { items: ['a', 'b', 'c'] } }))).toBe('"a"\n"b"\n');
-    expect(await trial({ input: { range: [5, 100] } })).toMatchObject({ items: 2, spec: { options: { sample: 2 } } });
+    expect(readInput(await sample({}, manyLines))).toBe(manyLines.slice(0, 2 * manyLines.indexOf('\n') + 2));
+    expect(readInput(await sample({ input: { items: ['a', 'b', 'c'] } }))).toBe('"a"\n"b"\n');
+    expect(await sample({ input: { range: [5, 100] } })).toMatchObject({ items: 2, spec: { options: { sample: 2 } } });
   });
 
   it('decodes a script with the encoding that it declares', async () => {

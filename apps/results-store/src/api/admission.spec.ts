@@ -40,7 +40,7 @@ it('gives the name of a temporary node to a successor only after the old key is 
 
   const revoke = jest.mocked(revokeNatsKeys).mockRejectedValueOnce(new Error('no broker'));
   await expect(join()).rejects.toThrow('no broker');
-  expect(store.admitNode.mock.calls).toMatchObject([[{ isTrial: true }]]);
+  expect(store.admitNode.mock.calls).toMatchObject([[{ isDryRun: true }]]);
   expect(await join()).toEqual({ role: 'worker' });
   expect(revoke.mock.lastCall?.[1]).toEqual(['old key of pod']);
 });

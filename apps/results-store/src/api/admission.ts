@@ -104,7 +104,7 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
   async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
     const { name, natsKey, permit, certificateRequest } = request;
     const admission = { name, natsKey, permit, hash: hashToken(request.invitation) };
-    const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isTrial: true })).role);
+    const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isDryRun: true })).role);
     this.#checkRole(role);
     if (permit.isReserved === true && role !== 'worker')
       throw new Fault('REQUEST_INVALID', 'only a worker can be reserved, because a control node sees all jobs', {

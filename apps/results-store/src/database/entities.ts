@@ -37,7 +37,7 @@ export class JobEntity {
   @Column('double precision') next_start_at!: number;
   /** Number of changes of the rate. */
   @Column('int') rate_revision!: number;
-  /** True for a trial, which runs only the first items of its input. */
+  /** True for a sample, which runs only the first items of its input. */
   @Column('boolean') is_sample!: boolean;
   @Column('boolean') is_paused!: boolean;
   /** For an open job: its time limits, and the time of its last new items. `touched_at` is the last renewal of its lease. */

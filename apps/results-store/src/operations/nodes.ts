@@ -31,9 +31,9 @@ export const findNode: StoreOperation<'findNode'> = async (db, { name }) => ({
   node: await db.useEntities((entities) => readNode(entities, name)),
 });
 
-export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash, permit, isTrial, isServer }) =>
+export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash, permit, isDryRun, isServer }) =>
   db.changeEntities(async (entities, query) => {
-    if (!isTrial) await lockNodes(entities);
+    if (!isDryRun) await lockNodes(entities);
     const { token, now } = await readToken(query, hash);
     const row = await entities.findOneBy(NodeEntity, { nats_key: natsKey });
     const earlier = row
@@ -47,7 +47,7 @@ export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash
     const facts = { invitation: toInvitation(token), holder: await readNode(entities, name), earlier };
     const { invitation, isRepeated } = decideAdmission({ name, natsKey, isServer }, facts, now);
     const { id, role } = invitation;
-    if (isRepeated || isTrial) return { role };
+    if (isRepeated || isDryRun) return { role };
     await query(sql`update tokens set uses_left = uses_left - 1, used_at = ${now} where id = ${id}`);
     if (isServer) await entities.delete(NodeEntity, { name, removed_at: IsNull() });
     const joined = { nats_key: natsKey, name, role, invitation: id, joined_at: now, seen_at: now };

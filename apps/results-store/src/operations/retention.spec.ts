@@ -125,7 +125,7 @@ describe('the retention of the store', () => {
     expect(await sql('select count(*)::int as n from blobs')).toEqual([{ n: 0 }]);
   });
 
-  it('deletes a trial an hour after its end', async () => {
+  it('deletes a sample an hour after its end', async () => {
     const ended: JobId[] = [];
     for (const sample of [undefined, 10]) {
       ended.push(await s.create(createJobSpec({ options: { sample } })));

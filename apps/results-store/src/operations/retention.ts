@@ -16,7 +16,7 @@ import { expireObjects } from './objects/objects.js';
 import type { StoreOperation } from './operation.js';
 import { lockReferences } from './retries.js';
 
-/** Time in milliseconds for which an ended trial is kept. */
+/** Time in milliseconds for which an ended sample is kept. */
 const sampleKeptMs = 3_600_000;
 /** Maximum number of jobs, uploads or code digests per statement. */
 const batchMax = 20;
@@ -147,7 +147,7 @@ async function keepWithoutObjects(entities: EntityManager, job: JobEntity): Prom
   await entities.update(JobEntity, { no: job.no }, { is_kept: true });
 }
 
-/** Hides old jobs that no other job refers to. Old jobs, trials and jobs with `keep: false` have separate searches, each with an index. */
+/** Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index. */
 function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
   return db.changeEntities(async (entities, query) => {
     const selectOlder = (ms: number) =>
@@ -159,8 +159,8 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
     await lockReferences(query);
     const jobs = await selectOlder(keptMs).getMany();
     await hideJobs(entities, jobs);
-    const trials = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
-    await hideJobs(entities, trials);
+    const samples = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
+    await hideJobs(entities, samples);
     const selectUnkept = (condition: string) =>
       selectOlder(limits.unkeptJobMs)
         .addSelect('job.code')
@@ -171,7 +171,7 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
     const unkept = await selectUnkept(`not ${hasReport}`);
     for (const job of unkept) await expireObjects(entities, job);
     await hideJobs(entities, unkept);
-    return [...jobs, ...trials, ...unkept];
+    return [...jobs, ...samples, ...unkept];
   });
 }
 

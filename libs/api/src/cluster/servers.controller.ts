@@ -56,7 +56,7 @@ export class ServersController {
     const { name, natsKey, invitation, address } = request;
     const servers = await readServers(this.common);
     const admission = { name, natsKey, hash: hashToken(invitation), isServer: true };
-    await this.logins.count(http.res!, this.bus.request(admitNode, { ...admission, isTrial: true }));
+    await this.logins.count(http.res!, this.bus.request(admitNode, { ...admission, isDryRun: true }));
     // Every node with a store can write invitations, and reply in place of the others.
     if (!isSignedToken(invitation, servers.ca.key, this.clock.now()))
       throw new Fault('INVITATION_INVALID', 'this invitation has expired, or no server machine has created it', {

@@ -90,7 +90,7 @@ export function toRetry(
   hasSameVariables: boolean,
 ): Retry {
   if (spec.options.sample !== undefined && spec.options.sample !== old.options.sample)
-    throw new Fault('REQUEST_INVALID', 'sample: a trial cannot use the stored items of another job', {
+    throw new Fault('REQUEST_INVALID', 'sample: such a job cannot use the stored items of another job', {
       field: 'sample',
       hint: `send some of the items of GET /v1/jobs/${old.job}/items`,
     });

@@ -16,7 +16,7 @@ export const listJobs = defineApiOperation('jobs.list', {
   request: z.strictObject({
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
-    sample: z.boolean().optional().describe('only trials, which other lists omit'),
+    sample: z.boolean().optional().describe('only samples, which other lists omit'),
     owner: text
       .max(64)
       .optional()

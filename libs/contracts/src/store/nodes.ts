@@ -91,7 +91,7 @@ export const admitNode = defineOperation(
     natsKey: natsKeySchema,
     hash: digestSchema.describe('SHA-256 of the invitation'),
     permit: nodePermitSchema.optional(),
-    isTrial: z.boolean().optional().describe('only checks, and changes nothing'),
+    isDryRun: z.boolean().optional().describe('only checks, and changes nothing'),
     isServer: z.boolean().optional().describe('the machine will hold the authority'),
   }),
   z.object({ role: nodeRoleSchema }),

@@ -118,7 +118,7 @@ export const limits = {
   inlineCharsMax: 2_048,
   /** Maximum size of the result of one item as JSON text. */
   resultBytesMax: 16 * 1024 * 1024,
-  /** Maximum number of items of a trial (`sample`). */
+  /** Maximum number of items of a sample (`sample`). */
   sampleMax: 1_000,
 } as const;
 

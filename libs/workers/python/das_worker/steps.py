@@ -11,7 +11,7 @@ from .keys import canonical, order
 from .mapping import describe
 from .reporting import FLUSH_BYTES
 from .script import is_async, wants_params
-from .spool import Results, Spool, merged
+from .spill import Results, Spill, merged
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -98,21 +98,21 @@ def grouped(channel: Channel, state: State) -> dict[object, tuple[object, list[o
 
 
 def gather(channel: Channel, script: Script, head: JsonObject) -> int:
-    spool = Spool()
+    spill = Spill()
     try:
-        receive(channel, spool.add)
+        receive(channel, spill.add)
         lines = Lines(channel)
         if head['merge']:
-            for _, line, _ in merged(spool):
+            for _, line, _ in merged(spill):
                 lines.raw(line)
-            count = spool.lines
+            count = spill.lines
         else:
-            results = Results(spool, head['keyed'])
+            results = Results(spill, head['keyed'])
             count = write_result(script, lines, script.caller('gather', 1)(results))
         lines.flush()
         return count
     finally:
-        spool.close()
+        spill.close()
 
 
 def main_step(channel: Channel, script: Script) -> int:

@@ -29,7 +29,7 @@ const modules = [
   'script',
   'sources',
   'splitting',
-  'spool',
+  'spill',
   'stacks',
   'state',
   'steps',

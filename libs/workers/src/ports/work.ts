@@ -72,7 +72,7 @@ export type Work =
   | (WorkBase & {
       readonly kind: 'split';
       readonly readStored: () => Promise<readonly BlockHead[] | undefined>;
-      /** For a trial: number of items after which `split` ends. */
+      /** For a sample: number of items after which `split` ends. */
       readonly itemsMax?: number | undefined;
     })
   | (WorkBase & { readonly kind: 'reduce'; readonly pages: Pages })

@@ -29,7 +29,7 @@ const modules = [
   'pairs',
   'reporting',
   'mapping',
-  'spool',
+  'spill',
   'steps',
   'splitting',
   'plain_command',

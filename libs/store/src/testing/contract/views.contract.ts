@@ -149,11 +149,11 @@ export function viewRules(given: NewScenario): void {
       expect([await list({ once: true }), await list({ once: false })]).toEqual([[once], [job]]);
     });
 
-    it('lists trials only on request', async () => {
-      const [job, trial] = [await s.create(), await s.create(createJobSpec({ options: { sample: 10 } }))];
+    it('lists samples only on request', async () => {
+      const [job, sample] = [await s.create(), await s.create(createJobSpec({ options: { sample: 10 } }))];
       const list = async (filter: object): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, ...filter })).jobs.map(({ spec }) => spec.job);
-      expect([await list({}), await list({ sample: true })]).toEqual([[job], [trial]]);
+      expect([await list({}), await list({ sample: true })]).toEqual([[job], [sample]]);
       const { rows } = await s.store.listJobRows({ limit: 10, groups: [], running: [] });
       expect(rows.map((row) => row.job)).toEqual([job]);
       expect((await s.store.summarizeJobs({ hours: 1 })).open).toBe(1);

@@ -24,14 +24,14 @@ export const findNode: MemoryOperation<'findNode'> = ({ data }, { name }) => ({ 
 
 export const admitNode: MemoryOperation<'admitNode'> = (
   context,
-  { name, natsKey, hash, permit, isTrial, isServer },
+  { name, natsKey, hash, permit, isDryRun, isServer },
 ) => {
   const { data, clock } = context;
   const found = toInvitation(readToken(context, { hash }));
   const facts = { invitation: found, holder: findHolder(data, name), earlier: data.nodes.get(natsKey) };
   const { invitation, isRepeated } = decideAdmission({ name, natsKey, isServer }, facts, clock.now());
   const { id, role, usesLeft } = invitation;
-  if (isRepeated || isTrial) return { role };
+  if (isRepeated || isDryRun) return { role };
   const row = data.tokens.get(id)!;
   data.tokens.set(id, { ...row, token: { ...row.token, usesLeft: usesLeft && usesLeft - 1, usedAt: clock.now() } });
   if (isServer && facts.holder) data.nodes.delete(facts.holder.natsKey);

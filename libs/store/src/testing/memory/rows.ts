@@ -14,7 +14,7 @@ import { type MemoryOperation, type MemoryJob, type MemoryContext, toJobCounts }
 
 const hourMs = 3_600_000;
 
-/** Returns all jobs except trials. */
+/** Returns all jobs except samples. */
 const listJobs = ({ data }: MemoryContext, owner?: string): MemoryJob[] =>
   [...data.jobs.values()].filter(
     ({ spec }) => spec.options.sample === undefined && (owner === undefined || owner === getOwner(spec)),

@@ -8,24 +8,24 @@ import { hasEnded } from '../live/use-job.js';
 import { useLog } from '../live/use-log.js';
 import { Button, Failed } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { trialItems } from './start-job.js';
+import { sampleItems } from './start-job.js';
 import styles from './submit.module.css';
 
 const pollMs = 500;
 const shownMax = 100;
 
-/** Reads the state of a trial until it ends, and then its results. */
-export function useTrial(started: JobView | undefined) {
+/** Reads the state of a sample until it ends, and then its results. */
+export function useSample(started: JobView | undefined) {
   const id = started?.id ?? '';
   const { data: job = started } = useQuery({
-    queryKey: ['trial', id],
+    queryKey: ['sample', id],
     queryFn: () => client.call('GET /v1/jobs/{id}', { job: id }),
     enabled: started !== undefined && !hasEnded(started),
     refetchInterval: ({ state: { data } }) => (data !== undefined && hasEnded(data) ? false : pollMs),
   });
   const isEnded = job !== undefined && hasEnded(job);
   const output = useQuery({
-    queryKey: ['trial output', id],
+    queryKey: ['sample output', id],
     queryFn: async () =>
       job?.state === 'succeeded'
         ? readLines(await client.open('GET /v1/jobs/{id}/results', { job: id }), shownMax)
@@ -35,17 +35,17 @@ export function useTrial(started: JobView | undefined) {
   });
   return { job, output };
 }
-export type Trial = ReturnType<typeof useTrial>;
+export type Sample = ReturnType<typeof useSample>;
 
-/** The results of a trial, or its error. */
-export function TrialPanel({ trial: { job, output } }: { readonly trial: Trial }) {
+/** The results of a sample, or its error. */
+export function SamplePanel({ sample: { job, output } }: { readonly sample: Sample }) {
   if (job === undefined) return null;
   const { failure, wallMs } = job;
   const results = output.data ?? undefined;
   return (
-    <div className={styles.trial} role="region" aria-label="Trial" tabIndex={0}>
+    <div className={styles.sample} role="region" aria-label="Sample" tabIndex={0}>
       <div className={ui.panelHead}>
-        <h2>Tried with {trialItems} items</h2>
+        <h2>Tried with {sampleItems} items</h2>
         <p role="status">{describe(job, results?.lines.length, wallMs)}</p>
         {!hasEnded(job) && (
           <Button small onClick={() => void client.call('POST /v1/jobs/{id}/cancel', { job: job.id })}>

@@ -15,7 +15,7 @@ const mergeReadBytes = 32 * 1024;
  * Stores data in order of arrival, separately for each bucket (a group of keys that are reduced together). `source` is the number of the
  * bucket, or 0 if the data has no buckets.
  */
-export class Spool {
+export class Spill {
   #files = [];
   #size = 0;
   #extents = new Map();
@@ -30,7 +30,7 @@ export class Spool {
   }
 
   #open() {
-    const name = `${folder}/.das-spool-${this.#files.length}`;
+    const name = `${folder}/.das-spill-${this.#files.length}`;
     this.#files.push(openSync(name, 'w+', 0o600));
     // Deletes the name of the file. The kernel deletes the file itself when the worker exits.
     unlinkSync(name);
@@ -81,14 +81,14 @@ export class Spool {
  * Merges the lines of all buckets in key order, and yields each as {line, value}. A line has the form `{"key":…,"value":…}`. Each bucket
  * must already be sorted.
  */
-export function* merged(spool) {
+export function* merged(spill) {
   const heap = new Heap();
-  for (const source of spool.sources) heap.put(lined(spool, source));
+  for (const source of spill.sources) heap.put(lined(spill, source));
   while (heap.size > 0) yield heap.next();
 }
 
-function* lined(spool, source) {
-  for (const block of spool.blocks(source, mergeReadBytes)) {
+function* lined(spill, source) {
+  for (const block of spill.blocks(source, mergeReadBytes)) {
     const values = decodeLines(block);
     let i = 0;
     for (const line of linesOf(block)) yield { line, value: values[i++] };
@@ -147,20 +147,20 @@ class Heap {
  * memory as a whole.
  */
 export class Results {
-  #spool;
+  #spill;
   #keyed;
 
-  constructor(spool, keyed) {
-    this.#spool = spool;
+  constructor(spill, keyed) {
+    this.#spill = spill;
     this.#keyed = keyed;
   }
 
   get length() {
-    return this.#spool.lines;
+    return this.#spill.lines;
   }
 
   *[Symbol.iterator]() {
-    if (this.#keyed) for (const { value } of merged(this.#spool)) yield value;
-    else for (const source of this.#spool.sources) yield* this.#spool.parsed(source);
+    if (this.#keyed) for (const { value } of merged(this.#spill)) yield value;
+    else for (const source of this.#spill.sources) yield* this.#spill.parsed(source);
   }
 }

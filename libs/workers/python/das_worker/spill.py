@@ -25,13 +25,13 @@ MERGE_READ_BYTES = 32 * 1024
 def open_file(number: int) -> int:
     """Creates a file without a name in the worker's own folder, because the script may have changed to a read-only
     folder. The kernel deletes the file when the last process closes it."""
-    name = os.path.join(os.environ.get('DAS_WORKER_FOLDER') or os.environ.get('TMPDIR', ''), '.das-spool-%d' % number)
+    name = os.path.join(os.environ.get('DAS_WORKER_FOLDER') or os.environ.get('TMPDIR', ''), '.das-spill-%d' % number)
     handle = os.open(name, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
     os.unlink(name)
     return handle
 
 
-class Spool:
+class Spill:
     """Stores data in order of arrival, separately for each bucket (a group of keys that are reduced together). `source`
     is the number of the bucket, or 0 if the data has no buckets."""
 
@@ -91,14 +91,14 @@ class Spool:
         self._files = []
 
 
-def merged(spool: Spool) -> Iterable[tuple[Any, bytes, JsonObject]]:
+def merged(spill: Spill) -> Iterable[tuple[Any, bytes, JsonObject]]:
     """Merges the lines of all buckets in key order, and yields each as (sort value of the key, line, parsed line). A
     line has the form `{"key":…,"value":…}`. Each bucket must already be sorted."""
-    return heapq.merge(*[ordered(spool, source) for source in spool.sources], key=lambda entry: entry[0])
+    return heapq.merge(*[ordered(spill, source) for source in spill.sources], key=lambda entry: entry[0])
 
 
-def ordered(spool: Spool, source: int) -> Iterator[tuple[Any, bytes, JsonObject]]:
-    for block in spool.blocks(source, MERGE_READ_BYTES):
+def ordered(spill: Spill, source: int) -> Iterator[tuple[Any, bytes, JsonObject]]:
+    for block in spill.blocks(source, MERGE_READ_BYTES):
         for line, parsed in zip(block[:-1].split(b'\n'), decode_lines(block)):
             yield order(parsed['key']), line, parsed
 
@@ -107,18 +107,18 @@ class Results:
     """The argument of `gather`: an iterable with a length. It can be read repeatedly. Its content is in files and never
     in memory as a whole."""
 
-    def __init__(self, spool: Spool, keyed: bool) -> None:
-        self._spool = spool
+    def __init__(self, spill: Spill, keyed: bool) -> None:
+        self._spill = spill
         self._keyed = keyed
 
     def __len__(self) -> int:
-        return self._spool.lines
+        return self._spill.lines
 
     def __iter__(self) -> Iterator[object]:
         if self._keyed:
-            for _, _, parsed in merged(self._spool):
+            for _, _, parsed in merged(self._spill):
                 yield parsed
             return
-        for source in self._spool.sources:
-            for block in self._spool.blocks(source):
+        for source in self._spill.sources:
+            for block in self._spill.blocks(source):
                 yield from decode_lines(block)
