@@ -25,10 +25,10 @@ export const projects = {
   },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
-  'libs/client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
+  'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `supervisor`.
-  'libs/sdk': {
-    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'],
+  'libs/public-client': {
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor'],
     npm: ['@nestjs/common'],
     node: false,
   },
@@ -71,14 +71,14 @@ export const projects = {
     npm: ['pg', 'zod'],
     node: true,
   },
-  'libs/slurm': { das: ['kernel', 'contracts', 'client', 'platform'], npm: ['zod'], node: true },
+  'libs/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
   'libs/programs': {
     das: ['kernel', 'platform', 'durable'],
     npm: ['undici', 'tar', 'yauzl', 'zstddec', 'xz-decompress'],
     node: true,
   },
   'libs/ssh': {
-    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'programs', 'authority'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor', 'programs', 'authority'],
     npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
@@ -109,7 +109,7 @@ export const projects = {
       'workers',
       'kernel',
       'contracts',
-      'client',
+      'api-client',
       'platform',
       'supervisor',
       'slurm',
@@ -133,16 +133,16 @@ export const projects = {
     node: true,
     testing: true,
   },
-  'tools/reliability': { das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'], npm: [], node: true },
+  'tools/reliability': { das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor'], npm: [], node: true },
 };
 
 /**
  * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `kernel`, `contracts` and
- * `client`, it imports only types, pure functions and the client of one node, so that it contains no schemas.
+ * `api-client`, it imports only types, pure functions and the client of one node, so that it contains no schemas.
  */
 export const page = {
   project: 'apps/dashboard',
-  das: ['kernel', 'contracts', 'client'],
+  das: ['kernel', 'contracts', 'api-client'],
   npm: ['react', 'react-dom', '@tanstack/*', '@codemirror/*', '@lezer/highlight', 'fflate'],
 };
 

@@ -126,7 +126,10 @@ test('the sources use nothing that the bundle lacks', () => {
   };
   assert.equal(find(String.raw`import\.meta|__dirname`, 'apps', 'libs'), 'libs/kernel/src/installation.ts\n');
   // Clients get only the routes of `api` (vite.config.mjs).
-  assert.equal(find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/client', 'libs/sdk'), '');
+  assert.equal(
+    find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/api-client', 'libs/public-client'),
+    '',
+  );
 });
 
 test('a document in the package keeps only the labels of links to missing files', () => {

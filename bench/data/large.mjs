@@ -1,7 +1,7 @@
 // Runs inputs that no process may hold in memory, and records the highest memory of each kind of process.
 import { readFile, rm } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
-import { NodeClient } from '../../libs/client/dist/index.js';
+import { NodeClient } from '../../libs/api-client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
 import { watchMemory } from '../lib/process-memory.mjs';
 import { startCluster } from './builds.mjs';

@@ -18,7 +18,7 @@ const interruptions = 3;
 /**
  * Returns the growth of the heap after the first minute, the CPU time of the longest task, and the number of lines that the page did not
  * get. `open` opens a page that is signed in at an address.
- * @param {import('../../libs/client/dist/index.js').NodeClient} das
+ * @param {import('../../libs/api-client/dist/index.js').NodeClient} das
  * @param {string} url
  * @param {(url: string) => Promise<import('playwright-core').Page>} open
  * @param {number} minutes

@@ -13,7 +13,7 @@ const { declareType } = await import('./declare-type.mjs');
 const { provideRoutes } = await import('./vite.config.mjs');
 
 const root = resolve(import.meta.dirname, '../..');
-const compiled = join(root, 'libs/sdk/dist');
+const compiled = join(root, 'libs/public-client/dist');
 
 /** The public types of `@das/contracts`. */
 const schemas = {
@@ -74,7 +74,7 @@ const bundle = (outDir, entries) =>
 function copyTypes(folder, name) {
   const target = join(folder, `${name}.d.ts`);
   if (existsSync(target)) return;
-  const source = name === 'client' ? join(root, 'libs/client/dist/errors.d.ts') : join(compiled, `${name}.d.ts`);
+  const source = name === 'client' ? join(root, 'libs/api-client/dist/errors.d.ts') : join(compiled, `${name}.d.ts`);
   const text = readFileSync(source, 'utf8')
     .replace(/^\/\/# sourceMappingURL.*/m, '')
     .replaceAll(/'@das\/(\w+)'/g, "'./$1.js'");
@@ -95,6 +95,6 @@ await packFolder(process.argv[2], async (folder) => {
   await bundle(join(folder, 'browser'), ['browser']);
   await writeTypes(join(folder, 'types'));
   cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
-  cpSync(join(root, 'libs/sdk/README.md'), join(folder, 'README.md'));
+  cpSync(join(root, 'libs/public-client/README.md'), join(folder, 'README.md'));
   return createManifest();
 });

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { type EndpointOptions, resolveEndpoint } from '@das/supervisor';

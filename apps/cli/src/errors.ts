@@ -1,4 +1,4 @@
-import { NoClusterError, ProblemError } from '@das/client';
+import { NoClusterError, ProblemError } from '@das/api-client';
 import { DasError, formatShellWords, getErrorMessage } from '@das/kernel';
 import type { Home } from '@das/supervisor';
 import { type ErrorText, type FieldFlag, isLoopbackUrl, restoreTunnel, toCliError } from './core/cli-errors.js';

@@ -1,4 +1,4 @@
-import { type HttpInit, type RequestAt, type Route, NodeClient, ProblemError } from '@das/client';
+import { type HttpInit, type RequestAt, type Route, NodeClient, ProblemError } from '@das/api-client';
 import { type Submission, toHttpRequest } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
 import { endSentence } from './format.js';

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ProblemError } from '@das/client';
+import { ProblemError } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import { Gate, waitForHeldParts } from '../support/gate.js';
 import { lines, repository, script, clusterForTests, shared, until, parseLines } from '../support/harness.js';

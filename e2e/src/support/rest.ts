@@ -1,4 +1,4 @@
-import { type RequestAt, type Route, NodeClient, ProblemError } from '@das/client';
+import { type RequestAt, type Route, NodeClient, ProblemError } from '@das/api-client';
 import { type JobView, type NodeView, type PartView, api } from '@das/contracts';
 import { Agent } from 'undici';
 

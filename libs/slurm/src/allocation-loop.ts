@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JobRows, api, isAvailable, rowLimits, temporaryLabel } from '@das/contracts';
 import { formatShellWords, getErrorMessage } from '@das/kernel';
 import {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import type { Clock } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 

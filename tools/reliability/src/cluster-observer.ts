@@ -1,4 +1,4 @@
-import { NodeClient } from '@das/client';
+import { NodeClient } from '@das/api-client';
 import { type JobView, type NodeView, type PartView, api } from '@das/contracts';
 import type { Cluster } from '@das/supervisor';
 

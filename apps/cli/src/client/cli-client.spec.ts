@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { api } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
 import { identify, identifyMachine, resolveEndpoint } from '@das/supervisor';

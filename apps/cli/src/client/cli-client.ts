@@ -9,7 +9,7 @@ import {
   ClusterClient,
   NoClusterError,
   ProblemError,
-} from '@das/client';
+} from '@das/api-client';
 import type { HttpRequest } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp, startHttpRequest } from '@das/platform/basics';

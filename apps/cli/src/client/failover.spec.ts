@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { ClusterClient, compareAfterMs, followJob, quietMs, readWithFailover } from '@das/client';
+import { ClusterClient, compareAfterMs, followJob, quietMs, readWithFailover } from '@das/api-client';
 import { api } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer as serve } from '@das/testing/http';

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import {
   type Endpoint,

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, jobViewSchema, toHttpRequest } from '@das/contracts';
 import { startRequest } from './cli-client.js';
 import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';

@@ -1,7 +1,7 @@
 import type { RequestListener } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { ClusterClient } from '@das/client';
+import { ClusterClient } from '@das/api-client';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer } from '@das/testing/http';

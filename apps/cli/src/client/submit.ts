@@ -5,7 +5,7 @@ import {
   describeError,
   explainCertificateError,
   watchNode,
-} from '@das/client';
+} from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { createClusterSilentError, createUnansweredError, mayBeRunningHint } from '../errors.js';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { ClusterClient } from '@das/client';
+import { ClusterClient } from '@das/api-client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';

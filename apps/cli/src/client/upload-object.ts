@@ -2,7 +2,7 @@ import type { ClientRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { readFileChunks } from '@das/bundles';
-import { type ClusterClient, type RequestOptions, ProblemError } from '@das/client';
+import { type ClusterClient, type RequestOptions, ProblemError } from '@das/api-client';
 import { type HttpRequest, api, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import { UsageError } from '../core/parse.js';

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
 import { parseTime } from '@das/kernel';
 import { sleep } from '@das/platform/basics';

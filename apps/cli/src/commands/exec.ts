@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Placement, api, isWithheld, listSkipped, mayRunOn, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import { sendStream } from '../client/upload-object.js';

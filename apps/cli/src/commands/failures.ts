@@ -1,4 +1,4 @@
-import { readWithFailover } from '@das/client';
+import { readWithFailover } from '@das/api-client';
 import { type FailureGroup, type FailuresView, type JobView, api, describePart, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { Context } from '../context.js';

@@ -1,4 +1,4 @@
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { type JobView, type OutputFile, api, getMode, isJobEnded } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Context, GlobalOptions } from '../context.js';

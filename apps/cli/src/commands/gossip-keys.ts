@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type KeysView, api, formatList } from '@das/contracts';
 import { createRandomKey } from '@das/platform/basics';
 import type { Context, GlobalOptions } from '../context.js';

@@ -1,4 +1,4 @@
-import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/client';
+import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/api-client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 import { withJobHint } from '../client/cli-client.js';

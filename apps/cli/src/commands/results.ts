@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/client';
+import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/api-client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import type { JobView } from '@das/contracts';
 import { formatShellWords, parseTime } from '@das/kernel';
 import type { Context } from '../context.js';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode } from '@das/contracts';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';

@@ -1,4 +1,4 @@
-import { type ClusterClient, NoClusterError } from '@das/client';
+import { type ClusterClient, NoClusterError } from '@das/api-client';
 import { Fault, api } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { ExitError, exitCodes } from '../errors.js';

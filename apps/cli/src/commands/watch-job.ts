@@ -1,4 +1,4 @@
-import { type ClusterClient, followJob } from '@das/client';
+import { type ClusterClient, followJob } from '@das/api-client';
 import { type JobEvent, type JobView, api } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { CliClient } from '../client/cli-client.js';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { ClusterClient } from '@das/client';
+import { ClusterClient } from '@das/api-client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';

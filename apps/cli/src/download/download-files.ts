@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { readChunks } from '@das/bundles';
-import { type ClusterClient, ProblemError, readBody } from '@das/client';
+import { type ClusterClient, ProblemError, readBody } from '@das/api-client';
 import { type OutputFile, api, hasOwnObject } from '@das/contracts';
 import pMap from 'p-map';
 import { toOutputError } from '../process-io.js';

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha256 } from '@das/bundles';
-import { ClusterClient } from '@das/client';
+import { ClusterClient } from '@das/api-client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { cutFromPack } from '@das/bundles';
-import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das/client';
+import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das/api-client';
 import { type OutputFile, api } from '@das/contracts';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';

@@ -11,7 +11,7 @@ import {
   readArchive,
   readBundle,
 } from '@das/bundles';
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { getUserFolder } from '@das/platform/basics';

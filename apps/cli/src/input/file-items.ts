@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { type BuiltPack, PackBuilder, hashFile, sha256 } from '@das/bundles';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type FileItem as SentFile, limits } from '@das/contracts';
 import { toFileAttributes } from '@das/input';
 import { yieldTurn } from '@das/platform/basics';

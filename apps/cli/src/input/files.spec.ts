@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { Readable } from 'node:stream';
 import { sha256 } from '@das/bundles';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { createTestFolder } from '@das/testing/folder';
 import { UsageError } from '../core/parse.js';
 import { toFileInput } from '../modes/mode.js';

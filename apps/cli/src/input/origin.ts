@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';
 import { isOutside } from '@das/bundles';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, limits, originSchema } from '@das/contracts';
 import type { Context } from '../context.js';
 import type { HabitOptions } from '../core/habits/habit.js';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, getMode } from '@das/contracts';
 import { type JobNote, ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';

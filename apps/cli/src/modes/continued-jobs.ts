@@ -1,5 +1,5 @@
 /* Makes sure that a retry or `--resume` repeats no item that an earlier job has finished. */
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Range, api, isJobEnded } from '@das/contracts';
 import { type FoundJournal, listBegunItems, parseJournal, subtractRanges } from '@das/execution';
 import { type ListedRecord, type ProofFolder, endProof } from '@das/workspace';

@@ -1,5 +1,5 @@
 import { mkdir } from 'node:fs/promises';
-import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
+import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
 import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import type { CommandSpec, JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';

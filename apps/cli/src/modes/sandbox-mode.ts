@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';

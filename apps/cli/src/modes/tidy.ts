@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';

@@ -1,4 +1,4 @@
-import { type ClusterClient, readWithFailover } from '@das/client';
+import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type OutputStream, api, outputFramesType, outputStreams, parseFrames } from '@das/contracts';
 
 /** Writes bytes to standard output or standard error. */

@@ -1,4 +1,4 @@
-import { type ClusterClient, readPastEvents } from '@das/client';
+import { type ClusterClient, readPastEvents } from '@das/api-client';
 import type { JobEvent, JobView } from '@das/contracts';
 import { assertNever, toIsoString } from '@das/kernel';
 import { formatProgress, toJobProgress } from '../core/progress.js';

@@ -1,4 +1,4 @@
-import type { RequestAt } from '@das/client';
+import type { RequestAt } from '@das/api-client';
 import type { JobView } from '@das/contracts';
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

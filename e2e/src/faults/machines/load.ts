@@ -1,7 +1,7 @@
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type JobView, api } from '@das/contracts';
-import { ProblemError } from '@das/client';
+import { ProblemError } from '@das/api-client';
 import { type Gate, waitForHeldParts } from '../../support/gate.js';
 import { lines, script, sleepy, until, writeFiles } from '../../support/harness.js';
 import { type Servers, listOthers, machines } from './servers.js';

@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JoinReply, type NodeView, api, softwareVersion } from '@das/contracts';
 import { splitPin } from '@das/platform/basics';
 import { Obstacle } from '../core/obstacles.js';

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JoinReply, api } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';

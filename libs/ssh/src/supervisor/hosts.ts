@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { api } from '@das/contracts';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';

@@ -9,7 +9,7 @@ import {
   issueNatsCredential,
   loadAuthority,
 } from '@das/authority';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type TokenRecord, api } from '@das/contracts';
 import { createFile } from '@das/durable';
 import { getAuthorityFile, resolveHomes } from '@das/supervisor';

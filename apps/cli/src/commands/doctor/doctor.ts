@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { type Finding, api, serverRecordName } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';

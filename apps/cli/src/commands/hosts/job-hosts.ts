@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type Hosts, type JobView, api, formatList } from '@das/contracts';
 import { unlessAborted } from '@das/platform/basics';
 import { type HostView, type Targets, HostClient, readHostRecords } from '@das/ssh';

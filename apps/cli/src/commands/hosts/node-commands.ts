@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { withTimeout } from '@das/kernel';
 import { type HostView, HostClient, parseTargets, readHostRecords, splitLogins } from '@das/ssh';
 import type { Context } from '../../context.js';

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { type HostOptions, namesHosts } from './host-options.js';

@@ -1,4 +1,4 @@
-import { NoClusterError, ProblemError } from '@das/client';
+import { NoClusterError, ProblemError } from '@das/api-client';
 import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import {

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { type NodeView, api, mayRunOn } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { quoteWord } from '@das/workers/command';

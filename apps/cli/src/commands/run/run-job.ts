@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import type { Hosts, JobView } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import { withJobHint } from '../../client/cli-client.js';

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLines } from '@das/client';
+import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLines } from '@das/api-client';
 import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../../context.js';
 import { hasCode } from '../../errors.js';

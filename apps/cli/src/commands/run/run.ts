@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ProblemError } from '@das/client';
+import { ProblemError } from '@das/api-client';
 import { type JobOptions, jobDefaults } from '@das/contracts';
 import { type Context, withOneClient } from '../../context.js';
 import { parseJobOptions } from '../../core/options.js';

@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import {
   type JobRow,
   type ReplyOf,

@@ -1,4 +1,11 @@
-import { type ClusterClient, NoClusterError, ProblemError, readBody, readServerEvents, withWatch } from '@das/client';
+import {
+  type ClusterClient,
+  NoClusterError,
+  ProblemError,
+  readBody,
+  readServerEvents,
+  withWatch,
+} from '@das/api-client';
 import { type ClusterEvent, type JobRow, type JobsEvent, type NodeView, api, selectNodes } from '@das/contracts';
 import type { TopView } from './layout.js';
 

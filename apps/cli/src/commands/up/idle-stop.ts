@@ -1,6 +1,6 @@
 import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { type Cluster, readHomeCa } from '@das/supervisor';

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import process from 'node:process';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';

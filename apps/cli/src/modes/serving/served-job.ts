@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { Cancel } from '@das/kernel';
 import type { Proof, ProofFolder } from '@das/workspace';
 

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { type ReplyOf, api } from '@das/contracts';
 
 /** The user of a token, and the node that has accepted it. */

@@ -1,5 +1,5 @@
 import { hostname, networkInterfaces } from 'node:os';
-import type { ClusterClient } from '@das/client';
+import type { ClusterClient } from '@das/api-client';
 import { formatAddress, formatShellWords, toLocalHost } from '@das/kernel';
 import type { Context } from '../../context.js';
 import type { Form } from '../../form.js';

@@ -1,5 +1,5 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
-import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/client';
+import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/api-client';
 import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';

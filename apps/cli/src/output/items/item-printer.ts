@@ -1,4 +1,4 @@
-import { type ClusterClient, readWithFailover } from '@das/client';
+import { type ClusterClient, readWithFailover } from '@das/api-client';
 import {
   type CommandOutcome,
   type OutputStream,

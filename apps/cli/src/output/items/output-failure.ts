@@ -1,5 +1,5 @@
 /* What happens to a job whose output cannot be printed. */
-import { type ClusterClient, abandonJob } from '@das/client';
+import { type ClusterClient, abandonJob } from '@das/api-client';
 import type { JobView } from '@das/contracts';
 import { ExitError, exitCodes } from '../../errors.js';
 import { OutputClosedError, OutputError } from '../../process-io.js';

@@ -1,4 +1,4 @@
-import type { HttpInit } from '@das/client';
+import type { HttpInit } from '@das/api-client';
 import { FakeClock } from '@das/testing';
 import { Connection } from './connection.js';
 import { JobError } from './errors.js';

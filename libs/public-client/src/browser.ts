@@ -1,5 +1,5 @@
 /** The package `@das-node/client` in browsers. It has the types of index.ts. */
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { trimTrailingSlashes } from '@das/kernel';
 import { Connection } from './connection.js';
 import { Das } from './das.js';

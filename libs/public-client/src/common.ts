@@ -1,5 +1,5 @@
 /* The exports that are the same in Node.js and in browsers. */
-export { NoClusterError, ProblemError } from '@das/client';
+export { NoClusterError, ProblemError } from '@das/api-client';
 export type { JobOptions, JobView, Problem } from '@das/contracts';
 export { Das } from './das.js';
 export { ItemError, JobError } from './errors.js';

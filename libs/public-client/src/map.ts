@@ -1,4 +1,4 @@
-import { type CompletedItem, JobFeeder, ProblemError, followCompleted } from '@das/client';
+import { type CompletedItem, JobFeeder, ProblemError, followCompleted } from '@das/api-client';
 import { toSubmittedCode } from './code.js';
 import type { Connection } from './connection.js';
 import { JobError } from './errors.js';

@@ -1,4 +1,4 @@
-import { Condition } from '@das/client';
+import { Condition } from '@das/api-client';
 import type { ItemError } from './errors.js';
 import { toLine } from './items.js';
 import type { Settled, SettledItem } from './types.js';

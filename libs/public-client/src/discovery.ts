@@ -1,5 +1,5 @@
 /** Finds a cluster. The command `das` does all that needs a home or a login. */
-import { NoClusterError } from '@das/client';
+import { NoClusterError } from '@das/api-client';
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
 import { type Credentials, addTrust, askDas, parseUrls, resolveToken } from '@das/supervisor';

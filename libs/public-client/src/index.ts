@@ -1,5 +1,5 @@
 /** The package `@das-node/client` in Node.js. Read das.ts first. */
-import type { HttpInit, Reply } from '@das/client';
+import type { HttpInit, Reply } from '@das/api-client';
 import { readEnvironment, requestHttp } from '@das/platform/basics';
 import { LocalNodes, askDas } from '@das/supervisor';
 import { Connection } from './connection.js';

@@ -1,4 +1,4 @@
-import { ClusterClient, Condition, ProblemError, abandonJob } from '@das/client';
+import { ClusterClient, Condition, ProblemError, abandonJob } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';

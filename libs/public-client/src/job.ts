@@ -1,4 +1,4 @@
-import { type CompletedItem, followCompleted, followJob, readWithFailover, splitLines } from '@das/client';
+import { type CompletedItem, followCompleted, followJob, readWithFailover, splitLines } from '@das/api-client';
 import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
 import { explainClosure } from './code.js';
 import type { Connection } from './connection.js';
