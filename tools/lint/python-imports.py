@@ -1,4 +1,4 @@
-"""`python3 tools/python-imports.py FILE...` prints the imports between these files, as JSON pairs of paths."""
+"""`python3 python-imports.py FILE...` prints the imports between these files as JSON pairs, and fails if they form a cycle."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import ast
 import json
 import sys
 from collections.abc import Iterator
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 FILES = {Path(name) for name in sys.argv[1:]}
@@ -36,3 +37,4 @@ def resolve(file: Path, dots: int, module: str, member: str) -> Path | None:
 
 pairs = {(file, resolve(file, *names)) for file in FILES for names in list_names(file)}
 print(json.dumps(sorted((str(file), str(target)) for file, target in pairs if target)))
+TopologicalSorter({file: [target for one, target in pairs if one == file and target] for file in FILES}).prepare()
