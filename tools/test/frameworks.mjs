@@ -20,7 +20,8 @@ export async function runJest(suites, { args, timeout, isEachIsolated }) {
   const listFiles = (isIsolated) =>
     ordered.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
   const paths = [...(listFiles(false).length > 0 ? ['tools/test/entry.cjs'] : []), ...listFiles(true)];
-  const config = project === 'e2e' ? ['-c', 'e2e/jest.config.mjs'] : ['-c', 'tools/test/jest.config.mjs', '--rootDir', project];
+  const config =
+    project === 'e2e' ? ['-c', 'e2e/jest.config.mjs'] : ['-c', 'tools/test/jest.config.mjs', '--rootDir', project];
   const env = {
     ...process.env,
     DAS_TEST_FILES: JSON.stringify(listFiles(false)),
