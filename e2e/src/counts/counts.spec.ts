@@ -55,7 +55,7 @@ it('a call of the Python client costs the recorded calls', async () => {
 with das_node.Executor() as pool:
     assert all(pool.submit(abs, -n).result() == n for n in range(${parts}))`;
   const { urls, token } = running.cluster;
-  const PATH = addDasToPath(running.userFolder);
+  const PATH = addDasToPath(running.userFolder!);
   const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
   const calls = await countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
   expectCounts('a Python call', divideByParts(calls, parts));

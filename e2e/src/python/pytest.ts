@@ -65,7 +65,7 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
   });
   const getEnv = (): NodeJS.ProcessEnv => ({
     ...process.env,
-    PATH: addDasToPath(running.userFolder),
+    PATH: addDasToPath(running.userFolder!),
     HOME: running.userFolder,
     DAS_URL: running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(','),
     DAS_TOKEN: running.cluster.token,
