@@ -33,11 +33,12 @@ async function isPythonInstallation(folder: string): Promise<boolean> {
 }
 
 /** Returns a launcher whose workers can read the environment, in addition to the folders of their job. */
-export function withVenvFolders(launcher: Launcher, { folder, reads = [] }: Venv, access: FolderAccess): Launcher {
+export function withVenvFolders(launcher: Launcher, { key, reads = [] }: Venv, access: FolderAccess): Launcher {
   if (reads.length === 0) return launcher;
   return {
     async launch(command, context) {
-      const { job = folder, requested = [] } = context.folders ?? {};
+      // Workers with equal folders share a sandbox. Its mounts would still show an environment that was replaced.
+      const { job = key, requested = [] } = context.folders ?? {};
       const list = (isWritable: boolean): string[] =>
         requested.flatMap((one) => (one.isWritable === isWritable ? [one.as] : []));
       const folders = await access.grant(job, { read: [...reads, ...list(false)], write: list(true) });

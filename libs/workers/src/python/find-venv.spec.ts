@@ -1,6 +1,6 @@
 // @needs system-python
 import { execFileSync } from 'node:child_process';
-import { chmod, mkdir, rename, rm, symlink, unlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rename, rm, symlink, unlink, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { NotStartedError } from '@das/sandbox';
@@ -30,6 +30,13 @@ describe('the virtual environment of a job', () => {
   it('is found with its own interpreter if scripts can read it', async () => {
     expect(await findVenv(green, readable)).toMatchObject({ folder: green, interpreter: join(green, 'bin/python3') });
     expect(await findVenv(green, undefined)).toMatchObject({ folder: green });
+  });
+
+  it('has another key after it was created again', async () => {
+    const { key } = await findVenv(green, readable);
+    expect((await findVenv(green, readable)).key).toBe(key);
+    await utimes(join(green, 'pyvenv.cfg'), 1, 1);
+    expect((await findVenv(green, readable)).key).not.toBe(key);
   });
 
   it('has the path that scripts see, also through links', async () => {

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import type { NodeIncompatibleError } from '../ports/errors.js';
 import { type VisiblePath, resolveVisiblePath } from '@das/sandbox';
-import { isCondaFolder, readVenvHome } from './venv-config.js';
+import { findCondaEdition, readVenvConfig } from './venv-config.js';
 import {
   VenvClosedError,
   createOutsideLinkError,
@@ -16,6 +16,8 @@ export interface Venv {
   readonly isConda?: boolean;
   /** Folders that its workers need, and that other workers cannot read. */
   readonly reads?: readonly string[];
+  /** Identifies the environment in its current state. Changes when the environment is created again. */
+  readonly key: string;
 }
 
 /** The names of the interpreter that `python3 -m venv` creates, in order of preference. */
@@ -32,22 +34,28 @@ export async function findVenv(folder: string, readable: readonly string[] | und
     createNotFoundError(folder),
     new VenvClosedError(`the virtual environment ${folder}`, folder),
   );
-  if (await isCondaFolder(folder, readable)) return findConda(folder, at, readable);
-  const home = await readVenvHome(folder, readable);
+  const conda = await findCondaEdition(folder, readable);
+  if (conda !== undefined) return findConda(folder, at, conda, readable);
+  const { home, edition } = await readVenvConfig(folder, readable);
   const interpreter = await findInterpreter(folder, at, home, readable);
   requireBase(folder, home, await resolveVisiblePath(home, readable), home);
-  return { folder: at, interpreter };
+  return { folder: at, interpreter: interpreter.path, key: JSON.stringify([at, interpreter.real, ...edition]) };
 }
 
-/** A conda environment contains its own installation of Python. */
-async function findConda(folder: string, at: string, readable: readonly string[] | undefined): Promise<Venv> {
+/** A conda environment contains its own installation of Python. `edition` changes with each installation of packages. */
+async function findConda(
+  folder: string,
+  at: string,
+  edition: readonly number[],
+  readable: readonly string[] | undefined,
+): Promise<Venv> {
   const [name = ''] = interpreters;
-  requireVisible(
+  const real = requireVisible(
     await resolveVisiblePath(join(folder, name), readable),
     createIncompatibleError(`the conda environment ${folder} has no Python`, `run conda install -p ${folder} python`),
     createOutsideLinkError(`the Python of the conda environment ${folder}`),
   );
-  return { folder: at, interpreter: join(at, name), isConda: true };
+  return { folder: at, interpreter: join(at, name), isConda: true, key: JSON.stringify([at, real, ...edition]) };
 }
 
 /**
@@ -59,30 +67,29 @@ async function findInterpreter(
   at: string,
   home: string,
   readable: readonly string[] | undefined,
-): Promise<string> {
+): Promise<{ readonly path: string; readonly real: string }> {
   const [name = ''] = interpreters;
   let first: VisiblePath | undefined;
   for (const each of interpreters) {
     const visible = await resolveVisiblePath(join(folder, each), readable);
-    if (visible.kind === 'shown') return join(at, each);
+    if (visible.kind === 'shown') return { path: join(at, each), real: visible.path };
     first ??= visible;
   }
-  requireBase(folder, join(folder, name), first, home);
-  return join(at, name);
+  return { path: join(at, name), real: requireBase(folder, join(folder, name), first, home) };
 }
 
 /**
- * Checks a file or folder of the Python installation from which the environment was created.
+ * Checks a file or folder of the Python installation from which the environment was created. Returns the path that scripts use for it.
  * `given`: the path that the environment uses for the file or folder; `home`: the folder of the installation that `pyvenv.cfg` names.
  * @throws NodeIncompatibleError if the file or folder does not exist, or if scripts cannot read it.
  */
-function requireBase(folder: string, given: string, visible: VisiblePath | undefined, home: string): void {
+function requireBase(folder: string, given: string, visible: VisiblePath | undefined, home: string): string {
   const path = visible?.path ?? given;
   const hint =
     'install that Python, or create the environment again with a Python of the node (python3 -m venv --clear)';
   const missing = createIncompatibleError(`the Python that ${folder} was created from does not exist: ${path}`, hint);
   const what = `the Python that the virtual environment ${folder} was created from`;
-  requireVisible(visible ?? { kind: 'missing', path }, missing, new VenvClosedError(what, dirname(home)));
+  return requireVisible(visible ?? { kind: 'missing', path }, missing, new VenvClosedError(what, dirname(home)));
 }
 
 function requireVisible(visible: VisiblePath, missing: NodeIncompatibleError, refused: NodeIncompatibleError): string {

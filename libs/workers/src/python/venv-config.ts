@@ -5,6 +5,14 @@ import { isMissing, createTemporaryError, resolveVisiblePath } from '@das/sandbo
 import { toDescriptorPath } from '@das/kernel';
 import { createOutsideLinkError, createNotVenvError } from './venv-errors.js';
 
+/** The data from the file `pyvenv.cfg` that the node needs. */
+export interface VenvConfig {
+  /** The folder of the Python installation from which the environment was created. */
+  readonly home: string;
+  /** Identifies this version of the file. It changes when the file is written again. */
+  readonly edition: readonly number[];
+}
+
 const name = 'pyvenv.cfg';
 /** Maximum size of the file (bytes). The file that `python3 -m venv` writes has only a few hundred bytes. */
 const bytesMax = 64 * 1024;
@@ -17,12 +25,11 @@ const pathBytesMax = 4096;
 const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 /**
- * Returns the folder of the Python installation from which the environment was created.
  * Reads at most 64 KiB of `pyvenv.cfg`. The node may be able to read files that scripts cannot read. So this function first checks whether
  * scripts may read the path. It checks the open file again, because another file may have replaced the first one.
  * @throws NodeIncompatibleError; NotStartedError for temporary errors.
  */
-export async function readVenvHome(folder: string, readable: readonly string[] | undefined): Promise<string> {
+export async function readVenvConfig(folder: string, readable: readonly string[] | undefined): Promise<VenvConfig> {
   const path = join(folder, name);
   await checkReadable(path, folder, readable);
   const handle = await open(path, flags).catch((error: unknown) => {
@@ -42,11 +49,18 @@ export async function readVenvHome(folder: string, readable: readonly string[] |
   }
 }
 
-/** Returns whether a folder is a conda environment. */
-export async function isCondaFolder(folder: string, readable: readonly string[] | undefined): Promise<boolean> {
+/**
+ * Returns the edition of a conda environment, or undefined if the folder is none. The folder conda-meta has a file for each package, so its
+ * time changes with the packages.
+ */
+export async function findCondaEdition(
+  folder: string,
+  readable: readonly string[] | undefined,
+): Promise<VenvConfig['edition'] | undefined> {
   const path = join(folder, 'conda-meta');
-  if ((await resolveVisiblePath(path, readable)).kind !== 'shown') return false;
-  return (await stat(path).catch(() => undefined))?.isDirectory() === true;
+  if ((await resolveVisiblePath(path, readable)).kind !== 'shown') return undefined;
+  const facts = await stat(path).catch(() => undefined);
+  return facts?.isDirectory() === true ? [facts.ino, facts.mtimeMs] : undefined;
 }
 
 async function checkReadable(path: string, folder: string, readable: readonly string[] | undefined): Promise<void> {
@@ -55,13 +69,14 @@ async function checkReadable(path: string, folder: string, readable: readonly st
   if (kind === 'closed') throw createOutsideLinkError(`the ${name} of the virtual environment ${folder}`);
 }
 
-async function read(handle: FileHandle, folder: string): Promise<string> {
-  if (!(await handle.stat()).isFile()) throw createNoFileError(folder);
+async function read(handle: FileHandle, folder: string): Promise<VenvConfig> {
+  const facts = await handle.stat();
+  if (!facts.isFile()) throw createNoFileError(folder);
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(bytesMax), 0, bytesMax, 0);
   const home = findHome(buffer.toString('utf8', 0, bytesRead)) ?? '/usr/bin';
   if (home.includes('\0') || Buffer.byteLength(home) >= pathBytesMax)
     throw createNotVenvError(folder, `the home in its ${name} is not a valid path`);
-  return home;
+  return { home, edition: [facts.ino, facts.mtimeMs] };
 }
 
 function findHome(text: string): string | undefined {
