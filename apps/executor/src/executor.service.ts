@@ -22,7 +22,7 @@ import { AttemptResources } from './attempts/attempt-resources.js';
 import { ExecutorSettings, getSpoolFolder } from './config.js';
 import { RetirementWatch, SupervisorReports, describeNodeRequests } from './supervisor-link.js';
 import { EPOCH, NodeRecord } from './node-record.js';
-import { ExecutorShell } from './attempts/attempt-manager.js';
+import { ExecutorShell } from './attempts/executor-shell.js';
 import { PendingOutputMonitor } from './output/pending-output-monitor.js';
 import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';

@@ -9,7 +9,7 @@ import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
-import { ExecutorShell } from './attempt-manager.js';
+import { ExecutorShell } from './executor-shell.js';
 import { OutputBudget, RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../script-variables.js';
