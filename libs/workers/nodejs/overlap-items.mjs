@@ -5,7 +5,7 @@ import { Mapper, textOf } from './mapping.mjs';
 import { Overlap } from './overlap.mjs';
 import { collected, isGenerator } from './script.mjs';
 
-/** Runs a `map` part with several items at once. Returns the content of the message `ENDED`. @throws Missing; Closed. */
+/** Runs a `map` part with several items at once. Returns the content of the message `ended`. @throws Missing; Closed. */
 export async function mapAtOnce(channel, script, state, head) {
   // `Overlap` observes the time slice and the rate, so the mapper must not.
   const mapper = new Mapper(channel, script, state, { ...head, runMs: undefined, startsAhead: undefined });

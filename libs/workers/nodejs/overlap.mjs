@@ -42,7 +42,7 @@ export class Overlap {
     this.sliceEnd = beginSlice(head, state);
   }
 
-  /** Returns the content of the message `ENDED`. @throws Closed. */
+  /** Returns the content of the message `ended`. @throws Closed. */
   async run() {
     this.state.startedUpTo(this.next);
     this.state.overlap = this;

@@ -30,11 +30,11 @@ export class AttemptRun {
 
   /** Fetches the code and the first items, and opens the journal, in advance. */
   prepare(): void {
-    const { context, journal, items, copy } = this.#scope;
+    const { context, journal, items, copyAttempt } = this.#scope;
     journal?.open().catch(() => undefined);
     context.code.ensure(this.spec).catch(() => undefined);
     items.prepare();
-    copy.prepare(items.pages?.first);
+    copyAttempt.prepare(items.pages?.first);
   }
 
   /**
@@ -52,7 +52,7 @@ export class AttemptRun {
     };
     scope.attempt.enter('fetch');
     try {
-      const commit = await scope.attempt.locks.guard(runAttempt(scope, held)).finally(() => scope.copy.end());
+      const commit = await scope.attempt.locks.guard(runAttempt(scope, held)).finally(() => scope.copyAttempt.end());
       return scope.attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
@@ -74,7 +74,7 @@ export class AttemptRun {
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
   async finish(commit: Commit): Promise<FinishedAttempt> {
     const scope = this.#scope;
-    await waitUnlessStopped(scope.stop.signal, scope.command?.waitUntilSent() ?? Promise.resolve());
+    await waitUnlessStopped(scope.signal, scope.command?.waitUntilSent() ?? Promise.resolve());
     scope.throwIfStopped();
     return scope.attempt.finish(commit, scope.logged);
   }
@@ -96,7 +96,7 @@ export class AttemptRun {
   }
 
   describeCopy(): ReturnType<CopyAttempt['describe']> {
-    return this.#scope.copy.describe();
+    return this.#scope.copyAttempt.describe();
   }
 
   /** Returns undefined while the attempt has no worker. */
@@ -108,8 +108,8 @@ export class AttemptRun {
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
-    const { stop, attempt, worker, command, journal } = this.#scope;
-    stop.abort();
+    const { attempt, worker, command, journal } = this.#scope;
+    this.#scope.abort();
     attempt.part.output.drop();
     if (command === undefined) {
       await worker?.cancel();
@@ -122,9 +122,9 @@ export class AttemptRun {
 
   /** Discards an attempt on a copy, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
   takeBack(): Promise<void> | undefined {
-    const { worker, copy } = this.#scope;
+    const { worker, copyAttempt } = this.#scope;
     const mayOverlap = worker !== undefined && (this.spec.options.itemsPerSlot ?? 1) > 1;
-    return copy.discard(mayOverlap || this.getProgress().items > 0) ? this.stop() : undefined;
+    return copyAttempt.discard(mayOverlap || this.getProgress().items > 0) ? this.stop() : undefined;
   }
 
   /**

@@ -24,13 +24,16 @@ export type Runner = (scope: AttemptScope, worker: PooledWorker) => Promise<Comm
 
 /** The objects that exist once for each attempt. This class only connects them. */
 export class AttemptScope {
-  readonly stop = new AbortController();
+  readonly #stop = new AbortController();
+  /** Aborted when the attempt is stopped. */
+  readonly signal: AbortSignal = this.#stop.signal;
   /** Cancels the reads of the input and the lock requests that still wait. Aborted when the worker has finished or the attempt is stopped. */
-  readonly input = new AbortController();
+  readonly inputReads = new AbortController();
   readonly bounds: EffectiveLimits;
   readonly items: PartInput;
   readonly recall: PartRecall;
-  readonly copy: CopyAttempt;
+  /** Exists for every attempt. Only an attempt on a copy also has `environment.copy`. */
+  readonly copyAttempt: CopyAttempt;
   readonly stopper: WorkerStopper;
   readonly early: EarlyFinish;
   readonly progress = new ProgressMeter();
@@ -52,7 +55,7 @@ export class AttemptScope {
     assignment: Assignment,
   ) {
     const { limits = {}, timeoutMs } = spec.options;
-    const { signal } = this.stop;
+    const { signal } = this;
     const runsOnce = spec.command?.once === true && assignment.kind === 'main';
     const isWaiting = (): boolean => this.environment.copy?.isWaiting === true;
     const hasOtherEffects = (): boolean => this.attempt.locks.isUsed || this.outputs?.hasLiveOutput === true;
@@ -60,10 +63,10 @@ export class AttemptScope {
     this.journal = createJournal(context, spec, assignment, signal);
     this.bounds = combineLimits(limits, context.limits);
     this.stopper = new WorkerStopper(context.clock, timeoutMs, this.bounds.wallMs, isWaiting);
-    this.copy = new CopyAttempt(context, spec, assignment, signal, hasOtherEffects);
+    this.copyAttempt = new CopyAttempt(context, spec, assignment, signal, hasOtherEffects);
     this.early = new EarlyFinish(context.clock);
-    signal.addEventListener('abort', () => this.input.abort());
-    this.items = new PartInput(context, spec.input, assignment, this.input.signal);
+    signal.addEventListener('abort', () => this.inputReads.abort());
+    this.items = new PartInput(context, spec.input, assignment, this.inputReads.signal);
     const attempt = new PartAttempt(context, spec, assignment, createRunContext(this, assignment));
     this.recall = new PartRecall(attempt, context.clock, signal);
   }
@@ -78,7 +81,11 @@ export class AttemptScope {
   }
 
   get isStopped(): boolean {
-    return this.stop.signal.aborted;
+    return this.signal.aborted;
+  }
+
+  abort(): void {
+    this.#stop.abort();
   }
 
   throwIfStopped(): void {
@@ -87,7 +94,7 @@ export class AttemptScope {
 }
 
 function createRunContext(scope: AttemptScope, assignment: Assignment): RunContext {
-  const { context, spec, bounds, items, stopper, input } = scope;
+  const { context, spec, bounds, items, stopper, inputReads } = scope;
   return {
     node: context.node,
     run: context.createId(),
@@ -95,12 +102,12 @@ function createRunContext(scope: AttemptScope, assignment: Assignment): RunConte
     store: context.store,
     ledger: context.ledger,
     objects: createScriptObjects(scope, assignment),
-    starts: scope.early.withhold(new StartPermits(context.starts, assignment.job, input.signal)),
+    starts: scope.early.withhold(new StartPermits(context.starts, assignment.job, inputReads.signal)),
     bounds,
     competesForMemory: competesForMemory(bounds, context.slots),
     hasAllSlots: (assignment.slots ?? 1) >= context.slots,
-    signal: scope.stop.signal,
-    inputSignal: input.signal,
+    signal: scope.signal,
+    inputSignal: inputReads.signal,
     command: scope.command,
     journal: scope.journal,
     getOutputs: () => scope.outputs!,
@@ -116,13 +123,13 @@ function createRunContext(scope: AttemptScope, assignment: Assignment): RunConte
 
 /** Returns the objects that the script of an attempt can open and store. */
 function createScriptObjects(scope: AttemptScope, assignment: Assignment): ScriptObjects {
-  const { context, input, bounds } = scope;
+  const { context, inputReads, bounds } = scope;
   const { job, kind, from } = assignment;
   const open = async (sha256: string): Promise<OpenedObject> => {
     if (scope.worker === undefined) throw new StoppedError();
     return context.code.files.openObject(scope.worker, sha256, job);
   };
-  return new ScriptObjects(job, context.objects, open, context.clock, input.signal, {
+  return new ScriptObjects(job, context.objects, open, context.clock, inputReads.signal, {
     items: kind === 'map' ? assignment : { from, to: from + 1 },
     bytesPerItem: bounds.outputFileBytes,
   });

@@ -23,9 +23,8 @@ export function withScript(inner: Runner): Runner {
 
 /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
 async function loadScript(scope: AttemptScope, worker: PooledWorker): Promise<Commit | undefined> {
-  const { context, spec, environment, bounds, stopper } = scope;
+  const { context, spec, environment, bounds, stopper, signal } = scope;
   const { part } = scope.attempt;
-  const { signal } = scope.stop;
   const taking = context.code.take(spec);
   // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
   taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);

@@ -11,18 +11,22 @@ import { withScript } from './load-script.js';
 import type { Slot } from './parts/copy-attempt.js';
 import { runWork } from './work.js';
 
+/**
+ * The order matters. The log stays open until the worker is released, because a command can print until it has ended. A copy begins
+ * before the import, and returns its changes while the attempt still has the worker.
+ */
 const runInWorker: Runner = withLogs(withRelease(withCopy(withTracing(withScript(runWork)))));
 
 /** Opens the environment and the input of an attempt, and runs it in a worker. Needs no worker if an earlier attempt has left the results. */
 export async function runAttempt(scope: AttemptScope, slot: Slot | undefined): Promise<Commit> {
-  const { context, spec, copy } = scope;
+  const { context, spec, copyAttempt } = scope;
   checkJobLimits(spec, context);
-  const environment = (scope.environment = await copy.start(slot));
+  const environment = (scope.environment = await copyAttempt.start(slot));
   if (isWidened(spec, scope.assignment, context)) context.pools.stopIdle();
   const [recovered] = await withSpan('items-read', {}, () =>
     Promise.all([
-      copy.measure(Promise.resolve(environment.recover?.())),
-      waitUnlessStopped(scope.stop.signal, context.code.ensure(spec)),
+      copyAttempt.measure(Promise.resolve(environment.recover?.())),
+      waitUnlessStopped(scope.signal, context.code.ensure(spec)),
       scope.items.pages?.waitForFirst(),
       environment.copy === undefined && scope.journal?.open(),
     ]),
@@ -31,7 +35,7 @@ export async function runAttempt(scope: AttemptScope, slot: Slot | undefined): P
   if (recovered !== undefined) return scope.attempt.part.toRecoveredCommit(recovered);
   scope.attempt.enter('start');
   const commit = await runInWorker(scope, await acquireWorker(scope));
-  await copy.awaitReturn();
+  await copyAttempt.awaitReturn();
   return commit;
 }
 
@@ -69,7 +73,7 @@ function withRelease(inner: Runner): Runner {
     } finally {
       scope.worker = undefined;
       // Without a reason, each part would create an exception with a stack trace.
-      scope.input.abort(null);
+      scope.inputReads.abort(null);
     }
   };
 }
@@ -81,7 +85,7 @@ function withCopy(inner: Runner): Runner {
     if (copy !== undefined) scope.attempt.part.output.keepRows(recordedBytesMax);
     await copy?.begin(worker);
     const commit = await inner(scope, worker);
-    await scope.copy.complete(commit, worker, () => scope.attempt.readRows());
+    await scope.copyAttempt.complete(commit, worker, () => scope.attempt.readRows());
     return commit;
   };
 }

@@ -43,7 +43,7 @@ async function runWithinLimits(scope: AttemptScope, worker: PooledWorker): Promi
   const work = toWork(spec, assignment, {
     journal: copy === undefined ? await scope.journal?.handOver(worker.gone) : undefined,
     store: context.store,
-    signal: scope.input.signal,
+    signal: scope.inputReads.signal,
     pages: watchFirstPage(pages, (isRead) => scope.attempt.enter(isRead ? 'run' : 'fetch')),
     traceparent: createAttemptTraceparent(spec.traceparent, assignment),
     stdin: stdin === undefined ? undefined : createObjectPages(context.objects.read(stdin)),
