@@ -22,7 +22,7 @@ import {
   sharesProcesses,
 } from './home/machine.js';
 import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
-import { type ServerName, serverNames } from './server-kinds.js';
+import { type ServerName, serverNames } from './processes/server-kinds.js';
 import { waitUntil } from './wait-until.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });

@@ -17,16 +17,16 @@ import { HomeSetup } from './home-setup.js';
 import { HomeWatch } from './home-watch.js';
 import { saveRefusal } from './home/home-record.js';
 import { type Component, Lifecycle, Resource } from './lifecycle.js';
+import type { Machine, MachineContext } from './machines/machine.js';
+import { createMachine } from './machines/machine-kinds.js';
 import { NodeGroup } from './node-group.js';
 import type { NodeProcess } from './node-process.js';
+import { type ByServer, serverKinds, serverNames } from './processes/server-kinds.js';
+import { ServerReaper } from './processes/server-reaper.js';
+import type { WatchedServer } from './processes/server-watch.js';
 import { type Servers, openServer } from './relay/broker-link.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
 import type { Target } from './relay/uplink.js';
-import { type ByServer, serverKinds, serverNames } from './server-kinds.js';
-import { ServerReaper } from './server-reaper.js';
-import type { WatchedServer } from './server-watch.js';
-import type { Machine, MachineContext } from './servers/machine.js';
-import { createMachine } from './servers/machine-kinds.js';
 import { StateFile, describeCluster } from './state-file.js';
 
 /**

@@ -4,7 +4,7 @@ import { type ClusterOptions, hasLoopbackFallback, loopback } from './cluster-op
 import { findBoundAddress, watchAddress } from './home/address-watch.js';
 import { isPortFree } from './nats/probe.js';
 import type { NodeProcess } from './node-process.js';
-import type { Server } from './server-watch.js';
+import type { Server } from './processes/server-watch.js';
 
 interface Parts {
   readonly clock: Clock;

@@ -7,7 +7,7 @@ import { createPostgresSearch } from './postgres/binaries.js';
 import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
 import { nodeRole } from './postgres/settings.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
-import { ServerReaper } from './server-reaper.js';
+import { ServerReaper } from './processes/server-reaper.js';
 import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 
 interface Options extends Pick<PostgresOptions, 'settings'> {

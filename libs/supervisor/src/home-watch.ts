@@ -2,7 +2,7 @@ import { readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Cancel, type Clock, formatBytes, getErrorMessage } from '@das/kernel';
 import { rotateLog } from './processes/log-file.js';
-import { getServerLog, serverNames } from './server-kinds.js';
+import { getServerLog, serverNames } from './processes/server-kinds.js';
 
 const checkIntervalMs = 10_000;
 

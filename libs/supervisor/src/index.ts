@@ -1,5 +1,6 @@
 export { type Credentials, askDas } from './client/ask-das.js';
 export { LocalNodes } from './client/local-nodes.js';
+export { startCluster } from './cluster.js';
 export { type Cluster, StartAbortedError } from './cluster-handle.js';
 export { type ClusterOptions, isMqttUrl } from './cluster-options.js';
 export {
@@ -13,7 +14,6 @@ export {
   readState,
   removeState,
 } from './cluster-state.js';
-export { startCluster } from './cluster.js';
 export {
   type Endpoint,
   type EndpointOptions,
@@ -59,15 +59,15 @@ export { hasPostgresData, hasStaleLock } from './postgres/data-folder.js';
 export { type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { openLog, readLastLine } from './processes/log-file.js';
 export { identify, isAlive, signalProcess } from './processes/process-identity.js';
+export { serverKinds, serverNames } from './processes/server-kinds.js';
+export { type ReapedServer, ServerReaper } from './processes/server-reaper.js';
+export { type Server } from './processes/server-watch.js';
 export { type RelayChoices, withApiTunnel } from './relay/cluster-relay.js';
 export { Relay } from './relay/relay.js';
 export { type Uplink, forward } from './relay/uplink.js';
 export { replaceHomeSecrets } from './replace-secrets.js';
 export { findServerPrograms } from './replication/programs.js';
-export { serverKinds, serverNames } from './server-kinds.js';
-export { type ReapedServer, ServerReaper } from './server-reaper.js';
 export { readServerRecord } from './server-record.js';
-export { type Server } from './server-watch.js';
 export { setUpDeployment, setUpKubernetes } from './setup/deployment.js';
 export { setUpOwnNats } from './setup/nats-files.js';
 export { waitUntil } from './wait-until.js';

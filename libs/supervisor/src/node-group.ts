@@ -3,11 +3,11 @@ import { getErrorMessage, parseNodeId } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import { getTokenFile } from './cluster-state.js';
-import type { Component } from './lifecycle.js';
 import { saveRefusal } from './home/home-record.js';
+import type { Component } from './lifecycle.js';
+import { chooseRestPorts, keepPorts } from './machines/kept-ports.js';
+import type { Machine, MachineContext } from './machines/machine.js';
 import { NodeProcess } from './node-process.js';
-import { chooseRestPorts, keepPorts } from './servers/kept-ports.js';
-import type { Machine, MachineContext } from './servers/machine.js';
 
 /** The nodes of one machine. `start` only creates them, so that a watch can begin before {@link run} and end before `stop`. */
 export class NodeGroup implements Component {

@@ -7,8 +7,8 @@ import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
 import { readLastLine, openLog } from './processes/log-file.js';
 import { endProcess } from './processes/process-identity.js';
+import type { WatchOptions } from './processes/server-watch.js';
 import { ReadyProbe } from './ready-probe.js';
-import type { WatchOptions } from './server-watch.js';
 
 /** Maximum time from the start of a node until it is ready (ms). After that, the start has failed. */
 const readyWithinMs = 60_000;

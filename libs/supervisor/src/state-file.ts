@@ -3,8 +3,8 @@ import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-
 import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
 import type { NodeProcess } from './node-process.js';
 import { identify } from './processes/process-identity.js';
-import { type ByServer, type ServerName, serverNames } from './server-kinds.js';
-import type { WatchedServer } from './server-watch.js';
+import { type ByServer, type ServerName, serverNames } from './processes/server-kinds.js';
+import type { WatchedServer } from './processes/server-watch.js';
 
 /**
  * Interval between checks that the state file still exists (ms). If the file was deleted, the command line cannot find the cluster until

@@ -14,7 +14,7 @@ import {
 } from '@das/platform/basics';
 import { endProcess } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
-import type { Server } from '../server-watch.js';
+import type { Server } from '../processes/server-watch.js';
 import { findStablePort, readNatsInfo } from './probe.js';
 
 export interface NatsServerOptions {

@@ -11,7 +11,7 @@ import { freePort } from '../nats/probe.js';
 import { appendLog } from '../processes/log-file.js';
 import { endProcess, hasExited } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
-import type { Server } from '../server-watch.js';
+import type { Server } from '../processes/server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
 import { findPostgres, findPostgresOfVersion, readProgramVersion } from './binaries.js';
 import {

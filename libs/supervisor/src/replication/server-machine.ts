@@ -5,10 +5,10 @@ import { CredentialError, type Env, type StartError, replaceFile } from '@das/pl
 import { hasStandby, isLeftBehind, isSettled, planMemberStep, planStrictCommits } from '../core/server-plan.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import type { NatsServerOptions } from '../nats/nats.js';
-import type { WatchOptions } from '../server-watch.js';
+import type { WatchOptions } from '../processes/server-watch.js';
+import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from '../server-record.js';
 import { isAlone, renderNatsRoutes } from './configuration.js';
 import { checkServerPorts, prepareServers } from './prepare.js';
-import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from '../server-record.js';
 import { type EtcdView, NoMajorityError, ServerClient } from './server-client.js';
 import { ServerProcesses, stopOrphanedPostgres } from './server-processes.js';
 import { SharedAuthority } from './shared-authority.js';

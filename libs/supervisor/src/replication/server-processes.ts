@@ -9,9 +9,9 @@ import { findRunningPostgres, removeStaleLock } from '../postgres/data-folder.js
 import { openLog } from '../processes/log-file.js';
 import { endProcess, hasExited, signalProcess } from '../processes/process-identity.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
-import { type ByServer, getServerLog } from '../server-kinds.js';
+import { type ByServer, getServerLog } from '../processes/server-kinds.js';
+import { type Server, type WatchOptions, WatchedServer } from '../processes/server-watch.js';
 import { listServerFiles, serverPorts } from '../server-record.js';
-import { type Server, type WatchOptions, WatchedServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';

@@ -9,7 +9,7 @@ import { type Component, BackgroundStart, Resource } from '../lifecycle.js';
 import { createPostgresSearch } from '../postgres/binaries.js';
 import { startPostgres } from '../postgres/postgres.js';
 import { openSocketFolder } from '../postgres/socket-folder.js';
-import { type WatchedServer, watchServer } from '../server-watch.js';
+import { type WatchedServer, watchServer } from '../processes/server-watch.js';
 import { createOtherBroker, createOwnBroker, loadAuthority } from './brokers.js';
 import type { Database, Machine, MachineContext } from './machine.js';
 

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { formatProcessTitle } from '@das/platform/basics';
-import { hasExited } from './processes/process-identity.js';
+import { hasExited } from './process-identity.js';
 
 /** A server that is stopped when the supervisor exits, and the signal that shuts it down cleanly. */
 export interface ReapedServer {

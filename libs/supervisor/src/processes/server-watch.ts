@@ -1,8 +1,8 @@
 import type { Cancel, Clock } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
-import { type Backoff, planRestart, noFailures } from './core/backoff.js';
-import { readLastLine } from './processes/log-file.js';
-import { identify } from './processes/process-identity.js';
+import { type Backoff, planRestart, noFailures } from '../core/backoff.js';
+import { readLastLine } from './log-file.js';
+import { identify } from './process-identity.js';
 import { type ServerName, getServerLog, serverKinds } from './server-kinds.js';
 
 const checkIntervalMs = 1_000;
