@@ -25,7 +25,7 @@ export interface Cluster {
   getNode(name: string): NodeHandle;
   /** Opens a raw connection to the broker, or to an API that accepts TLS. It grants no right. Rejects if no server accepts it in 5 s. */
   openTunnel(target: Target): Promise<Duplex>;
-  /** Stops the nodes, then NATS, then Postgres. Can be called more than once. */
+  /** Stops the nodes, then the servers. Can be called more than once. */
   stop(): Promise<void>;
 }
 

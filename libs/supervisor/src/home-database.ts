@@ -7,6 +7,7 @@ import { createPostgresSearch } from './postgres/binaries.js';
 import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
 import { nodeRole } from './postgres/settings.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
+import { serverKinds } from './processes/server-kinds.js';
 import { ServerReaper } from './processes/server-reaper.js';
 import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 
@@ -53,7 +54,7 @@ export async function usePostgres<T>(options: PostgresOptions, work: (url: strin
   const reaper = new ServerReaper();
   try {
     await mkdir(options.dir, { recursive: true, mode: 0o711 });
-    const onSpawn = (pid: number): void => reaper.watch([{ pid, signal: 'INT' }]);
+    const onSpawn = (pid: number): void => reaper.watch([{ pid, signal: serverKinds.postgres.stopSignal }]);
     const server = await startPostgres({ socketFolder: await openSocketFolder(options.dir), onSpawn, ...options });
     return await work(server.url).finally(() => server.stop());
   } finally {

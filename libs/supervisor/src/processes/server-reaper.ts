@@ -17,7 +17,7 @@ const script =
   'while IFS= read -r line; do servers=$line; done; for s in $servers; do kill -s "${s%%:*}" "${s##*:}" 2>/dev/null; done; :';
 
 /**
- * Stops nats-server and Postgres when the supervisor exits, even if the supervisor was killed with SIGKILL. These servers cannot detect by
+ * Stops the servers when the supervisor exits, even if the supervisor was killed with SIGKILL. These servers cannot detect by
  * themselves that the supervisor has exited.
  * A shell waits for the end of a pipe that only the supervisor has open. When the supervisor exits, the pipe ends, and the shell stops the
  * servers.
