@@ -154,7 +154,7 @@ async function execOnNode(
 async function execOn(context: Context<ExecOptions>, client: ClusterClient, given: ExecSpec): Promise<number> {
   const { io, options, note } = context;
   const { mode, program, ...spec } = given;
-  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.say });
+  const interrupt = new RunInterrupt({ client, clock: context.clock, say: context.say });
   const removeListener = io.onInterrupt(() => interrupt.press());
   let job: JobView | undefined;
   try {

@@ -73,7 +73,7 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
     folder,
     cwd,
     overwrite,
-    writeErr: context.say,
+    say: context.say,
     signal: stop.signal,
   })
     .catch((thrown: unknown) => {

@@ -17,15 +17,20 @@ export interface Downloads {
   readonly overwrite?: boolean;
 }
 
+const listFlags = ({ output, outputDir, withItems, overwrite }: Downloads): string[] => [
+  ...(output === undefined ? [] : ['--output', output]),
+  ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
+  ...(withItems === true ? ['--with-items'] : []),
+  ...(overwrite === true ? ['--overwrite'] : []),
+];
+
 /** Returns the command that waits for a job and downloads its output, on any machine. */
-export const formatResumeCommand = (job: string, { output, outputDir, withItems, overwrite }: Downloads): string =>
-  formatShellWords([
-    ...['das', 'results', job],
-    ...(output === undefined ? [] : ['--output', output]),
-    ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
-    ...(withItems === true ? ['--with-items'] : []),
-    ...(overwrite === true ? ['--overwrite'] : []),
-  ]);
+export const formatResumeCommand = (job: string, downloads: Downloads): string =>
+  formatShellWords(['das', 'results', job, ...listFlags(downloads)]);
+
+/** Returns the command that continues a cancelled job. */
+export const formatRetryCommand = (job: string, downloads: Downloads): string =>
+  formatShellWords(['das', 'retry', job, ...listFlags({ ...downloads, withItems: false })]);
 
 /** Returns the downloads that this user has requested for an ended job on this machine, and that have not happened yet. */
 export async function findPendingDownloads(context: Context, client: ClusterClient, job: JobView): Promise<Downloads> {

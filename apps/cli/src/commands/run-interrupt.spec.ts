@@ -11,7 +11,7 @@ describe('an interrupt of das run', () => {
       new Promise<never>((resolve, reject) =>
         deletions.push((outcome) => (outcome === 'done' ? resolve(undefined as never) : reject(outcome))),
       );
-    const interrupt = new RunInterrupt({ client: { call: remove }, clock, writeErr: (line) => messages.push(line) });
+    const interrupt = new RunInterrupt({ client: { call: remove }, clock, say: (line) => messages.push(line) });
     const never = interrupt.waitFor(new Promise<never>(() => undefined));
     never.catch(() => undefined);
     return { clock, messages, deletions, interrupt, never };

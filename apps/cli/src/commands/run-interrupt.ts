@@ -14,7 +14,7 @@ const cancelTriesMax = 3;
 interface Context {
   readonly client: Pick<ClusterClient, 'call'>;
   readonly clock: Clock;
-  readonly writeErr: (line: string) => void;
+  readonly say: (line: string) => void;
 }
 
 /**
@@ -99,7 +99,7 @@ export class RunInterrupt {
     this.#cancelling = true;
     if (this.#job !== undefined) return this.#cancel(this.#job);
     if (!this.#sent) return this.#leave('cancelled before the job was submitted');
-    this.context.writeErr('waiting for the job ID to cancel the job … (press Ctrl-C again to exit immediately)');
+    this.context.say('waiting for the job ID to cancel the job … (press Ctrl-C again to exit immediately)');
     this.#stopWaiting = this.context.clock.callAfter(jobIdTimeoutMs, () => this.#leave(this.#describeJob()));
   }
 
@@ -109,22 +109,22 @@ export class RunInterrupt {
   }
 
   #cancel(job: string): void {
-    const { client, writeErr: err } = this.context;
+    const { client, say } = this.context;
     this.#tries++;
-    err(`cancelling job ${job} … (press Ctrl-C again to end its running items at once)`);
+    say(`cancelling job ${job} … (press Ctrl-C again to end its running items at once)`);
     client.call(api.cancelJob, { job }, { signal: this.signal }).catch((thrown: unknown) => {
       // The last items can end before the cancellation reaches their nodes.
       if (this.signal.aborted || (thrown instanceof Fault && thrown.code === 'JOB_ENDED')) return;
       this.#cancelling = false;
       const next = this.#tries < cancelTriesMax ? 'retry' : 'exit';
-      err(`job ${job} could not be cancelled: ${getErrorMessage(thrown)} (press Ctrl-C to ${next})`);
+      say(`job ${job} could not be cancelled: ${getErrorMessage(thrown)} (press Ctrl-C to ${next})`);
     });
   }
 
   /** An error needs no message, because the first request reports it. */
   #hurry(job: string): void {
     this.#isUrgent = true;
-    this.context.writeErr('ending the running items … (press Ctrl-C again to exit immediately)');
+    this.context.say('ending the running items … (press Ctrl-C again to exit immediately)');
     this.context.client.call(api.cancelJob, { job, now: true }, { signal: this.signal }).catch(() => undefined);
   }
 
@@ -136,7 +136,7 @@ export class RunInterrupt {
   #leave(message: string, exitCode: number = exitCodes.cancelled): void {
     if (this.signal.aborted) return;
     this.#stopWaiting();
-    this.context.writeErr(message);
+    this.context.say(message);
     this.#leaving.abort(new ExitError(exitCode));
   }
 }

@@ -44,7 +44,7 @@ describe('the download of output files', () => {
       folder: '.',
       cwd: folder,
       overwrite,
-      writeErr: (line) => errors.push(line),
+      say: (line) => errors.push(line),
       signal: new AbortController().signal,
     });
   };

@@ -14,7 +14,7 @@ export interface FileDestination {
   readonly cwd: string;
   /** Permits replacing files that have other content. */
   readonly overwrite: boolean;
-  readonly writeErr: (line: string) => void;
+  readonly say: (line: string) => void;
 }
 
 /**
@@ -103,14 +103,14 @@ export class DownloadPlan {
 
   #refuse(file: OutputFile, reason: string): void {
     if ((this.counts.refused += 1) > namedMax) return;
-    this.destination.writeErr(
+    this.destination.say(
       `error: ${JSON.stringify(file.path)} of ${describeOrigin(file)} was not downloaded: ${reason}`,
     );
   }
 
   #fail(problem: string, hint: string): never {
-    this.destination.writeErr(`error: ${problem}, so no file was downloaded`);
-    this.destination.writeErr(`  hint: the cluster keeps the files; ${hint}`);
+    this.destination.say(`error: ${problem}, so no file was downloaded`);
+    this.destination.say(`  hint: the cluster keeps the files; ${hint}`);
     throw new ExitError(exitCodes.failed);
   }
 

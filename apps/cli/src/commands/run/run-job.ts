@@ -1,6 +1,5 @@
 import type { ClusterClient } from '@das/api-client';
 import type { Hosts, JobView } from '@das/contracts';
-import { formatShellWords } from '@das/kernel';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
@@ -20,22 +19,26 @@ import { deliverFiles, saveFiles } from '../files.js';
 import type { HostOptions } from '../hosts/host-options.js';
 import { openJobHosts } from '../hosts/open-hosts.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from '../results.js';
-import { formatResumeCommand } from '../resume.js';
+import { type Downloads, formatResumeCommand, formatRetryCommand } from '../resume.js';
 import { RunInterrupt } from '../run-interrupt.js';
 import { watchJob } from '../watch-job.js';
 import type { InputOptions } from './open-input.js';
 import { runPipe } from './run-pipe.js';
 
 export interface RunOptions
-  extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions, HabitOptions, HostOptions {
+  extends
+    InputOptions,
+    ModeOptions,
+    PlacementOptions,
+    VariableOptions,
+    FolderOptions,
+    HabitOptions,
+    HostOptions,
+    Downloads {
   readonly habitNotes?: readonly string[];
   readonly param?: readonly string[];
   readonly venv?: string;
   readonly detach?: boolean;
-  readonly output?: string;
-  readonly outputDir?: string;
-  readonly overwrite?: boolean;
-  readonly withItems?: boolean;
   readonly unordered?: boolean;
   readonly watch?: boolean;
 }
@@ -64,7 +67,7 @@ export class JobRun {
     private readonly client: ClusterClient,
     private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
   ) {
-    this.interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: context.say });
+    this.interrupt = new RunInterrupt({ client, clock: context.clock, say: context.say });
     this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
   }
 
@@ -223,15 +226,10 @@ async function finish(
 
 /** Says how a cancelled job can continue, and downloads the files of its finished items. */
 async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {
-  const { output, outputDir, overwrite } = context.options;
-  const words = [
-    ...['das', 'retry', job.id],
-    ...(output === undefined ? [] : ['--output', output]),
-    ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
-    ...(overwrite === true ? ['--overwrite'] : []),
-  ];
+  const { output, outputDir } = context.options;
+  const command = formatRetryCommand(job.id, context.options);
   // A job cannot continue if the cancellation came before all of its items were known.
-  if (job.items.final) context.note(`finished items are kept; continue the job with: ${formatShellWords(words)}`);
+  if (job.items.final) context.note(`finished items are kept; continue the job with: ${command}`);
   if (job.items.final && output === undefined && context.io.isOutputTerminal !== true)
     context.note('that command prints the whole output again, so redirect it in the same way');
   if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
