@@ -112,7 +112,7 @@ describe('without the key', () => {
     try {
       for (const headers of [{}, withKey(workspace), withKey(createWorkspaceKey())])
         expect(await poll(headers)).toMatchObject({ code: 'WORKSPACE_KEY_MISSING' });
-      expect(await poll(withKey((await victim.readProof(job)).key))).toEqual({ isWanted: false, offers: [] });
+      expect(await poll(withKey((await victim.readProof(job)).key))).toEqual({ offers: [] });
     } finally {
       await run('touch go');
     }

@@ -98,20 +98,18 @@ describe('the switchboard of files', () => {
   it('offers nothing without a service or a live attempt, and passes on a refusal', async () => {
     const job = await submit(key);
     expect(await ask(job)).toEqual({ outcome: 'again' });
-    const { polled } = await startPoll(job, {});
-    expect([await ask(job, ofNode, 2), await ask(job)]).toEqual([{ outcome: 'staleAttempt' }, { outcome: 'again' }]);
-    expect(await polled).toEqual({ isWanted: true, offers: [] });
     const refusal = { kind: 'untrusted' };
     const refusing = await startPoll(job, { refusal });
+    expect(await ask(job, ofNode, 2)).toEqual({ outcome: 'staleAttempt' });
     expect(await ask(job)).toEqual({ outcome: 'refused', refusal });
     await api.passTimeFor(refusing.polled);
   });
 
-  it('gives the offers to the service, also while a Python program waits for a node', async () => {
+  it('gives the offers to the newest poll', async () => {
     const job = await submit(key);
-    const [service, python] = [await startPoll(job), await startPoll(job, {})];
-    expect([await ask(job), await service.polled]).toMatchObject([{ outcome: 'offered' }, { offers: [ofNode] }]);
-    expect(await api.passTimeFor(python.polled)).toEqual({ isWanted: false, offers: [] });
+    const [older, newer] = [await startPoll(job), await startPoll(job)];
+    expect([await ask(job), await newer.polled]).toMatchObject([{ outcome: 'offered' }, { offers: [ofNode] }]);
+    expect(await api.passTimeFor(older.polled)).toEqual({ offers: [] });
   });
 
   it('closes a connection with pipelined upgrades', async () => {

@@ -12,7 +12,6 @@ export class ServedJob {
   /** The monotonic time of the latest poll (ms). */
   #polledAt = -Infinity;
   readonly #offers = new Map<NodeId, Offer>();
-  #isWanted = false;
   /** Ends each waiting poll. */
   readonly #polls = new Map<FilePoll, () => void>();
 
@@ -28,26 +27,22 @@ export class ServedJob {
   }
 
   /**
-   * Waits until a node wants a stream. The newest poll with a key gets the offers, because the connection of an older one is probably
-   * broken. A poll without a key counts only while no service has one. Each poll waits for its full time, so that two clients cannot spin.
+   * Waits until a node wants a stream. The newest poll gets the offers, because the connection of an older one is probably broken.
+   * Each poll waits for its full time, so that two clients cannot spin.
    */
   async poll(service: FilePoll, gone?: AbortSignal): Promise<FilePollReply> {
-    if (service.publicKey !== undefined || this.service.publicKey === undefined || this.isSilent) {
-      if (service.publicKey !== this.service.publicKey) this.#offers.clear();
-      [this.service, this.#polledAt] = [service, this.clock.monotonic()];
-    }
-    if (!this.#isWanted || this.service !== service) await this.#waitForNode(service, gone);
-    if (this.service !== service || gone?.aborted === true) return { isWanted: false, offers: [] };
-    const reply = { isWanted: this.#isWanted, offers: [...this.#offers.values()] };
-    this.#isWanted = false;
+    if (service.publicKey !== this.service.publicKey) this.#offers.clear();
+    [this.service, this.#polledAt] = [service, this.clock.monotonic()];
+    if (this.#offers.size === 0) await this.#waitForNode(service, gone);
+    if (this.service !== service || gone?.aborted === true) return { offers: [] };
+    const offers = [...this.#offers.values()];
     this.#offers.clear();
-    return reply;
+    return { offers };
   }
 
   /** Reports to the service that a node wants a stream. */
-  announce(offer?: Offer): void {
-    if (offer !== undefined) this.#offers.set(offer.node, offer);
-    this.#isWanted = true;
+  announce(offer: Offer): void {
+    this.#offers.set(offer.node, offer);
     this.#polls.get(this.service)?.();
   }
 

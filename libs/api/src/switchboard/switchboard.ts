@@ -84,7 +84,7 @@ export class Switchboard implements OnModuleInit, OnModuleDestroy {
     const [{ publicKey, refusal }, { url }] = [served.service, this.address];
     if (served.isSilent || url === undefined) return { outcome: 'again' };
     if (refusal !== undefined) return { outcome: 'refused', refusal };
-    if (publicKey === undefined) return (served.announce(), { outcome: 'again' });
+    if (publicKey === undefined) return { outcome: 'again' };
     served.streams.get(node)?.close();
     const { junction, targets } = this.gate.createJunction(() => served.streams.delete(node));
     served.streams.set(node, junction);

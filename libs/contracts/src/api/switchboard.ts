@@ -34,14 +34,13 @@ const streamOfferSchema = z.object({
 /** The data with which one end dials. `publicKey` belongs to the other end. */
 export type StreamOffer = z.infer<typeof streamOfferSchema>;
 
-/** The body of a poll of the file service. With neither field, it only waits until a node wants a stream. */
+/** The body of a poll of the file service. A service sends either its key or a refusal. */
 export const filePollSchema = z.strictObject({
   publicKey: publicKey.optional(),
   refusal: copyRefusalSchema.optional().describe('the answer to all nodes'),
 });
 export type FilePoll = z.infer<typeof filePollSchema>;
 export const filePollReplySchema = z.object({
-  isWanted: z.boolean().describe('a node has asked for a stream'),
   offers: z.array(streamOfferSchema.extend({ node: nodeIdSchema })),
 });
 export type FilePollReply = z.infer<typeof filePollReplySchema>;

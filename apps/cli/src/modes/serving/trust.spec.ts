@@ -25,8 +25,7 @@ async function offerStream() {
   stub.routes['POST /v1/jobs/j-1/workspace'] = (request, response) =>
     void text(request).then(async (body) => {
       const offers = [{ node: 'lab-2', target, publicKey: 'AAAA' }];
-      if (polls.push(JSON.parse(body) as FilePoll) === 1)
-        return void response.end(JSON.stringify({ isWanted: true, offers }));
+      if (polls.push(JSON.parse(body) as FilePoll) === 1) return void response.end(JSON.stringify({ offers }));
       if (polls[0]!.publicKey !== undefined) await dialed;
       response
         .writeHead(409)
