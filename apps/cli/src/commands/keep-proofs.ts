@@ -28,7 +28,7 @@ interface Kept {
   readonly isSession: boolean;
   readonly paths: ItemPaths;
   readonly stop: AbortController;
-  /** The file service, and the check of the user's other proofs. */
+  /** The file service, and the check of the user's other proofs. Both start when the proof gets its job. */
   work?: Promise<unknown>;
 }
 
@@ -70,6 +70,8 @@ class ProofKeeper {
   readonly #proofs: ProofFolder;
   /** The proofs by their keys. */
   readonly #kept = new Map<string, Kept>();
+  /** The latest write of a proof. */
+  #writing: Promise<unknown> = Promise.resolve();
   #leaving: Promise<{ readonly isServing: boolean }> | undefined;
 
   constructor(private readonly context: Context) {
@@ -77,13 +79,11 @@ class ProofKeeper {
   }
 
   /** Returns the fields of the reply. @throws file system errors. */
-  async answer(request: ProofRequest): Promise<object | void> {
-    if (request.action === 'create') return this.#create(request);
-    if (request.action === 'leave') return this.leave();
-    const kept = this.#kept.get(request.key);
-    if (kept === undefined) return;
-    if (request.action === 'grant') return kept.paths.add(request.texts);
-    return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
+  answer(request: ProofRequest): Promise<object | void> {
+    // After Ctrl-C, a program cleans up without waiting for its last reply. The clean-up must not overtake a write.
+    const answer = this.#writing.then(() => this.#perform(request));
+    if (request.action === 'create' || request.action === 'bind') this.#writing = succeeds(answer);
+    return answer;
   }
 
   /** Erases the variables that no job needs. The other jobs keep their file service, if other machines can take part. */
@@ -97,6 +97,15 @@ class ProofKeeper {
 
   async waitForServices(): Promise<void> {
     for (const { work } of this.#kept.values()) await work;
+  }
+
+  async #perform(request: ProofRequest): Promise<object | void> {
+    if (request.action === 'create') return this.#create(request);
+    if (request.action === 'leave') return this.#removeUnbound().then(() => this.leave());
+    const kept = this.#kept.get(request.key);
+    if (kept === undefined) return;
+    if (request.action === 'grant') return kept.paths.add(request.texts);
+    return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
   }
 
   async #create({ fields, isSession }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
@@ -135,6 +144,11 @@ class ProofKeeper {
     await work;
     await (action === 'end' ? endProof(this.#proofs, id) : this.#proofs.remove(id));
     this.#kept.delete(proof.key);
+  }
+
+  /** A program cannot remove a proof if Ctrl-C came before its key. Such a proof has no job. */
+  async #removeUnbound(): Promise<void> {
+    for (const kept of this.#kept.values()) if (kept.work === undefined) await this.#release(kept, 'remove');
   }
 
   async #leave(): Promise<{ readonly isServing: boolean }> {

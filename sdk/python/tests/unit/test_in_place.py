@@ -9,6 +9,7 @@ import sys
 import threading
 import unittest
 import warnings
+from concurrent.futures import Future
 from hashlib import sha256
 from pathlib import Path
 from unittest import mock
@@ -151,6 +152,17 @@ class InPlace(ClientTest):
         self.assertTrue(self.list_proofs())
         keeper._requests.close()
         keeper._process.wait(PATIENCE)
+        self.assertEqual(self.list_proofs(), [])
+
+    def test_ctrl_c_during_the_write_of_a_proof_leaves_none(self):
+        Cluster(self.url).submit(abs, 1).exception()
+        [keeper], fields = _keepers._all.values(), self.posts[0][3][0]
+        # The program does not wait for these replies.
+        with mock.patch.object(Future, 'result', side_effect=KeyboardInterrupt):
+            for is_session in (True, False):
+                self.assertRaises(KeyboardInterrupt, keeper.ask, 'create', fields=fields, isSession=is_session)
+        _keepers.leave()
+        self.assertEqual(keeper._process.wait(PATIENCE), 0)
         self.assertEqual(self.list_proofs(), [])
 
     def test_a_later_submission_ends_a_proof_that_was_missed(self):

@@ -4,6 +4,7 @@
 import json
 import os
 import queue
+import signal
 import sys
 import unittest
 from unittest import mock
@@ -65,6 +66,17 @@ class Keeper(ClientTest):
         with mock.patch.object(proofs, 'show_notes', lambda _, notes: shown.put(*notes)):
             proof._keeper._process.kill()
             self.assertRegex(shown.get(timeout=PATIENCE), 'no more files: it exited with -9.*das results')
+
+    def test_a_das_that_hangs_blocks_neither_the_end_of_a_job_nor_the_exit(self):
+        proof = self.create_proof()
+        process = proof._keeper._process
+        process.send_signal(signal.SIGSTOP)
+        with mock.patch.object(proofs, 'END_PATIENCE', 0.01):
+            proof.remove()
+            proofs._keepers.leave()
+        process.send_signal(signal.SIGCONT)
+        proof._keeper.leave()
+        self.assertEqual(process.returncode, 0)
 
     def test_without_das_a_job_is_refused_at_once(self):
         os.remove(self.folder / 'das')

@@ -11,7 +11,7 @@ import os
 import subprocess
 import threading
 from collections.abc import Iterable, Iterator, Mapping
-from concurrent.futures import Future
+from concurrent.futures import Future, TimeoutError
 from contextlib import suppress
 from functools import partial
 from itertools import count
@@ -26,8 +26,8 @@ from .notes import show_notes
 from .watcher import run_without_raising
 
 KEY_HEADER = 'Das-Workspace-Key'
-# Time for which `das` may finish the changes that it has begun, when this program exits (s).
-EXIT_PATIENCE = 5.0
+# Time for which `das` may finish the changes that it has begun, when a job or this program ends (s).
+END_PATIENCE = 10.0
 
 
 class Proof:
@@ -50,16 +50,16 @@ class Proof:
 
     def end(self) -> None:
         """Erases the key and the variables of a job that has ended. A note remains, with which `das` can retry it."""
-        self._try('end')
+        self._try('end', END_PATIENCE)
 
     def remove(self) -> None:
         """Deletes the proof without keeping a note."""
-        self._try('remove')
+        self._try('remove', END_PATIENCE)
 
-    def _try(self, action: str, **fields: object) -> None:
+    def _try(self, action: str, patience: float | None = None, **fields: object) -> None:
         """A proof that remains is erased by a later submission of this user."""
-        with suppress(DasError):
-            self._keeper.ask(action, key=self._key, **fields)
+        with suppress(DasError, TimeoutError):
+            self._keeper.ask(action, patience, key=self._key, **fields)
 
 
 class _Keeper:
@@ -76,13 +76,13 @@ class _Keeper:
         self._sending = threading.Lock()
         threading.Thread(target=self._read, name='das-proofs', daemon=True).start()
 
-    def ask(self, action: str, **fields: object) -> dict[str, Any]:
-        """Returns the reply to a request. Raises `DasError`."""
+    def ask(self, action: str, patience: float | None = None, **fields: object) -> dict[str, Any]:
+        """Returns the reply to a request. Raises `DasError`, and `TimeoutError` after `patience` seconds."""
         number = next(self._numbers)
         # The first newline ends a request that Ctrl-C has interrupted.
         line = b'\n%b\n' % json.dumps({'number': number, 'action': action, **fields}, allow_nan=False).encode()
         reply = None if self.failure else self._send(number, line)
-        answer = reply.result() if reply else {'error': self.failure}
+        answer = reply.result(patience) if reply else {'error': self.failure}
         if 'error' in answer:
             raise DasError(f'`das` cannot keep the proof of the job: {answer["error"]}', hint='use sandbox=True')
         return answer
@@ -121,10 +121,10 @@ class _Keeper:
 
     def leave(self) -> None:
         """Waits for the end of the process, unless it must serve a job that outlives this program."""
-        with suppress(DasError, subprocess.TimeoutExpired):
-            is_serving = self.ask('leave')['isServing']
+        with suppress(DasError, TimeoutError, subprocess.TimeoutExpired):
+            is_serving = self.ask('leave', END_PATIENCE)['isServing']
             self._requests.close()
-            self._process.wait(0 if is_serving else EXIT_PATIENCE)
+            self._process.wait(0 if is_serving else END_PATIENCE)
 
     def abandon(self, reason: str) -> None:
         """Closes the pipes. Further requests fail with this reason."""
