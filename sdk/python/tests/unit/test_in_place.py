@@ -60,7 +60,7 @@ class FakeCluster(Handler):
         return self.reply(json.dumps(test.view))
 
     def refuse(self, status, code):
-        self.reply(json.dumps({'code': code, 'detail': 'refused'}), status)
+        self.reply(json.dumps({'type': 't', 'title': 't', 'status': status, 'code': code, 'detail': 'refused'}), status)
 
 
 @unittest.skipUnless(sys.platform == 'linux', 'only Linux runs jobs in place')
