@@ -1,29 +1,9 @@
-import { ValueType, type HrTime, type Meter } from '@opentelemetry/api';
+/* Only a request for the metrics loads this file, because it needs the SDK of OpenTelemetry. */
+import { ValueType, type HrTime } from '@opentelemetry/api';
 import { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
 import { emptyResource } from '@opentelemetry/resources';
 import { AggregationTemporality, DataPointType, type MetricData } from '@opentelemetry/sdk-metrics';
-import { metrics, toPrometheusName, type Metric, type Sample } from './core/metrics.js';
-
-/** Creates an instrument for each metric. The meter calls `read` once for each export. */
-export function observeMetrics(meter: Meter, read: () => readonly Sample[]): void {
-  const instruments = new Map(
-    Object.values(metrics).map(({ name, kind, unit, description }) => [
-      name,
-      kind === 'gauge'
-        ? meter.createObservableGauge(name, { unit, description })
-        : meter.createObservableCounter(name, { unit, description }),
-    ]),
-  );
-  meter.addBatchObservableCallback(
-    (result) => {
-      for (const { metric, value, attributes } of read()) {
-        const instrument = instruments.get(metric.name);
-        if (instrument !== undefined) result.observe(instrument, value, attributes);
-      }
-    },
-    [...instruments.values()],
-  );
-}
+import { toPrometheusName, type Metric, type Sample } from './core/metrics.js';
 
 const [withTimestamps, withoutTarget, withoutScope] = [false, true, true];
 const serializer = new PrometheusSerializer(undefined, withTimestamps, undefined, withoutTarget, withoutScope);

@@ -17,7 +17,7 @@ import type { ServiceBus } from '@das/messaging';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
 import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
-import { observeMetrics } from './prometheus.js';
+import { observeMetrics } from './observe-metrics.js';
 import { Reporter } from './reporter.js';
 
 /**

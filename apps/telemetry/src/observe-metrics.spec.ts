@@ -1,6 +1,6 @@
 import { loadSdk } from '@das/platform';
 import { type Sample, metrics } from './core/metrics.js';
-import { observeMetrics } from './prometheus.js';
+import { observeMetrics } from './observe-metrics.js';
 
 afterEach(() => jest.restoreAllMocks());
 
