@@ -8,7 +8,8 @@ import { allAgree, slots } from './compare.js';
 
 needs('numpy');
 
-jest.setTimeout(600_000);
+// The programs run one after the other, which takes six minutes on an idle machine.
+jest.setTimeout(1_100_000);
 
 const site = new CopySite(slots);
 
