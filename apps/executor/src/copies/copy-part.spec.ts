@@ -81,7 +81,7 @@ function createJob(machines: Machines, owner = 'ann'): CopyJob {
 
 async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
-  const spec = { input: { kind: 'extents', files: true } } as JobSpec;
+  const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
   const part = new CopyPart({
     spec,
     assignment: { ...attempt, copy } as Assignment,
