@@ -74,10 +74,11 @@ const bundle = (outDir, entries) =>
 function copyTypes(folder, name) {
   const target = join(folder, `${name}.d.ts`);
   if (existsSync(target)) return;
-  const source = name === 'client' ? join(root, 'libs/api-client/dist/errors.d.ts') : join(compiled, `${name}.d.ts`);
+  const source =
+    name === 'api-client' ? join(root, 'libs/api-client/dist/errors.d.ts') : join(compiled, `${name}.d.ts`);
   const text = readFileSync(source, 'utf8')
     .replace(/^\/\/# sourceMappingURL.*/m, '')
-    .replaceAll(/'@das\/(\w+)'/g, "'./$1.js'");
+    .replaceAll(/'@das\/([\w-]+)'/g, "'./$1.js'");
   writeFileSync(target, text);
   for (const [, imported] of text.matchAll(/'\.\/([\w-]+)\.js'/g)) copyTypes(folder, imported);
 }
