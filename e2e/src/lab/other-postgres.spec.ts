@@ -44,9 +44,11 @@ beforeAll(async () => {
     'job.py': `import os, time\ndef map(item):\n    if item >= 2:\n        ${gate.wait}\n    return item * 3\n`,
   });
   await run(['up', '--detach'], { DAS_PG_BIN: oldBin });
-  for (const range of ['0:2', '0:4'])
-    jobs.push(await run(['run', 'job.py', '--range', range, '--read', gate.folder, '--detach']));
+  const submit = (range: string) => run(['run', 'job.py', '--range', range, '--read', gate.folder, '--detach']);
+  // The first job must end first, because the second one keeps the only slot until the gate opens.
+  jobs.push(await submit('0:2'));
   await run(['results', jobs[0]!]);
+  jobs.push(await submit('0:4'));
   await run(['down']);
   gate.open();
   oldVersion = readVersion();
