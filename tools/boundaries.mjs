@@ -201,7 +201,7 @@ export const folders = {
     service: ['credentials', 'http', 'telemetry'],
     telemetry: [],
   },
-  'libs/input': { core: [], grid: ['core'] },
+  'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {
     ports: [],
@@ -215,7 +215,7 @@ export const folders = {
   'libs/scheduler': { core: [] },
   'libs/slurm': { core: [] },
   'libs/programs': { core: [] },
-  'libs/ssh': { core: [], control: ['core'], host: ['core'], supervisor: ['core', 'control'] },
+  'libs/ssh': { core: [], host: ['core'], supervisor: ['core'] },
   'libs/store': { core: [], ports: ['core'], database: [], backup: ['database'] },
   'libs/memberlist': {
     core: [],
@@ -303,15 +303,13 @@ export const folders = {
   'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
   'apps/cli': {
     core: [],
-    tree: [],
     client: ['core'],
     input: ['core', 'client'],
     output: ['core', 'client'],
     download: ['core'],
-    completion: ['tree'],
-    help: ['core', 'completion'],
     modes: ['core', 'client', 'input', 'output'],
     commands: ['core', 'client', 'download', 'input', 'modes', 'output'],
+    definitions: ['core', 'commands'],
   },
   'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
