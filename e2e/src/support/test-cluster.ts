@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { type Cluster, readHomeCa } from '@das/supervisor';
 import { copyEmptyPostgres, startClusterOnTestBus } from '@das/testing';
+import { afterLastFile } from '@das/testing/run';
 import { explainByLogs } from './explain.js';
 import { Rest, createFetch } from './rest.js';
 import { waitForEnd } from './until.js';
@@ -32,8 +33,10 @@ export interface TestClusterOptions {
 /** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
-/** The home of the user, in which clients leave their proofs for the nodes. The runner deletes it with its cache. */
+/** The home of the user, in which clients leave their proofs for the nodes. */
 export const userHome = { HOME: mkdtempSync(join(process.env['DAS_TEST_CACHE'] ?? tmpdir(), 'home-')) };
+// The file service of a detached job waits for its cluster through any outage, and stops only when its proof is deleted.
+afterLastFile(() => rm(userHome.HOME, { recursive: true, force: true, maxRetries: 5 }));
 
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
 export const patientDetectors = {
