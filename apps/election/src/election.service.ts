@@ -40,7 +40,7 @@ import { StrategyEffects } from './strategy-effects.js';
 /** Injects the result of {@link readStartPolicies}. */
 export const START_POLICIES = Symbol('StartPolicies');
 
-/** Time for another election service to reply (ms). NATS reports at once that there is none. */
+/** Time for another election service to reply (ms). NATS reports a missing service at once. */
 const peerReplyMs = 1_000;
 /** Time for a results-store to reply (ms). It may start at the same time as this service. */
 const storeReplyMs = 60_000;

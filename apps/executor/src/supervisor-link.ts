@@ -42,7 +42,7 @@ export function describeNodeRequests({
   }
 }
 
-/** Asks the supervisor to stop a node that is idle, or whose time is over. */
+/** Asks the supervisor to stop a node that is idle, or that has reached its time limit. */
 export class RetirementWatch {
   #seen: ExecutorState | undefined;
   #seenAt = 0;

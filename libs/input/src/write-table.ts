@@ -20,7 +20,7 @@ function createCsvFormat(delimiter: ',' | '\t'): TableFormat<'plain' | 'quoted'>
         throw new TableError('a row has only null, and readers would skip its empty line');
       if (/^sep=/i.test(names[0] ?? ''))
         throw new TableError('the first name begins with sep=, which declares a delimiter');
-      // Quoted names tell a reader the delimiter, that the row is no data, and that quotes between tabs have a meaning.
+      // Quoted names show the delimiter, mark the row as a header, and show that quotes between tabs have a meaning.
       const isQuoted = areAmbiguous(names) || (delimiter === '\t' && columns.some(({ kinds }) => kinds.has('quoted')));
       const header = names.length === 0 ? [] : [isQuoted ? names.map(quote) : names];
       return {

@@ -54,7 +54,7 @@ export function suggestCommands(program: Command, word: string): string[] {
   return [...commands.filter((one) => mentions(one.description())).map(getPath), ...flags].slice(0, 1);
 }
 
-/** What a shell offers for a value: the names of files or folders, or fixed words. An empty list offers nothing. */
+/** The completions of a value: the names of files or folders, or fixed words. An empty list offers nothing. */
 export type Values = 'files' | 'folders' | readonly string[];
 
 /** A subcommand or a flag, with one short line about it. */
@@ -68,7 +68,7 @@ export interface Flag extends Word {
   readonly values: Values | undefined;
 }
 
-/** What can follow a command such as `das node drain`. */
+/** The words that can follow a command such as `das node drain`. */
 export interface CommandRow {
   readonly path: string;
   readonly subcommands: readonly Word[];

@@ -79,7 +79,7 @@ export class ExecutorShell {
     return this.attemptContext.pools.hasIdle(job) && !this.#copied.has(job);
   }
 
-  /** Ends the subscriptions for jobs that have neither an attempt nor a worker here. */
+  /** Cancels the subscriptions for jobs that have neither an attempt nor a worker here. */
   forgetIdleJobs(): void {
     const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {

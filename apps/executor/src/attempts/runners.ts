@@ -48,7 +48,7 @@ function acquireWorker({ context, spec, assignment, environment }: AttemptScope)
   return context.pools.acquire({ ...environment.binding, ...wanted });
 }
 
-/** Gives the worker to the attempt. Afterwards, returns it to its pool, or ends it if it cannot run another part. */
+/** Gives the worker to the attempt. Afterwards, the worker returns to its pool, or stops if it cannot run another part. */
 function withRelease(inner: Runner): Runner {
   return async (scope, worker) => {
     const { context, spec, early, command } = scope;

@@ -104,7 +104,7 @@ describe('tracing', () => {
     await tracing.shutdown();
   });
 
-  it('with details, nests the requests of two services, and links the work that nobody waits for', async () => {
+  it('with details, nests the requests of two services, and links the work that no caller waits for', async () => {
     const spans = await runServices(true);
     const describeSpan = (id: string | undefined) => spans.find(({ spanId }) => spanId === id)?.name ?? id;
     const described = spans.map(({ service, name, parentSpanId, links: [link] }) =>

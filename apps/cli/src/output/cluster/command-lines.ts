@@ -63,7 +63,7 @@ export const formatHomeCommand = ({ options }: Context, home: string, ...words: 
 export const formatWithSecret = (secret: string, command: string): string =>
   `echo ${formatShellWords([secret])} | ${command}`;
 
-/** Tells the user that a secret was an argument. A refusal would come too late to protect it. */
+/** Warns that a secret was an argument. A refusal would come too late to protect it. */
 export function warnOfSecretArgument({ warn }: Form, what: string, command: string): void {
   const better = formatWithSecret(what.toUpperCase(), command);
   warn(`other users of this machine can read the ${what} in the list of processes; use \`${better}\``);

@@ -73,7 +73,7 @@ function isNoexec(path: string, mounts: string): boolean {
     const folder = point?.replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8)));
     return folder && `${path}/`.startsWith(join(folder, '/')) ? [{ length: folder.length, options }] : [];
   });
-  // Of several mounts at one path, the last one is visible.
+  // The last mount at a path hides the earlier ones.
   const innermost = containing.sort((a, b) => a.length - b.length).at(-1);
   return innermost?.options.split(',').includes('noexec') === true;
 }

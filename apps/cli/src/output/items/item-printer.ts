@@ -119,7 +119,7 @@ export class BatchWriter {
 /** Number of items in one request. An item can have 1 MiB. */
 const itemsPerRequest = 200;
 
-/** Returns a function that reads the JSON text of an item. It is fast for the items that follow one that was read. */
+/** Returns a function that reads the JSON text of an item. It is fast if items are read in order. */
 export function createItemReader(
   client: ClusterClient,
   job: string,

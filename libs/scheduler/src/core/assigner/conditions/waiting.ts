@@ -13,7 +13,7 @@ import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
 
-/** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if there are none. */
+/** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if no node waits. */
 function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
   const attempts = listCopies(state, job).flatMap((node) => listAttemptsOn(node, job));
   const fetching = attempts.filter(
