@@ -70,8 +70,9 @@ describe('the journal of a worker', () => {
   });
 
   it('lets running items end behind a closed fence', async () => {
+    // Both items append. With `>`, the later one would empty the fence for a moment, and a third item could start.
     const text =
-      'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x > fence; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
+      'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x >> fence; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
     expect(await run(text, { overlap })).toMatchObject({ received: 2, end: { isSpent: false } });
   });
 
