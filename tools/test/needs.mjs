@@ -191,7 +191,6 @@ export const table = {
   },
   linux: { ability: true, isMet: () => process.platform === 'linux' },
   loop: { ability: true, paths: ['/dev/loop-control'] },
-  fuse: { ability: true, paths: ['/dev/fuse'] },
   tun: { ability: true, paths: ['/dev/net/tun'] },
 };
 
