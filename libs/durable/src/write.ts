@@ -3,18 +3,19 @@ import { dirname } from 'node:path';
 import { flushFolder, flushTree } from './flush.js';
 
 type Content = string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+type Owner = { readonly uid: number; readonly gid: number };
 
 /**
  * Replaces or creates a file in an existing folder. A power cut leaves the complete old or the complete new content, and the new one once
- * this function has resolved. Two calls for the same path must not overlap.
+ * this function has resolved. Two calls for the same path must not overlap. Root gives the file to `owner`.
  * @throws file system errors. No temporary file remains.
  */
-export async function replaceFile(path: string, content: Content, mode = 0o600): Promise<void> {
+export async function replaceFile(path: string, content: Content, mode = 0o600, owner?: Owner): Promise<void> {
   const fresh = `${path}.new`;
   // Another process may have opened a file that a crash has left, and could read the new content from it.
   await rm(fresh, { force: true });
   try {
-    await writeFlushed(fresh, content, mode);
+    await writeFlushed(fresh, content, mode, owner);
     await rename(fresh, path);
   } catch (error) {
     await rm(fresh, { force: true }).catch(() => undefined);
@@ -39,9 +40,10 @@ export async function moveIntoPlace(from: string, to: string): Promise<void> {
   await flushFolder(dirname(to));
 }
 
-async function writeFlushed(path: string, content: Content, mode: number): Promise<void> {
+async function writeFlushed(path: string, content: Content, mode: number, owner?: Owner): Promise<void> {
   const file = await open(path, 'wx', mode);
   try {
+    if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid);
     await writeFile(file, content);
     await file.sync();
   } finally {

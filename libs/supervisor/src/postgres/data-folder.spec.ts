@@ -1,7 +1,7 @@
-import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { readDataVersion, settleConversion, switchToConverted } from './data-folder.js';
+import { readDataVersion, settleConversion, switchToConverted, useBuiltInTimeZone } from './data-folder.js';
 
 function createServerFolder(versions: Record<string, number>): string {
   const dir = createTestFolder();
@@ -29,4 +29,17 @@ it.each([
   expect(await readDataVersion(dir)).toBe(settled.data);
   await settleConversion(dir);
   expect(readVersions(dir)).toEqual(settled);
+});
+
+it('sets the time zone once, in a new file of the same owner, so that a power cut cannot damage the old one', async () => {
+  const data = createTestFolder();
+  const file = join(data, 'postgresql.auto.conf');
+  writeFileSync(file, 'work_mem = 64\n');
+  if (process.getuid?.() === 0) chownSync(file, 1, 1);
+  const before = statSync(file);
+  await useBuiltInTimeZone(data);
+  const after = statSync(file);
+  await useBuiltInTimeZone(data);
+  expect(readFileSync(file, 'utf8')).toBe("work_mem = 64\ntimezone = 'GMT'\nlog_timezone = 'GMT'\n");
+  expect([after.uid, after.gid, after.ino === before.ino]).toEqual([before.uid, before.gid, false]);
 });

@@ -1,7 +1,7 @@
 import { constants, existsSync } from 'node:fs';
 import { open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { flushFolder, flushTree } from '@das/durable';
+import { flushFolder, flushTree, replaceFile } from '@das/durable';
 
 /** Returns the folders of the server in `dir`. `converting` is the `dir` of a second server, which receives the data during a conversion. */
 export const listDataFolders = (dir: string) => ({
@@ -91,15 +91,14 @@ const lines = "timezone = 'GMT'\nlog_timezone = 'GMT'\n";
 
 /**
  * Overrides the time zone that `initdb` has written into a data folder. A downloaded Postgres has no files for time zones, and refuses to
- * start with an unknown zone in its configuration, even if its command line names another one.
+ * start with an unknown zone in its configuration, even if its command line names another one. The file is replaced as a whole, because
+ * an append can leave zeros after a power cut, which Postgres rejects too.
  */
 export async function useBuiltInTimeZone(data: string): Promise<void> {
+  const path = join(data, 'postgresql.auto.conf');
   // The folder can belong to another account than this process.
-  const flags = constants.O_RDWR | constants.O_APPEND | constants.O_NOFOLLOW;
-  const file = await open(join(data, 'postgresql.auto.conf'), flags).catch(() => undefined);
-  try {
-    if (file && !(await file.readFile('utf8')).includes(lines)) await file.appendFile(lines);
-  } finally {
-    await file?.close();
-  }
+  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW).catch(() => undefined);
+  if (file === undefined) return;
+  const [text, owner] = await Promise.all([file.readFile('utf8'), file.stat()]).finally(() => file.close());
+  if (!text.includes(lines)) await replaceFile(path, text + lines, 0o600, owner);
 }
