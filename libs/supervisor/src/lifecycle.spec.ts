@@ -24,6 +24,14 @@ it('also stops the component that has failed, but no later one', async () => {
   expect(events).toEqual(['start a', 'start b', 'stop b', 'stop a']);
 });
 
+it('stops the other components after a stop has failed, and rejects with the first error', async () => {
+  const failing = (message: string): Component => ({ stop: () => Promise.reject(new Error(message)) });
+  const lifecycle = new Lifecycle();
+  await lifecycle.start([record('a'), failing('no disk'), failing('no port')]);
+  await expect(lifecycle.stop()).rejects.toThrow('no port');
+  expect(events).toEqual(['start a', 'stop a']);
+});
+
 it('closes a resource that was still opening, and starts nothing after the stop', async () => {
   let open!: (name: string) => void;
   const resource = new Resource(

@@ -26,14 +26,25 @@ export class Lifecycle {
     }
   }
 
-  /** Aborts a pending start, but does not wait for it. Can be called more than once. */
+  /**
+   * Aborts a pending start, but does not wait for it. Can be called more than once.
+   * @throws the first error of a component. The other components have then stopped too.
+   */
   stop(): Promise<void> {
     this.#stopped.abort();
     return (this.#stopping ??= this.#stopAll());
   }
 
   async #stopAll(): Promise<void> {
-    for (const component of this.#begun.toReversed()) await component.stop?.();
+    const errors: unknown[] = [];
+    for (const component of this.#begun.toReversed()) {
+      try {
+        await component.stop?.();
+      } catch (thrown) {
+        errors.push(thrown);
+      }
+    }
+    if (errors.length > 0) throw errors[0];
   }
 }
 
