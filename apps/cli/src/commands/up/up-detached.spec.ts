@@ -50,6 +50,15 @@ describe('a start in the background', () => {
     expect([await outcome, child.exitCode, messages, interrupt]).toEqual(['interrupted', 0, ['stopping …'], undefined]);
   });
 
+  it.each([
+    [130, 'interrupted'],
+    [1, 'exited'],
+  ])('that exits with %i counts as %s', async (code, outcome) => {
+    child.kill('SIGKILL');
+    child = spawn(process.execPath, ['-e', `process.exit(${code})`]);
+    expect([await start(), messages]).toEqual([outcome, []]);
+  });
+
   it('is stopped after a timeout', async () => {
     expect([await start(120_000), child.exitCode, messages]).toEqual(['late', 0, ['stopping …']]);
   });

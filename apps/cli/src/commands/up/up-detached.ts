@@ -154,7 +154,8 @@ export async function waitForStart(child: ChildProcess, home: string, context: W
   const removeListener = io.onInterrupt(() => (interrupted = true));
   const isDone = async (): Promise<boolean> => exited || interrupted || (await isReady(child, home));
   const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
-  if (exited) return 'exited';
+  // The supervisor exits with this code if `das down` has stopped its start.
+  if (exited) return child.exitCode === exitCodes.cancelled ? 'interrupted' : 'exited';
   if (isInTime && !interrupted) return 'ready';
   context.say('stopping …');
   if (child.pid !== undefined) signalProcess(child.pid, 'SIGTERM');
