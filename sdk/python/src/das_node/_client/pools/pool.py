@@ -22,6 +22,7 @@ from .calls import Call, Future, Submitted, fail_all
 from .chunks import PROBE_PATIENCE, is_block
 from .launcher import Launcher
 from .pickling import OBJECTS_MAX, encode_call, encode_function, name_unsent
+from .queues import take_next
 from .sessions import Sessions
 
 # A request has at most 1 MiB, and its URL names the objects. These limits leave room for the call that exceeds them.
@@ -162,7 +163,7 @@ class Pool:
                     self._thread = None
                     return
             with suppress(Empty):
-                self._wakeups.get(timeout=PROBE_PATIENCE / 4 if self._has_blocks else None)
+                take_next(self._wakeups, PROBE_PATIENCE / 4 if self._has_blocks else None)
 
     def _divide_blocks(self) -> None:
         with self._lock:

@@ -17,6 +17,7 @@ from das_node._client.api.connection import retry_until
 from das_node.errors import Refused, publish
 
 from .feeder import Feeder
+from .queues import take_next
 from .tally import Outcome
 
 T = TypeVar('T')
@@ -126,7 +127,7 @@ class Results(Iterator[T]):
 
     def _receive(self) -> Outcome | None:
         try:
-            return self._tally.outcomes.get(timeout=self._deadline and max(self._deadline - time.monotonic(), 0))
+            return take_next(self._tally.outcomes, self._deadline and max(self._deadline - time.monotonic(), 0))
         except Empty:
             raise TimeoutError(f'{self.done} of {self.total or self._feeder.count} calls ended in time') from None
 
