@@ -35,38 +35,38 @@ interface Kept {
 /** `das keep-proofs`: writes the proofs of a program, and serves the files of its jobs. It outlives the program if a job does. */
 export async function keepProofs(context: Context): Promise<void> {
   const { io } = context;
-  const keeper = new ProofKeeper(context);
+  const writer = new ProofWriter(context);
   const lines = createInterface({ input: io.stdin });
   const removeListener = io.onInterrupt(() => {
-    keeper.stopServices();
+    writer.stopServices();
     lines.close();
   });
   const answering = new Set<Promise<unknown>>();
   for await (const line of lines) {
     if (line === '') continue;
-    const answer = answerLine(keeper, line)
+    const answer = answerLine(writer, line)
       .then((reply) => succeeds(io.out(`${JSON.stringify(reply)}\n`)))
       .finally(() => answering.delete(answer));
     answering.add(answer);
   }
   await Promise.all(answering);
   // A program that was killed has not sent this request.
-  await keeper.leave();
-  await keeper.waitForServices();
+  await writer.leave();
+  await writer.waitForServices();
   removeListener();
 }
 
-async function answerLine(keeper: ProofKeeper, line: string): Promise<object> {
+async function answerLine(writer: ProofWriter, line: string): Promise<object> {
   // The message of a syntax error would quote the line, which contains secrets.
   const sent = tryOr(() => JSON.parse(line) as { readonly number?: unknown } | undefined, undefined);
   try {
-    return { number: sent?.number, ...(await keeper.answer(proofRequestSchema.parse(sent))) };
+    return { number: sent?.number, ...(await writer.answer(proofRequestSchema.parse(sent))) };
   } catch (error) {
     return { number: sent?.number, error: getErrorMessage(error) };
   }
 }
 
-class ProofKeeper {
+class ProofWriter {
   readonly #proofs: ProofFolder;
   /** The proofs by their keys. */
   readonly #kept = new Map<string, Kept>();
