@@ -12,12 +12,13 @@ import warnings
 from concurrent.futures import Future
 from hashlib import sha256
 from pathlib import Path
+from queue import SimpleQueue
 from unittest import mock
 
 from support import ClientTest, Handler
 
 from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable
-from das_node._client.jobs.proofs import _keepers
+from das_node._client.jobs.proofs import _writers
 from das_node._client.jobs.surroundings import read_surroundings
 
 PATIENCE = 30
@@ -77,15 +78,15 @@ class InPlace(ClientTest):
         self.script = self.folder / 'job.py'
         self.script.write_text('def main(params): return "ä"', encoding='utf-8')
         self.install_das(DAS)
-        self.addCleanup(self.end_keepers)
+        self.addCleanup(self.end_writers)
         catcher = warnings.catch_warnings(record=True)
         self.warnings = catcher.__enter__()
         self.addCleanup(catcher.__exit__, None, None, None)
         warnings.simplefilter('always', DasWarning)
 
-    def end_keepers(self):
+    def end_writers(self):
         self.later_view['state'] = 'cancelled'
-        _keepers.leave()
+        _writers.leave()
 
     def list_proofs(self):
         return [path for path in self.proofs.glob('*') if path.is_file()]
@@ -139,30 +140,37 @@ class InPlace(ClientTest):
 
     def test_a_job_that_outlives_the_program_keeps_its_file_service(self):
         Cluster(self.url).run(self.script)
-        [keeper], [proof] = _keepers._all.values(), self.list_proofs()
-        _keepers.leave()
-        self.assertIsNone(keeper._process.poll())
+        [writer], [proof] = _writers._all.values(), self.list_proofs()
+        _writers.leave()
+        self.assertIsNone(writer._process.poll())
         proof.unlink()
-        self.assertEqual(keeper._process.wait(PATIENCE), 0)
+        self.assertEqual(writer._process.wait(PATIENCE), 0)
+
+    def test_the_death_of_das_names_the_jobs_that_it_has_served(self):
+        Cluster(self.url).run(self.script)
+        [writer], notes = _writers._all.values(), SimpleQueue()
+        with mock.patch.object(writer, '_show', notes.put):
+            writer._process.kill()
+            self.assertIn('run `das results j-1`', notes.get(timeout=PATIENCE))
 
     def test_a_killed_program_leaves_no_proof_of_a_session(self):
         Cluster(self.url).submit(abs, 1).exception()
-        [keeper] = _keepers._all.values()
-        keeper.ask('create', fields=self.posts[0][3][0], isSession=True)
+        [writer] = _writers._all.values()
+        writer.ask('create', fields=self.posts[0][3][0], isSession=True)
         self.assertTrue(self.list_proofs())
-        keeper._requests.close()
-        keeper._process.wait(PATIENCE)
+        writer._requests.close()
+        writer._process.wait(PATIENCE)
         self.assertEqual(self.list_proofs(), [])
 
     def test_ctrl_c_during_the_write_of_a_proof_leaves_none(self):
         Cluster(self.url).submit(abs, 1).exception()
-        [keeper], fields = _keepers._all.values(), self.posts[0][3][0]
+        [writer], fields = _writers._all.values(), self.posts[0][3][0]
         # The program does not wait for these replies.
         with mock.patch.object(Future, 'result', side_effect=KeyboardInterrupt):
             for is_session in (True, False):
-                self.assertRaises(KeyboardInterrupt, keeper.ask, 'create', fields=fields, isSession=is_session)
-        _keepers.leave()
-        self.assertEqual(keeper._process.wait(PATIENCE), 0)
+                self.assertRaises(KeyboardInterrupt, writer.ask, 'create', fields=fields, isSession=is_session)
+        _writers.leave()
+        self.assertEqual(writer._process.wait(PATIENCE), 0)
         self.assertEqual(self.list_proofs(), [])
 
     def test_a_later_submission_ends_a_proof_that_was_missed(self):

@@ -33,11 +33,11 @@ for request in map(json.loads, filter(str.strip, sys.stdin)):
 
 
 @unittest.skipUnless(sys.platform == 'linux', 'only Linux runs jobs in place')
-class Keeper(ClientTest):
+class ProofWriter(ClientTest):
     def setUp(self):
         super().setUp()
         self.install_das(COMMAND)
-        self.addCleanup(proofs._keepers.leave)
+        self.addCleanup(proofs._writers.leave)
 
     def create_proof(self):
         return proofs.Proof(ENDPOINT, {}, is_session=False)
@@ -47,9 +47,9 @@ class Keeper(ClientTest):
         words = ['--json', '--url=https://node', 'keep-proofs']
         facts = json.loads(first.headers[proofs.KEY_HEADER])
         self.assertEqual(facts, {'words': words, 'token': 'secret', 'ca': 'the CA', 'leads': True})
-        self.assertIs(first._keeper, second._keeper)
-        proofs._keepers.leave()
-        self.assertEqual(first._keeper._process.returncode, 0)
+        self.assertIs(first._writer, second._writer)
+        proofs._writers.leave()
+        self.assertEqual(first._writer._process.returncode, 0)
 
     def test_a_note_of_das_is_a_warning(self):
         with self.assertWarnsRegex(DasWarning, 'a node has left'):
@@ -64,18 +64,18 @@ class Keeper(ClientTest):
     def test_the_death_of_das_is_a_warning(self):
         proof, shown = self.create_proof(), queue.Queue()
         with mock.patch.object(proofs, 'show_notes', lambda _, notes: shown.put(*notes)):
-            proof._keeper._process.kill()
+            proof._writer._process.kill()
             self.assertRegex(shown.get(timeout=PATIENCE), 'no more files: it exited with -9.*das results')
 
     def test_a_das_that_hangs_blocks_neither_the_end_of_a_job_nor_the_exit(self):
         proof = self.create_proof()
-        process = proof._keeper._process
+        process = proof._writer._process
         process.send_signal(signal.SIGSTOP)
         with mock.patch.object(proofs, 'END_PATIENCE', 0.01):
             proof.remove()
-            proofs._keepers.leave()
+            proofs._writers.leave()
         process.send_signal(signal.SIGCONT)
-        proof._keeper.leave()
+        proof._writer.leave()
         self.assertEqual(process.returncode, 0)
 
     def test_without_das_a_job_is_refused_at_once(self):
@@ -85,7 +85,7 @@ class Keeper(ClientTest):
     def test_the_child_of_a_fork_leaves_the_proofs_of_its_parent_alone(self):
         proof = self.create_proof()
         if (child := os.fork()) == 0:
-            os._exit(0 if proof._keeper.failure and not proofs._keepers._all else 1)
+            os._exit(0 if proof._writer.failure and not proofs._writers._all else 1)
         self.assertEqual(os.waitpid(child, 0)[1], 0)
         proof.grant(['text'])
-        self.assertIsNone(proof._keeper.failure)
+        self.assertIsNone(proof._writer.failure)

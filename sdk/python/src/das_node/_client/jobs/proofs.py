@@ -34,13 +34,14 @@ class Proof:
     """The proof of one job. Raises `WorkspaceUnavailable` if there is no `das`, and `DasError` if it fails."""
 
     def __init__(self, endpoint: Endpoint, fields: Mapping[str, Any], *, is_session: bool) -> None:
-        self._keeper = _keepers.find(endpoint)
-        self._key = self._keeper.ask('create', fields=fields, isSession=is_session)['key']
+        self._writer = _writers.find(endpoint)
+        self._key = self._writer.ask('create', fields=fields, isSession=is_session)['key']
         self.headers = {KEY_HEADER: self._key}
 
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the proof is valid for no other job."""
-        self._keeper.ask('bind', key=self._key, job=job)
+        self._writer.ask('bind', key=self._key, job=job)
+        self._writer.jobs[self._key] = job
 
     def grant(self, texts: Iterable[str]) -> None:
         """Permits other machines to use the paths that items name. Must be called before the items are sent."""
@@ -50,25 +51,29 @@ class Proof:
 
     def end(self) -> None:
         """Erases the key and the variables of a job that has ended. A note remains, with which `das` can retry it."""
+        self._writer.jobs.pop(self._key, None)
         self._try('end', END_PATIENCE)
 
     def remove(self) -> None:
         """Deletes the proof without keeping a note."""
+        self._writer.jobs.pop(self._key, None)
         self._try('remove', END_PATIENCE)
 
     def _try(self, action: str, patience: float | None = None, **fields: object) -> None:
         """A proof that remains is erased by a later submission of this user."""
         with suppress(DasError, TimeoutError):
-            self._keeper.ask(action, patience, key=self._key, **fields)
+            self._writer.ask(action, patience, key=self._key, **fields)
 
 
-class _Keeper:
+class _ProofWriter:
     """A process of `das keep-proofs`. All threads may ask it at the same time."""
 
     def __init__(self, process: subprocess.Popen[bytes]) -> None:
         assert process.stdin is not None and process.stdout is not None
         # Why the process answers no further request.
         self.failure: str | None = None
+        # The jobs whose files the process serves, by the key of their proof.
+        self.jobs: dict[str, str] = {}
         self._process = process
         self._requests, self._output = process.stdin, process.stdout
         self._numbers = count()
@@ -114,7 +119,10 @@ class _Keeper:
         for reply in self._replies.values():
             reply.set_result({'error': self.failure})
         if code and not self._replies:
-            self._show(f'other machines get no more files: {self.failure}. To serve them again, run `das results JOB`')
+            # A proof has no job until the cluster accepts its submission.
+            jobs = list(self.jobs.values()) or ['JOB']
+            remedy = ' and '.join(f'`das results {job}`' for job in jobs)
+            self._show(f'other machines get no more files: {self.failure}. To serve them again, run {remedy}')
 
     def _show(self, note: str) -> None:
         run_without_raising(partial(show_notes, self, [note]))
@@ -141,26 +149,26 @@ def _read_lines(pipe: IO[bytes]) -> Iterator[str]:
         yield from (line.decode(errors='replace') for line in lines)
 
 
-class _Keepers:
-    """The keepers of this process: one for each cluster, token and home folder."""
+class _ProofWriters:
+    """The writers of this process: one for each cluster, token and home folder."""
 
     def __init__(self) -> None:
-        self._all: dict[object, _Keeper] = {}
+        self._all: dict[object, _ProofWriter] = {}
         reset_now_and_after_fork(self)
 
     def _reset(self) -> None:
-        # A keeper notices the death of its program only if no child has the pipe.
-        for keeper in self._all.values():
-            keeper.abandon('it belongs to the parent process')
+        # A writer notices the death of its program only if no child has the pipe.
+        for writer in self._all.values():
+            writer.abandon('it belongs to the parent process')
         self._all = {}
         self._lock = threading.Lock()
 
-    def find(self, endpoint: Endpoint) -> _Keeper:
-        """Returns a keeper that runs, and starts it if necessary."""
+    def find(self, endpoint: Endpoint) -> _ProofWriter:
+        """Returns a writer that runs, and starts it if necessary."""
         key = (endpoint.home or endpoint.urls[0], endpoint.token, os.environ.get('HOME'))
         with self._lock:
             if key not in self._all or self._all[key].failure:
-                self._all[key] = _Keeper(_start_keeper(endpoint))
+                self._all[key] = _ProofWriter(_start_writer(endpoint))
             return self._all[key]
 
     def leave(self) -> None:
@@ -168,7 +176,7 @@ class _Keepers:
             self._all.popitem()[1].leave()
 
 
-def _start_keeper(endpoint: Endpoint) -> subprocess.Popen[bytes]:
+def _start_writer(endpoint: Endpoint) -> subprocess.Popen[bytes]:
     place = f'--home={endpoint.home}' if endpoint.home else f'--url={",".join(endpoint.urls)}'
     process = start_das(['--json', place, 'keep-proofs'], endpoint.token, endpoint.ca)
     if process is None:
@@ -177,5 +185,5 @@ def _start_keeper(endpoint: Endpoint) -> subprocess.Popen[bytes]:
     return process
 
 
-_keepers = _Keepers()
-call_after_pools(_keepers.leave)
+_writers = _ProofWriters()
+call_after_pools(_writers.leave)
