@@ -53,5 +53,5 @@ describe('the variables of a script', () => {
   it('stop a node that lacks one', () => expect(() => new ScriptVariables(['A'], {}, box)).toThrow(/pass A .*not set/));
 
   it('are not omitted by a node with another token', () =>
-    expect(() => new ScriptVariables([], {}, new SecretBox('other')).open(spec)).toThrow('another token'));
+    expect(() => new ScriptVariables([], {}, new SecretBox('other')).open(spec)).toThrow('token of this node'));
 });

@@ -34,7 +34,7 @@ export class ScriptVariables {
     if (text === undefined)
       throw new NodeIncompatibleError(
         'NODE_NONE_FITS',
-        'the variables of the job were encrypted with another token than that of this node',
+        'the variables of the job were not encrypted with the token of this node',
         'give all nodes the same token, and submit the job again with --env',
       );
     const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };

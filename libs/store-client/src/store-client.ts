@@ -144,6 +144,6 @@ export class StoreClient {
 /** Returns the fault JOB_NOT_FOUND. */
 export function createUnknownJobFault(id: string): Fault {
   return new Fault('JOB_NOT_FOUND', `job ${JSON.stringify(id.slice(0, 64))} does not exist`, {
-    hint: 'run das jobs to list all jobs; ended jobs are deleted after the time that `das config get job-retention` shows',
+    hint: 'run das jobs to list all jobs; ended jobs are deleted after the time that `das config get job-retention` shows, and the jobs of Python calls soon after their end',
   });
 }

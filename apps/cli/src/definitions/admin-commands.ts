@@ -25,7 +25,7 @@ export function addAccessCommands(program: Command, bound: Bind): void {
   token
     .command('create <user>')
     .description('create a token, and print it once')
-    .option('--scope <scopes>', 'what the token permits, separated by commas (default: submit,network)')
+    .option('--scope <scopes>', 'permissions of the token, separated by commas (default: submit,network)')
     .option('--expires <duration>', 'time after which the token is invalid, such as 12h or 30d (default: never)')
     .option('--note <text>', 'purpose of the token, for `das token list`')
     .option('--certificate', 'also write USER.crt, USER.key and ca.crt for gRPC to the current folder')

@@ -9,7 +9,7 @@ export const participantSchema = z.object({
   node: nodeIdSchema,
   mode: z.enum(['inPlace', 'copy']),
   items: count('number of items that have succeeded on the node'),
-  fetchedBytes: count('for a copy: what the node has fetched from the submitter (bytes)').optional(),
+  fetchedBytes: count('for a copy: number of bytes that the node has fetched from the submitter').optional(),
   leftBecause: z.string().optional().describe('why the node has left the job; omitted if it has not'),
 });
 export type Participant = z.infer<typeof participantSchema>;
