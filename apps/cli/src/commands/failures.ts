@@ -1,6 +1,6 @@
-import { readWithFailover } from '@das/api-client';
 import { type FailureGroup, type FailuresView, type JobView, api, describePart, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
+import { readWholeLines } from '../client/read-whole-lines.js';
 import type { Context } from '../context.js';
 import { formatCount, formatNumber } from '../core/format.js';
 import { indentTraceback } from '../output/job.js';
@@ -13,7 +13,7 @@ export async function printFailures(context: Context, given: string): Promise<vo
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: given });
   const copyAll = async (): Promise<void> => {
-    for await (const bytes of readWithFailover(client, api.listFailures, { job: job.id, items: true }))
+    for await (const bytes of readWholeLines(client, api.listFailures, { job: job.id, items: true }))
       await context.io.out(bytes);
   };
   await context.printEither({

@@ -1,7 +1,8 @@
-import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/api-client';
+import { type ClusterClient, followJob, readPastEvents, splitLines } from '@das/api-client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 import { withJobHint } from '../client/cli-client.js';
+import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { formatChangeable, parseChanges } from '../core/changes.js';
@@ -169,7 +170,7 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
   const { io, options } = context;
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, io.write);
-  const text = readWithFailover(client, api.getLogs, { job: view.id, follow: options.follow });
+  const text = readWholeLines(client, api.getLogs, { job: view.id, follow: options.follow });
   const printLines = async (): Promise<void> => {
     for await (const line of splitLines(text)) await context.print(parseLogLine(line), line);
   };

@@ -1,6 +1,7 @@
-import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/api-client';
+import { type ClusterClient, ProblemError, followCompletedLines } from '@das/api-client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
+import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { UsageError, parseOutputName } from '../core/parse.js';
@@ -182,11 +183,11 @@ function readResults(
   { output, signal, ...mode }: { output?: string | undefined; signal: AbortSignal; follow?: true; partial?: true },
 ): AsyncIterable<Uint8Array> {
   const format = parseOutputName(output).table ?? (context.options.withItems === true ? 'ndjson' : undefined);
-  if (format !== undefined) return readWithFailover(client, api.getRows, { job: job.id, format, ...mode }, { signal });
-  if (mode.partial) return readWithFailover(client, api.getResults, { job: job.id, partial: true }, { signal });
+  if (format !== undefined) return readWholeLines(client, api.getRows, { job: job.id, format, ...mode }, { signal });
+  if (mode.partial) return readWholeLines(client, api.getResults, { job: job.id, partial: true }, { signal });
   return mode.follow
-    ? readWithFailover(client, api.followResults, { job: job.id }, { signal })
-    : readWithFailover(client, api.getResults, { job: job.id }, { signal });
+    ? readWholeLines(client, api.followResults, { job: job.id }, { signal })
+    : readWholeLines(client, api.getResults, { job: job.id }, { signal });
 }
 
 /** Copies the result of an ended job to standard output or a file. The file appears under its final name when the result is complete. */

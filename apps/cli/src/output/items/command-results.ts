@@ -1,6 +1,7 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/api-client';
 import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
+import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
 import { parseOutputName } from '../../core/parse.js';
@@ -96,7 +97,7 @@ export class CommandResults {
   async copy(output: string, write: Write, signal: AbortSignal): Promise<void> {
     const format = parseOutputName(output).table;
     const bytes = format
-      ? readWithFailover(this.client, api.getRows, { job: this.job.id, format, partial: true }, { signal })
+      ? readWholeLines(this.client, api.getRows, { job: this.job.id, format, partial: true }, { signal })
       : this.#readJson(signal);
     if (bytes === undefined) return this.#printBytes({ stdout: write }, signal);
     for await (const piece of bytes) await write(piece);
@@ -169,7 +170,7 @@ export class CommandResults {
     if (unordered === true)
       return toBytes(followCompletedLines(client, job.id, signal), (line) => (isOutcome(line) ? `${line}\n` : ''));
     if (withItems === true)
-      return readWithFailover(client, api.getRows, { job: job.id, follow: true, partial: true }, { signal });
+      return readWholeLines(client, api.getRows, { job: job.id, follow: true, partial: true }, { signal });
     if (this.context.allowsBytes) return undefined;
     return toBytes(this.#readOutcomes(signal), ({ output, error }) => `${JSON.stringify({ ...output, error })}\n`);
   }

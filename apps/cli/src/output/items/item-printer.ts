@@ -8,6 +8,7 @@ import {
   splitPages,
 } from '@das/contracts';
 import { createTagger } from '../../core/habits/tag-lines.js';
+import { alignToLines } from '../../core/whole-lines.js';
 
 export type ReadObject = (sha256: string) => AsyncIterable<Uint8Array>;
 
@@ -49,7 +50,7 @@ export class RunPrinter {
     for (const stream of outputStreams) {
       if (this.writer.into[stream] === undefined) continue;
       let toSkip = this.printed[stream];
-      for await (const bytes of readOutputBytes(output[stream], readObject)) {
+      for await (const bytes of alignToLines(readOutputBytes(output[stream], readObject))) {
         await this.write(stream, bytes.subarray(toSkip));
         toSkip = Math.max(0, toSkip - bytes.length);
       }
