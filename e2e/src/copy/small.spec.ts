@@ -19,6 +19,8 @@ it('the second machine has neither the account, the files nor the programs of th
 
 it('a first and a second job on a copy cost the recorded requests and bytes', async () => {
   const parts = 10;
+  // A slow part renews its guesses, and questions that arise together share a request.
+  const timed = new Set(['request stat', 'request read']);
   await site.run(`mkdir -p ~/counts/out; cd ~/counts; for i in $(seq ${parts}); do seq 1000 > $i.txt; done`);
   for (const scenario of ['a first job on a copy', 'a second job on a copy']) {
     const probe = 'NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
@@ -27,7 +29,9 @@ it('a first and a second job on a copy cost the recorded requests and bytes', as
     );
     const { work, software } = JSON.parse(await site.run('cat ~/counts.json')) as Record<'work' | 'software', object>;
     const toCounts = (counts: object, convert: typeof exactly) =>
-      Object.fromEntries(Object.entries(counts).map(([name, value]) => [name, convert(value as number)]));
+      Object.fromEntries(
+        Object.entries(counts).map(([name, value]) => [name, (timed.has(name) ? atMost : convert)(value as number)]),
+      );
     // In the first job, a part can begin before its predecessor has shown the habits.
     const ofWork = scenario.includes('first') ? atMost : exactly;
     expectCounts(`${scenario}, in ${parts} parts`, { ...toCounts(work, ofWork), ...toCounts(software, atMost) });
