@@ -36,7 +36,10 @@ export const onBoth =
     // `node-1` can become idle while the copy still fetches.
     const hasWorked = ({ state, reason }: PartView['attempts'][number]): boolean =>
       state === 'committed' || reason === spareReasons.takenBack;
-    if (outcome.code === 0) expect((await site.listAttempts()).some(hasWorked)).toBe(true);
+    if (outcome.code !== 0) return outcome;
+    // A task may retry the items that the copy has refused. The retry then runs only in place.
+    const { id, retryOf = id } = await site.rest.view('last');
+    expect((await site.listAttempts('lab-2', retryOf)).some(hasWorked)).toBe(true);
     return outcome;
   };
 

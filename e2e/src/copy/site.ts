@@ -101,9 +101,9 @@ export class CopySite {
     return { lab, joined };
   }
 
-  /** Returns the attempts of the newest job on a node. */
-  async listAttempts(node = 'lab-2'): Promise<PartView['attempts']> {
-    const parts = await this.rest.parts('last');
+  /** Returns the attempts of a job on a node. */
+  async listAttempts(node = 'lab-2', job = 'last'): Promise<PartView['attempts']> {
+    const parts = await this.rest.parts(job);
     return parts.flatMap(({ attempts }) => attempts.filter((attempt) => attempt.node === node));
   }
 

@@ -29,7 +29,9 @@ export const writeTasks: Task[] = [
   {
     title: 'all items append to one new file',
     serial: 'for n in 1 2 3 4; do echo $n >> all.txt; done; cat all.txt',
-    das: "das run --set items-per-part=1 '(sleep {}; echo {#}) >> all.txt' ::: 0.3 0.2 0.1 0 && sort -o all.txt all.txt; cat all.txt",
+    // With both machines, the copy can find the file empty, which is a conflict. Its part began while node-1 was drained, so it fails the job.
+    das: `das run --set items-per-part=1 '(sleep {}; echo {#}) >> all.txt' ::: 0.3 0.2 0.1 0 || { [ -z "$LABELS" ] && das retry last; } &&
+sort -o all.txt all.txt; cat all.txt`,
     prints: /^1\n2\n3\n4\n$/,
   },
   {
