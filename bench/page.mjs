@@ -9,10 +9,9 @@ import { cpus } from 'node:os';
 import process from 'node:process';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
-import { chromium } from 'playwright-core';
 import { startSession } from '../e2e/src/support/page-pictures.mjs';
 import { api } from '../libs/contracts/dist/index.js';
-import { findProgram } from '../libs/platform/dist/basics.js';
+import { launchBrowser } from './lib/browser.mjs';
 import { median, spin, withCluster } from './lib/cluster.mjs';
 import { addParts, copyJob } from './lib/fill-store.mjs';
 import { measureOpenPage } from './lib/open-page.mjs';
@@ -170,7 +169,7 @@ const useCores = (cores) => execFileSync('taskset', ['-acp', cores, String(proce
 useCores('0');
 await withCluster({ nodes: 3, slots: 1 }, async (das, cluster) => {
   useCores(`1-${cpus().length - 1}`);
-  const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
+  const browser = await launchBrowser();
   const open = async (baseURL = cluster.urls[0]) => {
     const context = await browser.newContext({ baseURL, viewport: { width: 1_440, height: 900 } });
     await startSession(context, cluster.token);

@@ -2,17 +2,16 @@
 // jobs, and needs Chromium. At the end or after Ctrl-C, it stops the cluster.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { chromium } from 'playwright-core';
 import { api } from '../libs/contracts/dist/index.js';
+import { launchBrowser } from './lib/browser.mjs';
 import { withCluster } from './lib/cluster.mjs';
-import { findProgram } from '../libs/platform/dist/basics.js';
 import { jobs, showPages } from '../e2e/src/support/page-pictures.mjs';
 
 const docs = join(import.meta.dirname, '../docs/images');
 
 await withCluster({ nodes: 3, slots: 4 }, async (das, cluster) => {
   const submit = async (upload) => (await das.call(api.submitJob, {}, { upload })).id;
-  const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
+  const browser = await launchBrowser();
   const record = (names) =>
     showPages(browser, { url: cluster.urls[0], token: cluster.token, job, names }, async (page, file) => {
       await sleep(2_000);

@@ -2,11 +2,11 @@
 // Chromium and jaeger-all-in-one.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { chromium } from 'playwright-core';
 import { startJaeger, sweep } from '../e2e/src/support/jaeger.mjs';
 import { api } from '../libs/contracts/dist/index.js';
 import { freePort } from '../libs/supervisor/dist/index.js';
 import { findProgram } from '../libs/platform/dist/basics.js';
+import { launchBrowser } from './lib/browser.mjs';
 import { withCluster } from './lib/cluster.mjs';
 
 /** Runs the job, kills a node that works for it, and returns the address of its trace. */
@@ -21,7 +21,7 @@ async function runJob(das, cluster) {
 }
 
 async function takePicture(url) {
-  const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
+  const browser = await launchBrowser();
   try {
     const page = await browser.newPage({ viewport: { width: 1_280, height: 800 } });
     page.setDefaultTimeout(120_000);

@@ -1,4 +1,5 @@
 // Measures whether a second machine pays: `node bench/second-machine.mjs [--rounds 3] [--programs gzip,g++] [--cases short,long,far,poor,cost]`.
+// `--shortSeconds 30` and `--longSeconds 120` set the size of the jobs.
 // Each machine has one core and one slot, and the limit is xargs on both cores. One round of all cases takes about half an hour. The figures
 // are added to bench/results/second-machine.json. Exit code 1 if an output differs from the output of xargs, or if a first job is slower than
 // xargs on one core. It needs two cores, access to /dev/fuse, ffmpeg, ImageMagick, g++, and scikit-learn for /usr/bin/python3. Run it as an ordinary

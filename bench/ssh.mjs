@@ -11,7 +11,7 @@ import { ordinaryJobs } from './lib/ordinary-jobs.mjs';
 import { createMachine } from './lib/pinned-machine.mjs';
 import { start } from './lib/processes.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
-import { findFreePort, openSlowLink } from './lib/slow-link.mjs';
+import { findFreePort, openSlowLink, waitForPort } from './lib/slow-link.mjs';
 
 const options = readOptions({ rounds: 3, seconds: 30, programs: 'gzip,ffmpeg', cases: 'start,speed,eight' });
 /** The programs of a bare host. */
@@ -34,7 +34,7 @@ async function withHost(site, { isBare = false, latencyMs = 1, megabits = Infini
   const link = await openSlowLink(port, latencyMs, megabits);
   const login = `ssh -F ${site.config} -p ${link.port} ${name}`;
   try {
-    await setTimeout(200);
+    await Promise.race([waitForPort(port), server.ended]);
     return await use(login, name);
   } finally {
     await site.laptop.das('node', 'remove', name).catch(() => undefined);

@@ -4,4 +4,4 @@ import { writeFileSync } from 'node:fs';
 
 const group = process.env.DAS_BENCH_CGROUP;
 if (group) writeFileSync(`${group}/cgroup.procs`, String(process.pid));
-await import('../../apps/node/dist/main.js');
+await import('../../dist/node.js');

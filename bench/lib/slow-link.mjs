@@ -1,6 +1,7 @@
 // A TCP proxy that adds latency and limits the rate. Unlike `tc netem`, it needs neither root nor a kernel module.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Listens on a free port of loopback, and returns it. */
 async function listen(server) {
@@ -13,6 +14,19 @@ export async function findFreePort() {
   const port = await listen(server);
   await once(server.close(), 'close');
   return port;
+}
+
+/** Waits until a port of loopback accepts connections. @throws the last error after 10 s. */
+export async function waitForPort(port) {
+  for (const deadline = performance.now() + 10_000; ; await sleep(20)) {
+    const socket = connect(port, '127.0.0.1');
+    try {
+      await once(socket, 'connect');
+      return void socket.destroy();
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+    }
+  }
 }
 
 /** The bytes that a link holds before it pauses the sender, in addition to those on their way. */

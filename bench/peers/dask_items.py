@@ -1,4 +1,5 @@
 """Dask with a local cluster of processes. Arguments: jobs, slots, `single` (client.map) or `batch` (a bag)."""
+import os
 import sys
 from functools import partial
 from itertools import count
@@ -18,6 +19,7 @@ def handle_in_run(run, task, item):
 
 
 def main():
+    dask.config.set(temporary_directory=os.environ['PEERS_FOLDER'])
     with LocalCluster(n_workers=SLOTS, threads_per_worker=1, dashboard_address=None) as cluster, Client(cluster) as client:
 
         def run(task, items):
