@@ -112,7 +112,7 @@ it('an idle worker and an idle control node subscribe only to the reviewed broad
   expect(listBroadcasts('node-5')).toEqual(expect.arrayContaining(ofWorker));
 });
 
-/** Five idle nodes send about 21 messages for each heartbeat of one executor. docs/internals/benchmarks.md lists their timers. */
+/** Five idle nodes send about 21 messages for each heartbeat of one executor. */
 const idleMessagesMax = 24;
 
 it('an idle cluster sends few messages', async () => {
