@@ -18,7 +18,7 @@ import {
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import type { Logger, RunningService } from '@das/platform';
-import { natsServer } from '@das/testing';
+import { natsServer, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { createAssignment, node, quietLog } from '../testing/fixtures.js';
 import { connectFake, startExecutor } from '../testing/test-executor.js';
@@ -100,19 +100,22 @@ describe('an executor whose store is unavailable', () => {
   const spoolFolder = (): string => join(home, 'spool', node);
   const listSpoolFiles = async (): Promise<string[]> =>
     (await readdir(spoolFolder())).filter((name) => name.endsWith('.out'));
+  /** A report of the executor can arrive before it has written or deleted a file. */
+  const waitForFiles = (count: number) => until(async () => (await listSpoolFiles()).length === count);
   const holding = ({ attempts }: ExecutorHeartbeat): string[] =>
     attempts.filter(({ phase }) => phase === 'committing').map(({ part }) => part);
-  const onDisk = (spec: JobSpec, count: number): Promise<ExecutorHeartbeat> =>
-    heartbeats.first(
+  async function onDisk(spec: JobSpec, count: number): Promise<void> {
+    await heartbeats.first(
       ({ pendingOutput, attempts }) =>
         pendingOutput?.spooled === count && attempts.filter(({ job }) => job === spec.job).length >= count,
     );
+    await waitForFiles(count);
+  }
   /** Runs the items until their output is on disk. */
   async function spool(spec: JobSpec, ...from: number[]): Promise<void> {
     store.away = 'output';
     await send(spec, ...from);
     await onDisk(spec, from.length);
-    expect(await listSpoolFiles()).toHaveLength(from.length);
   }
   const waitForEnd = (spec: JobSpec, from: number): Promise<AttemptFinished> =>
     finished.first(({ attempt }) => attempt.job === spec.job && attempt.part === toAssignment(spec, from).part);
@@ -153,6 +156,7 @@ describe('an executor whose store is unavailable', () => {
     expect(store.commits.seen.map(({ output }) => output.map(({ text }) => text).join(''))).toEqual(
       Array(3).fill('"xxx"\n'),
     );
+    await waitForFiles(0);
     expect([await listSpoolFiles(), await ran(), finished.seen.length]).toEqual([[], ['0', '1', '2'], 3]);
   });
 
@@ -200,6 +204,7 @@ describe('an executor whose store is unavailable', () => {
       const file = JSON.parse(list) as { path: string; sha256: string };
       expect([file.path, store.object(file.sha256)]).toEqual(['a.txt', String(from)]);
     }
+    await until(async () => (await readdir(spoolFolder())).length === 0);
     expect([await ran(), await readdir(spoolFolder())]).toEqual([['0', '1'], []]);
   });
 
@@ -214,7 +219,7 @@ describe('an executor whose store is unavailable', () => {
       Object.assign(store, { outcome, away: false });
       expect(await waitForEnd(spec, 0)).toMatchObject({ outcome });
       await heartbeats.until(() => heartbeats.seen.at(-1)?.attempts.length === 0);
-      expect(await listSpoolFiles()).toEqual([]);
+      await waitForFiles(0);
     },
   );
 
@@ -228,12 +233,13 @@ describe('an executor whose store is unavailable', () => {
       fatal: { code: 'PAYLOAD_TOO_LARGE', part: 'map:0-1', node },
       items: 0,
     });
+    await waitForFiles(0);
     await spool(gone, 0);
     store.faults.set('store.commit-part', { fault: new Fault('JOB_NOT_FOUND', 'removed') });
     store.away = false;
     expect(await waitForEnd(gone, 0)).toMatchObject({ outcome: 'jobEnded' });
     await heartbeats.until(() => heartbeats.seen.at(-1)?.pendingOutput?.spooled === 0);
-    expect(await listSpoolFiles()).toEqual([]);
+    await waitForFiles(0);
   });
 
   it('creates a private folder in the spool, and does not change the other files', async () => {
@@ -273,6 +279,7 @@ describe('an executor whose store is unavailable', () => {
         .pendingOutput?.torn,
     ).toBe(2);
     expect(warnings.seen.filter((line) => line.includes('set aside'))).toHaveLength(2);
+    await waitForFiles(0);
     expect((await readdir(spoolFolder())).sort()).toEqual([`${cut}.torn`, `${changed}.torn`]);
   });
 
@@ -283,9 +290,11 @@ describe('an executor whose store is unavailable', () => {
     const leaderRef = { term: 1, leader: parseNodeId('stand-in'), writeSeq: 2 };
     await leader.request(stopAttempts, { leaderRef, attempts: [toAssignment(dropped, 0)] }, { node });
     await heartbeats.until(() => heartbeats.seen.at(-1)?.pendingOutput?.spooled === 0);
+    await waitForFiles(0);
     await spool(ended, 0);
     leader.publish(jobEnded, { job: ended.job, state: 'cancelled' });
     await heartbeats.until(() => heartbeats.seen.at(-1)?.pendingOutput?.spooled === 0);
+    await waitForFiles(0);
     expect([await listSpoolFiles(), finished.seen, store.commits.seen]).toEqual([[], [], []]);
   });
 
