@@ -1,6 +1,6 @@
 // @tier always
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { on, once } from 'node:events';
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -21,10 +21,10 @@ const isWritable = (path: string): boolean => {
 /** Only root can create cgroups, and only if they are writable. In containers, they are usually read-only. */
 const canMake = process.getuid?.() === 0 && isWritable('/sys/fs/cgroup');
 
-/** Returns the cgroups that the reapers of a process have created. */
+/** Returns the cgroups that the reapers of a process have created. `find` exits with 1 if the cgroup of another test disappears. */
 const findGroups = (executor: number): string[] =>
-  execFileSync('find', ['/sys/fs/cgroup', '-maxdepth', '12', '-type', 'd', '-path', `*/das-${executor}*`])
-    .toString()
+  spawnSync('find', ['/sys/fs/cgroup', '-maxdepth', '12', '-type', 'd', '-regex', `.*/das-${executor}\\(/.*\\)?`])
+    .stdout.toString()
     .split('\n')
     .filter((path) => path !== '');
 const groupsOfWorker = (pid: number): string[] => findGroups(process.pid).filter((path) => path.endsWith(`/${pid}`));
@@ -103,17 +103,18 @@ describe('cgroups', () => {
       '/bin/sh',
       [
         '-c',
-        `exec 3>&1; sleep 300 & pid=$!; { echo "{\\"watch\\": $pid, \\"uid\\": null, \\"folder\\": \\"${folder}/w-x\\", \\"mark\\": \\"m\\", \\"limits\\": {\\"memoryBytes\\": 99999999, \\"processes\\": 9}}"; echo "{\\"limit_hits\\": $pid}"; cat; } | /usr/bin/python3 -I -S ${reaperPath} 64000 1 ${folder}`,
+        `exec 3>&1; sleep 300 & pid=$!; { echo "{\\"watch\\": $pid, \\"uid\\": null, \\"folder\\": \\"${folder}/w-x\\", \\"mark\\": \\"m\\", \\"limits\\": {\\"memoryBytes\\": 99999999, \\"processes\\": 9}}"; echo "{\\"limitHits\\": $pid}"; cat; } | /usr/bin/python3 -I -S ${reaperPath} 64000 1 ${folder}`,
       ],
       { stdio: ['pipe', 'pipe', 'inherit'], detached: true },
     );
     try {
-      await once(lost.stdout, 'data');
+      for await (const [replies] of on(lost.stdout, 'data')) if (String(replies).includes('limitHits')) break;
       const [left] = findGroups(lost.pid ?? 0);
       expect(left).toBeDefined();
       killGroup(lost);
-      await once(lost, 'exit');
+      // Once the process is reaped, the reaper of another test can remove its cgroups.
       expect(findGroups(lost.pid ?? 0)).not.toEqual([]);
+      await once(lost, 'exit');
       const jobs = await startLimitedWorker('exec');
       await jobs.close();
       expect(findGroups(lost.pid ?? 0)).toEqual([]);
