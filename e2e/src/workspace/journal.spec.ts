@@ -14,9 +14,9 @@ const tools = `wait_for() { until eval "$1"; do sleep 0.05; done; }
 held() { wait_for "[ -s ~/held/$1 ]"; }
 open() { rm ~/gates/$1; }
 node_of() { local pid=$(cat ~/held/$1); until [[ $(readlink /proc/$pid/exe) = */node ]]; do pid=$(ps -o ppid= $pid | tr -d ' '); done; echo $pid; }
-kill_worker() { kill -KILL $(cat ~/held/$1); wait_for_end $1; }
-kill_node() { kill -KILL $(node_of $1); wait_for_end $1; }
-wait_for_end() { wait_for "[ ! -e /proc/$(cat ~/held/$1) ]"; }
+kill_worker() { local worker=$(cat ~/held/$1); kill -KILL $worker; wait_for_end $worker; }
+kill_node() { local worker=$(cat ~/held/$1); kill -KILL $(node_of $1); wait_for_end $worker; }
+wait_for_end() { wait_for "[ ! -e /proc/$1 ]"; }
 cancel_with_node() { das job pause last >&2; kill_node $1; wait_for 'das cancel last >&2'; open $1; }
 journals() { echo ~/.local/state/das/workspaces/ended/$(das job last --json | grep -o '"workspace": *"[^"]*' | grep -o '[0-9a-f]*$').journals; }`;
 /** With one slot, the job is exactly at the gate when the fault comes. */
