@@ -169,7 +169,10 @@ def main(params):
   endsItsWait: `
 import das, signal
 class Enough(Exception): pass
-def enough(*_): raise Enough("enough")
+def enough(_, frame):
+    # On a busy machine, the alarm can come before the worker has sent its request.
+    if frame.f_code.co_name == "ask" and "number" in frame.f_locals: raise Enough("enough")
+    signal.setitimer(signal.ITIMER_REAL, 0.05)
 signal.signal(signal.SIGALRM, enough)
 def map(item):
     if item == 0: signal.setitimer(signal.ITIMER_REAL, 0.05)
