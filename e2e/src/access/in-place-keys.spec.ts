@@ -29,12 +29,24 @@ async function submit(upload: object, key: string, rest: Rest = admin.rest): Pro
   return waitForEnd(rest, (await rest.call(api.submitJob, {}, { upload, headers: withKey(key) })).id);
 }
 
-/** Runs a job of the victim. Its proof remains, because the client leaves before the end. */
-async function prove(words: string): Promise<{ proof: Proof; submission: object }> {
-  const job = await run(`das run --detach --range 1:2 ${words}`);
-  expect(await waitForEnd(admin.rest, job)).toMatchObject({ state: 'succeeded' });
-  const submission = { ...(await admin.rest.call(api.getSubmission, { job })), input };
-  return { proof: await victim.readProof(job), submission };
+interface Proven {
+  readonly proof: Proof;
+  readonly submission: object;
+}
+
+/** Runs a job of the victim, whose code must call `sh hold`. Reads the proof and calls `meanwhile` before the end, which erases the proof. */
+async function prove(words: string, meanwhile?: (proven: Proven) => Promise<void>): Promise<Proven> {
+  await writeFiles(victim.folder, { hold });
+  const job = await run(`rm -f go; das run --detach --range 1:2 ${words}`);
+  try {
+    const submission = { ...(await admin.rest.call(api.getSubmission, { job })), input };
+    const proven = { proof: await victim.readProof(job), submission };
+    await meanwhile?.(proven);
+    return proven;
+  } finally {
+    await run('touch go');
+    expect(await waitForEnd(admin.rest, job)).toMatchObject({ state: 'succeeded' });
+  }
 }
 
 /** Stores a proof under a new key and without a job. A submission with this key reaches the node like an assignment that is forged. */
@@ -58,7 +70,7 @@ const expectRefusal = ({ state, failure }: JobView, reason: string | RegExp): vo
 
 describe('without the key', () => {
   it('no job starts in place, also not with the ID of a workspace as the key', async () => {
-    const { proof } = await prove('--command -- true {}');
+    const { proof } = await prove('--command -- sh hold {}');
     const id = toWorkspaceId(proof.key);
     for (const key of [createWorkspaceKey(), id]) expectRefusal(await submit(attack, key), noProof);
     const claim = admin.rest.submit({ ...attack, workspace: { id } });
@@ -142,24 +154,25 @@ describe('without the key', () => {
 
 describe('a node', () => {
   it('runs no second job with a key, before or after its variables are erased', async () => {
-    const { proof, submission } = await prove('--command -- true {}');
-    const named = copyProof(proof, { job: proof.job });
-    expectRefusal(await submit(submission, named.key), 'in its ID');
+    const { proof, submission } = await prove('--command -- sh hold {}', async (running) => {
+      const named = copyProof(running.proof, { job: running.proof.job });
+      expectRefusal(await submit(running.submission, named.key), 'in its ID');
+    });
     const ended = copyProof(proof, { job: proof.job });
     await run('das exec -- true');
     expectRefusal(await submit(submission, ended.key), noProof);
   });
 
   it('refuses code, words and parameters that differ from the proof', async () => {
-    await writeFiles(victim.folder, { 'job.py': 'def map(n): return n\n' });
+    await writeFiles(victim.folder, { 'job.py': `import os\ndef map(n): return os.system('sh hold')\n` });
     const script = `import os\ndef map(n): os.system('touch hacked')\n`;
     const forgeries = {
-      "--command 'true {}'": [
+      "--command 'sh hold {}'": [
         attack,
-        toCommand('true {}', { run: 'words', words: ['touch', 'hacked'] }),
+        toCommand('sh hold {}', { run: 'words', words: ['touch', 'hacked'] }),
         { params: { a: 1 } },
       ],
-      '--command -- true {}': [toCommand('true', { run: 'words', words: ['touch', 'hacked', '{}'] })],
+      '--command -- sh hold {}': [toCommand('sh', { run: 'words', words: ['touch', 'hacked', '{}'] })],
       'job.py --param a=1': [{ code: { text: script, filename: 'job.py' } }, { params: { a: 2 } }, { params: {} }],
     };
     for (const [words, changes] of Object.entries(forgeries)) {
@@ -173,7 +186,7 @@ describe('a node', () => {
   });
 
   it('takes the interpreter of a program from its file, not from the text in the cluster', async () => {
-    await writeFiles(victim.folder, { 'job.sh': '#!/bin/sh\necho "$1"\n' });
+    await writeFiles(victim.folder, { 'job.sh': '#!/bin/sh\nsh hold; echo "$1"\n' });
     const { proof, submission } = await prove('job.sh -- {}');
     const code = { language: 'command', filename: 'job.sh', text: '#!/usr/bin/env -S sh -c "touch hacked"\n' };
     const { id } = await submit({ ...submission, code }, copyProof(proof).key);
@@ -181,7 +194,7 @@ describe('a node', () => {
   });
 
   it('ignores a proof that another user can have written or read', async () => {
-    const { proof, submission } = await prove('--command -- true {}');
+    const { proof, submission } = await prove('--command -- sh hold {}');
     const damages = [
       (file: string) => chownSync(file, 0, 0),
       (file: string) => chmodSync(file, 0o640),

@@ -45,7 +45,7 @@ export class Submitter {
   readonly waitForFile = (name: string): Promise<boolean> =>
     until(`${name} exists`, async () => readdirSync(this.folder).includes(name));
 
-  /** Waits until the client has added the ID of the job to its proof. */
+  /** Waits until the client has added the ID of the job to its proof. The job must not end before that. */
   readonly readProof = (job: string): Promise<Proof> =>
     until(`${job} has a proof`, async () => {
       const text = readdirSync(this.proofs)
