@@ -1,3 +1,3 @@
 export { flushFolder, flushTree } from './flush.js';
 export { createFileSync, replaceFileSync } from './write-sync.js';
-export { createFile, moveIntoPlace, replaceFile } from './write.js';
+export { createFile, moveIntoPlace, replaceContendedFile, replaceFile } from './write.js';

@@ -14,6 +14,24 @@ export async function replaceFile(path: string, content: Content, mode = 0o600, 
   const fresh = `${path}.new`;
   // Another process may have opened a file that a crash has left, and could read the new content from it.
   await rm(fresh, { force: true });
+  await replaceThrough(fresh, path, content, mode, owner);
+}
+
+/**
+ * Like {@link replaceFile}, for a private file that several processes can write at once. The last one wins. A killed process can leave a
+ * temporary file that no later call deletes, so the content must not be a secret. Each call needs its own `id`.
+ */
+export function replaceContendedFile(path: string, content: Content, id: string): Promise<void> {
+  return replaceThrough(`${path}.${id}.new`, path, content, 0o600);
+}
+
+async function replaceThrough(
+  fresh: string,
+  path: string,
+  content: Content,
+  mode: number,
+  owner?: Owner,
+): Promise<void> {
   try {
     await writeFlushed(fresh, content, mode, owner);
     await rename(fresh, path);

@@ -8,8 +8,9 @@ import { constants } from 'node:fs';
 import { copyFile, link, mkdir, open, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JobAttempt, Range } from '@das/contracts';
-import { flushFolder, replaceFile } from '@das/durable';
+import { flushFolder, replaceContendedFile } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
+import { createId } from '@das/platform/basics';
 import type { JournalFolder } from './journal-folder.js';
 
 /** The results that the service has received so far. */
@@ -82,7 +83,7 @@ export class PartRecord {
 
   /** Marks the replay as ended. `failure` describes the state of the files if a step could not be made. */
   finish(failure = ''): Promise<void> {
-    return replaceFile(this.path + outcome, failure);
+    return replaceContendedFile(this.path + outcome, failure, createId());
   }
 
   /** Returns undefined until the replay has ended. */

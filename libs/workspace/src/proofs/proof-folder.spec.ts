@@ -1,5 +1,6 @@
 import { chmodSync, readFileSync, readdirSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatPartId } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { createProof } from '../testing/proofs.js';
@@ -45,6 +46,22 @@ describe('a proof', () => {
     expect(await proofs.readNote(id)).toMatchObject({ job: 'j-1', code: proof.code });
     expect(readdirSync(proofs.path)).toEqual(['ended']);
     expect(readFileSync(join(proofs.path, 'ended', id), 'utf8')).not.toMatch(new RegExp(`${proof.key}|sesame`));
+  });
+
+  it('leaves a complete note, although another process has only begun to write one', async () => {
+    const { id } = await store();
+    writeFileSync(join(proofs.path, 'ended', id), '', { mode: 0o600 });
+    await proofs.end(id);
+    expect(await proofs.readNote(id)).toMatchObject({ job: 'j-1' });
+  });
+
+  it('has records whose replay several processes can end at once', async () => {
+    const record = proofs
+      .getRecords((await store()).id)
+      .get({ generation: 1, part: formatPartId('map', 0, 1, 0), attempt: 1 });
+    await record.save(0, Buffer.of());
+    await Promise.all(Array.from({ length: 8 }, () => record.finish('no space')));
+    expect(await record.readOutcome()).toEqual({ failure: 'no space' });
   });
 });
 

@@ -3,7 +3,7 @@ import { type Stats, constants, existsSync, linkSync, mkdirSync, readFileSync, r
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
-import { createFile, createFileSync, replaceFile } from '@das/durable';
+import { createFile, createFileSync, replaceContendedFile, replaceFile } from '@das/durable';
 import { ignoreMissing, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
@@ -82,10 +82,7 @@ export class ProofFolder {
   /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
   async end(id: string): Promise<void> {
     const note = await this.#read('open', id, jobNoteSchema);
-    if (note !== undefined)
-      await createFile(this.#getFile('ended', id), JSON.stringify(note)).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EEXIST') throw error;
-      });
+    if (note !== undefined) await replaceContendedFile(this.#getFile('ended', id), JSON.stringify(note), createId());
     await this.#delete('open', id);
   }
 
