@@ -4,6 +4,13 @@ import type { StartPermits } from './start-times.js';
 
 /** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
 const reportMs = 400;
+/**
+ * The same time for items that overlap (ms). Their worker holds all results behind a running item until the report. It then ends the run
+ * itself, so only a blocked worker uses this time.
+ */
+const overlapReportMs = 2_000;
+
+type StoppableWorker = Pick<RuntimeWorker, 'requestStop' | 'cutRun'>;
 
 /** The attempt was stopped, and has nothing that it can commit. */
 export class NothingFinishedError extends Error {
@@ -15,7 +22,8 @@ export class NothingFinishedError extends Error {
 /** Ends the run of a map part before its last item, and keeps the items that have finished (ADR 99). */
 export class EarlyFinish {
   #cutAtMs = Number.POSITIVE_INFINITY;
-  #worker: RuntimeWorker | undefined;
+  #worker: StoppableWorker | undefined;
+  #reportMs = reportMs;
   #hasBegun = false;
   readonly #timers: Cancel[] = [];
 
@@ -25,9 +33,10 @@ export class EarlyFinish {
     return this.#cutAtMs < Number.POSITIVE_INFINITY;
   }
 
-  /** Must be called when the worker gets the items. */
-  open(worker: RuntimeWorker): void {
+  /** Must be called when the worker gets the items. With `overlaps`, it runs several at once. */
+  open(worker: StoppableWorker, overlaps: boolean): void {
     this.#worker = worker;
+    this.#reportMs = overlaps ? overlapReportMs : reportMs;
     this.#hasBegun = true;
   }
 
@@ -37,14 +46,17 @@ export class EarlyFinish {
    */
   request(graceMs: number | undefined): boolean {
     const worker = this.#worker;
-    const waitMs = graceMs === undefined ? 0 : Math.max(graceMs, reportMs);
-    if (worker === undefined || this.clock.monotonic() + waitMs >= this.#cutAtMs) return this.#hasBegun;
-    this.#cutAtMs = this.clock.monotonic() + waitMs;
+    const [runMs, sendMs] = graceMs === undefined ? [0, 0] : [Math.max(0, graceMs - reportMs), this.#reportMs];
+    const cutAtMs = this.clock.monotonic() + runMs + sendMs;
+    if (worker === undefined || cutAtMs >= this.#cutAtMs) return this.#hasBegun;
+    this.#cutAtMs = cutAtMs;
     worker.requestStop('finish');
-    this.#timers.push(
-      this.clock.callAfter(Math.max(0, waitMs - reportMs), () => worker.requestStop('report')),
-      this.clock.callAfter(waitMs, () => worker.cutRun()),
-    );
+    const report = (): void => {
+      worker.requestStop('report');
+      // The time counts from here, because a busy node fires the first timer late.
+      this.#timers.push(this.clock.callAfter(sendMs, () => worker.cutRun()));
+    };
+    this.#timers.push(this.clock.callAfter(runMs, report));
     return true;
   }
 

@@ -52,7 +52,7 @@ async function runWithinLimits(scope: AttemptScope, worker: PooledWorker): Promi
   scope.attempt.enter('run');
   try {
     scope.throwIfStopped();
-    if (work.kind === 'map') early.open(worker.runtime);
+    if (work.kind === 'map') early.open(worker.runtime, work.overlap !== undefined);
     const end = await scope.recall.run(worker, work, scope.onDivided);
     scope.throwIfStopped();
     return end;
