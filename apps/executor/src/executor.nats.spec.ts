@@ -755,7 +755,7 @@ describe('the executor over NATS', () => {
       expect(told.map(({ outcome }) => outcome)).toEqual(['abandoned', 'abandoned', 'abandoned']);
       expect(heartbeats.seen.at(-1)?.draining).toBe(true);
       // The server reaper belongs to the NATS server of this test.
-      const mine = children.filter((pid) => /das: (?!server reaper)|sleep/.test(readCommand(pid)));
+      const mine = children.filter((pid) => /das: (?!server reaper)|sleep/.test(readProcessFile(pid, 'cmdline')));
       expect(mine.filter(isRunning)).toEqual([]);
       expect((await readdir(join(home, 'scratch', node))).filter((name) => name.startsWith('w-'))).toEqual([]);
       running = await start();
@@ -764,12 +764,14 @@ describe('the executor over NATS', () => {
 });
 
 function descendants(pid: number): number[] {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+  const children = readProcessFile(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number);
   return [...children, ...children.flatMap(descendants)];
 }
-function readCommand(pid: number): string {
+
+/** Returns an empty text if the process has exited. */
+function readProcessFile(pid: number, name: string): string {
   try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch {
     return '';
   }
