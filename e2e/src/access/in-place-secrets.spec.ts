@@ -36,7 +36,8 @@ describe('a cluster that das run has started', () => {
       });
       await nats.flush();
       await user.run(`${das} run job.py --range 0:1 --env INLINE=${spell(secret)}`);
-      await user.shell(`${das} exec --env GIVEN -- sh --command 'echo $GIVEN >&2; exit 1'`);
+      const failed = await user.shell(`${das} exec --env GIVEN -- sh -c 'echo $GIVEN >&2; exit 7'`);
+      expect(failed).toMatchObject({ code: 7 });
       const job = await user.run(`${das} run --detach --range 0:1 --env GIVEN --command '${hold}; echo $GIVEN {} >&2'`);
       await user.waitForFile('held');
       const [{ key }, processes] = [await user.readProof(job), readFolder('/proc', 'cmdline')];
@@ -104,6 +105,11 @@ def map(n):
     await user.waitForFile('spying');
     const running = user.shell(`${withSecret} ${das} run job.py --range 0:1`);
     expect(await spying).toMatchObject({ code: 0, stdout: expect.stringContaining('done') });
+    await until('the client has replaced its proof', async () =>
+      readdirSync(user.proofs).some(
+        (name) => !name.endsWith('.new') && tryRead(join(user.proofs, name)).includes('"job":'),
+      ),
+    );
     const modes = ['', ...readdirSync(user.proofs)].map((name) => statSync(join(user.proofs, name)).mode & 0o777);
     await user.run('touch go');
     expect(await running).toMatchObject({ code: 0, stdout: expect.not.stringContaining('planted') });
