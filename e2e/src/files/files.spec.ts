@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, readJobId, runDas } from '../support/command-line.js';
-import { clusterForTests, shared, parseLines, writeFiles } from '../support/harness.js';
+import { clusterForTests, shared, parseLines, until, writeFiles } from '../support/harness.js';
 
 const inline = 64 * 1024;
 /**
@@ -56,9 +56,10 @@ describe('das run --files', () => {
     const again = await das('run', 'hash.py', '--files', 'in', '--json');
     expect([again.stdout, again.stderr.includes('sent')]).toEqual([first.stdout, false]);
     for (const node of ['node-1', 'node-2'])
-      expect((await readdir(join(running.home, 'code', node, 'workers'), { recursive: true })).join()).not.toMatch(
-        /bin/,
-      );
+      await until(`${node} has removed the files`, async () => {
+        const paths = await readdir(join(running.home, 'code', node, 'workers'), { recursive: true });
+        return !paths.join().includes('bin');
+      });
   });
 
   it('gives each file to a JavaScript function and to a command', async () => {

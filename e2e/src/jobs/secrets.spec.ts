@@ -130,9 +130,13 @@ describe('the value of a variable', () => {
     const id = (await run('das run slow.py --range 7:8 --env API_KEY --node node-1 --detach')).stdout.trim();
     const stack = await until('the item sleeps', async () => {
       const { stdout } = await run(`das job stack ${id} 1`);
-      return stdout.includes('sleep') && stdout;
+      return stdout.includes('true ***') && stdout;
     });
-    const stdout = stack + (await run(`das job ${id}`)).stdout;
+    const table = await until('the item has its memory', async () => {
+      const { stdout } = await run(`das job ${id}`);
+      return /node-1 .*iB\n/.test(stdout) && stdout;
+    });
+    const stdout = stack + table;
     const other = await running
       .node(1)
       .call(api.getStack, { job: id, item: 5 })

@@ -35,7 +35,7 @@ seq 400000 | RUN --pipe 'wc -l; echo {#}'
 seq 10 | RUN --pipe -N4 --header : cksum && seq 10 | RUN --pipe -L3 --block 10 wc -l && true | RUN --pipe wc
 seq 30000 | gzip -n > z; RUN --pipe --block 20k --recend '' cksum < z
 seq 100 > n; RUN --pipepart -a n --block 100 wc -c && RUN --cat -N60 'wc -l < {}' < n
-seq 3 | RUN --line-buffer -N2 echo`;
+seq 3 | RUN -k --line-buffer -N2 echo`;
 
 const { run, compare } = prepareComparison();
 

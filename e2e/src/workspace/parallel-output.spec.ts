@@ -17,7 +17,7 @@ RUN -j 3 --tagstring {%} 'touch {%}; until [ -e 1 -a -e 2 -a -e 3 ]; do sleep 0.
 RUN -v ./tool.sh ::: 'a b'
 RUN --tag --dry-run echo ::: a
 RUN --tag -n 2 seq ::: 1 200000 3 | cksum
-RUN --bar --line-buffer --tag 'seq {}; printf end' ::: 3 1 2
+RUN -k --bar --line-buffer --tag 'seq {}; printf end' ::: 3 1 2
 RUN --results r 'echo {1}; echo {2} >&2' ::: a/b 'c\d' ::: x
 RUN --results r/ --header : echo ::: n 1 ::: k 2
 RUN --results 'r/{/}' gzip -cn ::: in/x.csv; RUN --results 's/{#}/' -n 2 echo ::: a b c

@@ -25,7 +25,7 @@ seq 26 | RUN --max-procs=13 bash meet.sh 13
 seq 11 | RUN -j0 bash meet.sh 11
 RUN --halt never --timeout 1m30s echo ::: a b
 RUN --retries 3 'echo x >> {}; test $(wc -l < {}) = 3' ::: a
-RUN -j1 --delay .3 'date +%s%N >> t; : {}' ::: a b c; awk 'NR > 1 { print ($1 - t > 1e8) } { t = $1 }' t; rm t
+RUN -j1 --delay 2.5 'date +%s%N >> t; : {}' ::: a b c; awk 'NR > 1 { print ($1 - t > 8.4e8) } { t = $1 }' t; rm t
 f() { RUN echo $1 ::: x y; }; g() { RUN f ::: $1.1 $1.2; }; export -f f g; RUN -j2 g ::: a b
 f() { touch $1; until [ -e 8 ]; do sleep 0.1; done; RUN echo $1 ::: x; }; export -f f; seq 9 | RUN -j8 f
 RUN 'bash late.sh {} > {}.log 2>&1' ::: a; sleep 1; touch go; until [ -e a.out ]; do sleep 0.05; done`;

@@ -76,7 +76,8 @@ def test_a_forked_child_has_its_own_session(run_python):
 
 
 def test_an_idle_session_is_replaced(cluster, monkeypatch):
-    monkeypatch.setattr(launcher, 'IDLE_MS', 1_000)
+    # This time also runs between the creation of a session and its first call.
+    monkeypatch.setattr(launcher, 'IDLE_MS', 5_000)
     with Executor(cluster=cluster) as executor:
         first = executor.submit(lambda: worker.job).result(TIMEOUT)
         assert cluster.job(first).wait(TIMEOUT).state == 'succeeded'
