@@ -1,7 +1,7 @@
 import { FakeClock } from '@das/testing';
 import { EarlyFinish } from './early-finish.js';
 
-/** Returns what the worker is told after these requests, each with its time (ms). The worker never ends its run. */
+/** Returns the calls that a blocked worker gets after these requests, each with its time (ms). */
 function listCalls(overlaps: boolean, ...graces: (number | undefined)[]): string[] {
   const [clock, calls] = [new FakeClock(), [] as string[]];
   const early = new EarlyFinish(clock);

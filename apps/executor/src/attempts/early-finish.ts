@@ -5,7 +5,7 @@ import type { StartPermits } from './start-times.js';
 /** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
 const reportMs = 400;
 /**
- * The same time for items that overlap (ms). Their worker holds all results behind a running item until the report. It then ends the run
+ * The same time for items that overlap (ms). Their worker holds all results behind a running item until the report. It then completes the run
  * itself, so only a blocked worker uses this time.
  */
 const overlapReportMs = 2_000;
