@@ -43,6 +43,7 @@ export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { LandlockSandbox } from './modes/landlock.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
 export { ownPaths, workerHome } from './core/bwrap-args.js';
+export { allowForOtherThreads } from './launch/other-threads.js';
 export { openExactly } from './launch/open-exactly.js';
 export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';

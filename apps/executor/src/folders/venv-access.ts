@@ -36,6 +36,7 @@ async function isPythonInstallation(folder: string): Promise<boolean> {
 export function withVenvFolders(launcher: Launcher, { key, reads = [] }: Venv, access: FolderAccess): Launcher {
   if (reads.length === 0) return launcher;
   return {
+    sharesUserNamespace: launcher.sharesUserNamespace,
     async launch(command, context) {
       // Workers with equal folders share a sandbox. Its mounts would still show an environment that was replaced.
       const { job = key, requested = [] } = context.folders ?? {};

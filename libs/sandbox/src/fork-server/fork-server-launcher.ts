@@ -30,6 +30,7 @@ export interface ForkServerOptions {
  * its workers end too, and the next launch starts another fork server. Requires Linux.
  */
 export class ForkServerLauncher implements Launcher {
+  readonly sharesUserNamespace = true;
   #modules: readonly PythonModule[] | undefined;
   #running: Promise<ForkServer> | undefined;
   #closed = false;

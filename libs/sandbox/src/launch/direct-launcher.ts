@@ -9,6 +9,8 @@ import { NotStartedError } from './errors.js';
  * Starts processes without a sandbox. Each process gets its own process group. It runs as the user in `context.account`, if there is one.
  */
 export class DirectLauncher implements Launcher {
+  readonly sharesUserNamespace = true;
+
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
     const child = await spawnProcess(command.file, command.args, {
       cwd: command.folder ?? context.folder,

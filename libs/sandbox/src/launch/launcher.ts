@@ -102,5 +102,7 @@ export interface LaunchedProcess {
  * @throws Error if the process cannot be started. After an error, no process is left.
  */
 export interface Launcher {
+  /** The processes stay in the user namespace of the node. @default false */
+  readonly sharesUserNamespace?: boolean | undefined;
   launch(command: Command, context: LaunchContext): Promise<LaunchedProcess>;
 }

@@ -1,4 +1,5 @@
 import type { Command, LaunchContext, LaunchedProcess, Launcher, NodeLimits } from './launcher.js';
+import { allowForOtherThreads } from './other-threads.js';
 import type { Scratch } from './scratch.js';
 import type { WorkerReaper } from './worker-reaper.js';
 
@@ -24,7 +25,8 @@ interface Tool<Result> {
  * @throws NotStartedError; file system errors; the errors of `use`.
  */
 export async function runTool<Result>(sandbox: ToolSandbox, tool: Tool<Result>): Promise<Result> {
-  const { launcher, reaper, scratch, limits } = sandbox;
+  const { launcher, reaper, scratch } = sandbox;
+  const limits = allowForOtherThreads(sandbox.limits, launcher);
   const [mark, uid] = [sandbox.createId(), await reaper.claim()];
   let folder: string | undefined;
   let process: LaunchedProcess | undefined;
@@ -33,7 +35,7 @@ export async function runTool<Result>(sandbox: ToolSandbox, tool: Tool<Result>):
     const account = uid === null ? undefined : { uid, gid: uid };
     const place = { folder, mark, limits, account, network: tool.network, shared: { readable: [], writable: [] } };
     process = await launcher.launch(tool.createCommand(place), place);
-    reaper.watch({ pid: process.pid, uid, folder, mark, limits });
+    reaper.watch({ pid: process.pid, uid, folder, mark, limits: sandbox.limits });
     return await tool.use(process);
   } finally {
     if (process !== undefined) await endTool(process, reaper);

@@ -24,6 +24,8 @@ export interface LandlockOptions {
  * restricts system calls. Without namespaces, some attacks are still possible; see docs/reference/security.md.
  */
 export class LandlockSandbox implements Launcher {
+  readonly sharesUserNamespace = true;
+
   #viewRoot: Promise<string> | undefined;
 
   constructor(private readonly options: LandlockOptions) {}

@@ -25,6 +25,7 @@ const linksFolder = '.das-home';
 
 /** Returns a launcher in whose workers `~` leads to the folders of the job that are in the home of the node's user. */
 export const withHomeLinks = (launcher: Launcher, layer: SandboxMode): Launcher => ({
+  sharesUserNamespace: launcher.sharesUserNamespace,
   async launch(command, context) {
     const home = context.folders && (await prepareHome(context, layer === 'bwrap'));
     return launcher.launch(home === undefined ? command : { ...command, env: { ...command.env, HOME: home } }, context);

@@ -9,6 +9,7 @@ import {
   NotStartedError,
   type Scratch,
   type WorkerReaper,
+  allowForOtherThreads,
 } from '@das/sandbox';
 import type { ProcessLimits } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
@@ -57,7 +58,9 @@ async function startAs(
   uid: number | null,
   access: Pick<Started['place'], 'network' | keyof JobAccess>,
 ): Promise<Started> {
-  const { runtime, launcher, reaper, scratch, createId, limits, onFault } = options;
+  const { runtime, launcher, reaper, scratch, createId, onFault } = options;
+  // A worker in place has the limits of its submitter.
+  const limits = options.hasOwnAccount === false ? options.limits : allowForOtherThreads(options.limits, launcher);
   const mark = createId();
   const undo: Array<() => Promise<void>> = [];
   try {
@@ -81,7 +84,7 @@ async function startAs(
 function watchWorker(options: StartOptions, uid: number | null, { process, place, stateFile }: Started): PooledWorker {
   const { runtime, reaper, scratch, clock, onFault } = options;
   const { pid } = process;
-  reaper.watch({ pid, uid, folder: place.folder, mark: place.mark, limits: place.limits });
+  reaper.watch({ pid, uid, folder: place.folder, mark: place.mark, limits: options.limits });
   const ended = process.exited.then(() => reaper.end(pid));
   const gone = process.exited.then(async (exit) => {
     await ended;

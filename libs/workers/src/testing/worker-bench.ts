@@ -77,7 +77,8 @@ export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench>
     reaper,
     slots: more.slots ?? 1,
     gpus: new GpuAllocator(more.gpus ?? []),
-    limits: { ...testNodeLimits, ...more.limits },
+    // Without root, the threads that other tests start later count too.
+    limits: { ...testNodeLimits, processes: 1_024, ...more.limits },
     runtime: more.runtime ?? new PythonRuntime(python.path),
     launcher,
     scratch: new Scratch(folder),
