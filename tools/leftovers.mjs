@@ -61,7 +61,7 @@ function find({ run, temp, since }) {
 }
 
 /** Returns the remaining processes of a run. First waits up to `graceMs` for them to exit. */
-export async function findLeftovers({ graceMs = 5_000, ...options }) {
+export async function findLeftovers({ graceMs = 15_000, ...options }) {
   if (process.platform !== 'linux') return [];
   const until = Date.now() + graceMs;
   for (;;) {

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // Installs the package of `libs/memberlist` in an empty folder, without this repository and without a registry. Then type-checks and
 // runs the example of its README.
 import assert from 'node:assert/strict';

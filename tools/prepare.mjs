@@ -167,7 +167,7 @@ function buildFingerprint() {
   const { files, folders, outputs } = listBuildPaths();
   const lines = [...files, ...folders.flatMap((path) => [...listSources(join(root, path))])].map((file) => {
     const { size, mtimeMs } = statSync(resolve(root, file));
-    return `${file} ${size} ${mtimeMs}`;
+    return `${relative(root, resolve(root, file))} ${size} ${mtimeMs}`;
   });
   return sha256([...lines, ...outputs.map((path) => `${path} ${existsSync(join(root, path))}`)].join('\n'));
 }

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // Tests the workspace as a user of Nx sees it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -25,7 +25,7 @@ it('each folder in apps/ is an application', () => {
 
 it('the target `test` lists the spec files if a person calls it', () => {
   // Another name for the task keeps the results of the real one.
-  const env = { NX_TASK_TARGET_TARGET: 'test', NX_TASK_TARGET_PROJECT: 'projects-spec', DAS_TEST_TIER: undefined };
+  const env = { NX_TASK_TARGET_PROJECT: 'projects-spec', DAS_TEST_REPORTS: undefined, DAS_TEST_COVERAGE: undefined };
   try {
     const { stderr } = run(['tools/test/task.mjs', 'libs/kernel', 'format.spec'], env);
     assert.match(stderr, /PASS.* \S*src\/.*format\.spec\.ts/);

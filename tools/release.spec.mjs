@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs git
 // Tests the release in a temporary repository that has the manifests of this one, and lints the workflows.
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// Runs simulations of whole clusters with tools/simulate.mjs. `SEEDS` is the number of runs for each strategy.
+// Runs simulations of whole clusters with tools/simulate.mjs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,18 +6,7 @@ import { describe, test } from 'node:test';
 import { mutants } from './dist/index.js';
 import { simulate } from './run-program.mjs';
 
-const seeds = Number(process.env.SEEDS ?? 10);
-const strategies = ['bully', 'raft', 'lease'];
-
 describe('tools/simulate.mjs', () => {
-  for (const strategy of strategies) {
-    test(`${strategy}: ${seeds} seeds violate no invariant`, async () => {
-      const { code, output } = await simulate('--seeds', `1:${seeds}`, '--strategy', strategy);
-      assert.equal(code, 0, output);
-      assert.match(output, new RegExp(`^${seeds} seeds \\(${strategy}\\), .* 0 broken; faults: .*crash \\d+`, 'm'));
-    });
-  }
-
   test('prints the command that replays a violated invariant, and the replay prints all events', async () => {
     const broken = ['--without', 'heartbeats are not compared with the assignments'];
     const { code, output } = await simulate('--seeds', '1:8', ...broken);

@@ -1,44 +1,57 @@
-// Measures CPU time, and keeps the table of the seconds that each end-to-end suite takes.
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+// The table of costs, and the budgets of the tiers. A cost is the number of seconds for which tests occupy one lane on two busy cores.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { groupBy, sumOf } from './lists.mjs';
+import { otherTitle } from './needs.mjs';
+import { tiers } from './suites.mjs';
 
-const ticksPerSecond = 100;
 const tableFile = join(import.meta.dirname, 'costs.json');
 
-/** Returns the parent of a process, and the ticks that it and its ended children have used. See proc_pid_stat(5). */
-function readProcess(pid) {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return [{ pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0) }];
-  } catch {
-    // The process has just exited.
-    return [];
-  }
-}
+/** The number of tasks that run at once. End-to-end tests often wait, so two of them would leave two cores partly idle. */
+export const lanes = 3;
 
-/** Returns the CPU seconds of this process and its descendants. Daemons that have left the tree do not count. Returns 0 without /proc. */
-function readCpuSeconds() {
-  const all = (existsSync('/proc') ? readdirSync('/proc') : [])
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap(readProcess);
-  const tree = all.filter(({ pid }) => pid === String(process.pid));
-  for (const { pid } of tree) tree.push(...all.filter(({ parent }) => parent === pid));
-  return tree.reduce((sum, { ticks }) => sum + ticks, 0) / ticksPerSecond;
-}
+/** The minutes for the tests of each tier. ADR 120 derives them from the goals, which include the build and the static checks. */
+const budgetMinutes = { fast: 4, ci: 16, release: 60 };
 
-/** Starts a measurement. The returned function returns the CPU and wall seconds since then. */
-export function startMeter() {
-  const [cpu, wall] = [readCpuSeconds(), performance.now()];
-  return () => ({ cpu: Math.max(readCpuSeconds() - cpu, 0), wall: (performance.now() - wall) / 1000 });
-}
-
-/** Returns the table: `{ cpu, wall }` in seconds and the number of the slice, by the name of the suite. */
+/** Returns the seconds by tier and by entry. */
 export const readCosts = () => JSON.parse(readFileSync(tableFile, 'utf8'));
+export const writeCosts = (costs) => writeFileSync(tableFile, `${JSON.stringify(costs, undefined, 2)}\n`);
 
-/** Writes the table with one line for each suite, which merges well. */
-export function writeCosts(costs) {
-  const format = (entry) => JSON.stringify(entry, undefined, 1).replaceAll(/\s+/g, ' ');
-  const lines = Object.entries(costs).map(([name, entry]) => `  "${name}": ${format(entry)}`);
-  writeFileSync(tableFile, `{\n${lines.join(',\n')}\n}\n`);
+/** The unit tests of a project share one entry, so that a new one needs no measurement. */
+const toEntry = ({ name, file, project }) => (project !== 'e2e' && file.endsWith('.ts') ? project : name);
+const groupByEntry = (suites, tier) => [
+  ...groupBy(
+    suites.filter((suite) => suite.tier === tier),
+    toEntry,
+  ),
+];
+
+/** Returns the recorded seconds of some suites. */
+export const weigh = (suites, costs) =>
+  sumOf(tiers, (tier) => sumOf(groupByEntry(suites, tier), ([entry]) => costs[tier][entry] ?? 0));
+
+/** Returns the table after a run. An entry changes only if all its suites have passed, and `-t` has left out no test. */
+export function updateCosts(suites, costs, results) {
+  const isComplete = ({ failures, skips }) => failures.length === 0 && !skips.includes(otherTitle);
+  const findSeconds = ({ name }) => results.find((result) => result.name === name && isComplete(result))?.seconds;
+  const toRow = (tier, [entry, list]) => {
+    const isMeasured = list.every((suite) => findSeconds(suite) !== undefined);
+    return [entry, isMeasured ? Math.ceil(sumOf(list, findSeconds)) : costs[tier][entry]];
+  };
+  const toTable = (tier) => Object.fromEntries(groupByEntry(suites, tier).map((group) => toRow(tier, group)));
+  return Object.fromEntries(tiers.map((tier) => [tier, toTable(tier)]));
+}
+
+/** Returns a text for each tier that exceeds its budget, and for each entry without a cost. */
+export function checkBudgets(suites, costs) {
+  return tiers.flatMap((tier) => {
+    const entries = groupByEntry(suites, tier).map(([entry]) => entry);
+    const unknown = entries.filter((entry) => costs[tier][entry] === undefined);
+    const [used, budget] = [sumOf(entries, (entry) => costs[tier][entry] ?? 0), budgetMinutes[tier] * 60 * lanes];
+    const excess = `the tier ${tier} costs ${used} s, but its budget is ${budget} s; delete a test, or make one cheaper`;
+    return [
+      ...unknown.map((entry) => `${entry} has no recorded cost; run: npm test -- --record ${entry}`),
+      ...(used > budget ? [excess] : []),
+    ];
+  });
 }

@@ -2,10 +2,9 @@
 import { relative } from 'node:path';
 import { inspect } from 'node:util';
 import { TestEnvironment } from 'jest-environment-node';
-import { startMeter } from './costs.mjs';
 import { formatFailure } from './failures.mjs';
 import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
-import { writeResult } from './results.mjs';
+import { startTimer, writeResult } from './results.mjs';
 
 /** `jest.setTimeout` stores its value under this key of the sandbox. */
 const timeoutKey = Symbol.for('TEST_TIMEOUT_SYMBOL');
@@ -89,7 +88,7 @@ export default class Environment extends TestEnvironment {
 
   #startFile(block) {
     this.#running = block;
-    const file = Object.assign(this.#findFile(), { stop: startMeter(), errors: this.#state.unhandledErrors.length });
+    const file = Object.assign(this.#findFile(), { stop: startTimer(), errors: this.#state.unhandledErrors.length });
     if (!this.#alone) this.#state.testTimeout = file.timeout ?? this.#defaultTimeout;
   }
 
@@ -117,12 +116,14 @@ export default class Environment extends TestEnvironment {
     const result = {
       name,
       ...this.#count(name, block, this.#state.unhandledErrors.slice(file.errors)),
-      ...file.stop(),
+      seconds: file.stop(),
     };
     writeResult(result);
     // Jest itself is silent until the last file has ended.
     if (name.startsWith('e2e/'))
-      process.stderr.write(`${result.failures.length > 0 ? 'FAILED' : 'ok'} ${name} (${Math.round(result.wall)} s)\n`);
+      process.stderr.write(
+        `${result.failures.length > 0 ? 'FAILED' : 'ok'} ${name} (${Math.round(result.seconds)} s)\n`,
+      );
   }
 
   #count(name, block, otherErrors) {

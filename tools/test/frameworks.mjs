@@ -2,23 +2,20 @@
 import { basename, dirname, join } from 'node:path';
 import { run } from 'node:test';
 import { inspect } from 'node:util';
-import { startMeter } from './costs.mjs';
 import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
 import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
-import { writeResult } from './results.mjs';
+import { startTimer, writeResult } from './results.mjs';
 import { variants } from './suites.mjs';
 
 /**
- * Runs suites of one project and variant in one Jest process. `args` are further options of Jest. With `isEachIsolated`, Jest loads and
+ * Runs suites of one task in one Jest process. `args` are further options of Jest. With `isEachIsolated`, Jest loads and
  * reports each file alone, which is slower.
  */
 export async function runJest(suites, { args, timeout, isEachIsolated }) {
   const [{ project, variant }] = suites;
-  // Only one shared cluster is alive at a time, and the files with a cluster of their own do not have to run next to it.
-  const ordered = suites.toSorted((one, other) => (one.pool ?? '').localeCompare(other.pool ?? ''));
   const listFiles = (isIsolated) =>
-    ordered.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
+    suites.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
   const paths = [...(listFiles(false).length > 0 ? ['tools/test/entry.cjs'] : []), ...listFiles(true)];
   const config =
     project === 'e2e' ? ['-c', 'e2e/jest.config.mjs'] : ['-c', 'tools/test/jest.config.mjs', '--rootDir', project];
@@ -35,7 +32,7 @@ const toReason = (skip) => (typeof skip === 'string' ? skip.replace(/^test name 
 
 /** Runs a file with the test runner of Node.js. */
 export async function runNodeTest([{ name, file }], { args, timeout }) {
-  const stop = startMeter();
+  const stop = startTimer();
   const result = { name, passed: 0, failures: [], skips: [] };
   const testNamePatterns = args.includes('-t') ? [args[args.indexOf('-t') + 1]] : undefined;
   let stderr = '';
@@ -47,14 +44,14 @@ export async function runNodeTest([{ name, file }], { args, timeout }) {
     if (error && error.failureType !== 'subtestsFailed')
       result.failures.push(formatFailure(`${name} › ${data.name}`, `${inspect(error.cause ?? error)}\n${stderr}`));
   }
-  return report({ ...result, ...stop() });
+  return report({ ...result, seconds: stop() });
 }
 
 /** Runs a file with `unittest` of Python. */
 export async function runUnittest([{ name, file }], { timeout }) {
   const missing = findMissing(['python']);
   if (missing.length > 0) return report({ name, passed: 0, failures: [], skips: [formatReason(missing)] });
-  const stop = startMeter();
+  const stop = startTimer();
   const env = { ...process.env, PYTHONPATH: join(root, 'sdk/python/src') };
   const options = { cwd: join(root, dirname(file)), env, stdio: ['ignore', 'pipe', 'pipe'], timeout };
   const { problem, output } = await execute('python3', ['-B', '-m', 'unittest', '-v', basename(file, '.py')], options);
@@ -64,7 +61,7 @@ export async function runUnittest([{ name, file }], { timeout }) {
     formatFailure(name, `${text}\n${problem}`),
   );
   const passed = Math.max(Number(/^Ran (\d+) test/m.exec(output)?.[1] ?? 0) - failures.length - skips.length, 0);
-  return report({ name, passed, failures, skips, ...stop() });
+  return report({ name, passed, failures, skips, seconds: stop() });
 }
 
 function report(result) {

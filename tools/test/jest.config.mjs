@@ -42,9 +42,9 @@ export default {
     'node_modules/(?!(@nestjs|@peculiar|asn1js|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|unbash|yocto-queue|zstddec)/)',
   ],
   // Coverage makes the tests of the cores 40 % slower.
-  collectCoverage: process.env.DAS_TEST_TIER === 'always',
+  collectCoverage: process.env.DAS_TEST_COVERAGE === '1',
   coverageProvider: 'babel',
-  coverageDirectory: `${root}/coverage/${process.env.NX_TASK_TARGET_PROJECT ?? 'all'}`,
+  coverageDirectory: process.env.DAS_TEST_REPORTS ?? `${root}/coverage`,
   collectCoverageFrom: ['<rootDir>/src/**/core/**/*.ts', '!**/*.spec.ts', '!**/index.ts'],
-  coverageReporters: ['json-summary'],
+  coverageReporters: ['json'],
 };

@@ -7,10 +7,10 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = join(import.meta.dirname, '../..');
-const isRoot = process.getuid?.() === 0;
+export const isRoot = process.getuid?.() === 0;
 /** The workers and servers of root run as other users, who may have no access to the clone. */
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
-const condaFolder = join(root, '.ci/programs');
+const condaFolder = chooseFolder('programs');
 /** The oldest and the newest Python that sdk/python/pyproject.toml declares. A folder has the version as its name, so none gets outdated. */
 const [oldestVersion, newestVersion] = ['3.9', '3.15'];
 const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
@@ -64,7 +64,7 @@ const isMirrorFilled = () =>
 
 /**
  * A need is met if all its `programs` and `paths` exist and `isMet` agrees. `apt`, `conda` and `command` install it. A need with `ability`
- * is a property of the machine, which nothing installs. download.mjs provides the others.
+ * is a property of the machine, which nothing installs; the text names it for people. download.mjs provides the others.
  */
 export const table = {
   nats: { programs: ['nats-server'], apt: ['nats-server'] },
@@ -182,16 +182,19 @@ export const table = {
     apt: ['debootstrap'],
     command: ['sh', join(root, 'tools/test/bare-debian.sh'), programEnv.DAS_TEST_BARE_DEBIAN],
   },
-  root: { ability: true, isMet: () => isRoot },
+  root: { ability: 'the rights of root', isMet: () => isRoot },
   // Root in a container usually may not mount.
-  mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
+  mount: {
+    ability: 'the right to mount file systems',
+    isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0,
+  },
   fuse: {
-    ability: true,
+    ability: 'access to /dev/fuse in a user namespace',
     isMet: () => spawnSync('unshare', ['--map-root-user', '--mount', 'sh', '-c', ': <> /dev/fuse']).status === 0,
   },
-  linux: { ability: true, isMet: () => process.platform === 'linux' },
-  loop: { ability: true, paths: ['/dev/loop-control'] },
-  tun: { ability: true, paths: ['/dev/net/tun'] },
+  linux: { ability: 'Linux', isMet: () => process.platform === 'linux' },
+  loop: { ability: 'loop devices', paths: ['/dev/loop-control'] },
+  tun: { ability: '/dev/net/tun', paths: ['/dev/net/tun'] },
 };
 
 /**

@@ -7,15 +7,24 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
  * @property {number} passed
  * @property {string[]} failures One text for each failed test.
  * @property {string[]} skips One reason for each skipped test. It is empty if the test gave none.
- * @property {number} cpu Seconds.
- * @property {number} wall Seconds.
+ * @property {number} seconds
  */
+
+const empty = { passed: 0, failures: [], skips: [], seconds: 0 };
+
+/** Returns the result of a check that is no suite. */
+export const toResult = (name, failures) => ({ ...empty, name, passed: failures.length > 0 ? 0 : 1, failures });
+
+/** Returns a function that returns the seconds since this call. */
+export function startTimer() {
+  const began = performance.now();
+  return () => (performance.now() - began) / 1000;
+}
 
 /** Appends a result to the file of this task. Does nothing if Jest runs without the runner. */
 export function writeResult(result) {
   const file = process.env.DAS_TEST_RESULTS;
-  if (file)
-    appendFileSync(file, `${JSON.stringify({ passed: 0, failures: [], skips: [], cpu: 0, wall: 0, ...result })}\n`);
+  if (file) appendFileSync(file, `${JSON.stringify({ ...empty, ...result })}\n`);
 }
 
 /** @returns {Result[]} */

@@ -1,20 +1,17 @@
-// The temporary folder and the environment of one run, and the check that the tests leave nothing behind.
-import { spawnSync } from 'node:child_process';
+// The temporary folder, the environment and the processes of one run, and the check that the tests leave nothing behind.
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { findLeftovers } from '../leftovers.mjs';
+import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
-import { programEnv, root } from './needs.mjs';
+import { programEnv } from './needs.mjs';
+import { Stalls } from './stalls.mjs';
 
-/** Returns the seed of the slice and of all random tests. It comes from the commit, so a run can be repeated, and each commit tries other cases. */
-export function chooseSeed() {
-  const { stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
-  return process.env.DAS_TEST_SEED ?? String(Number.parseInt(stdout?.slice(0, 7), 16) || 1);
-}
-
+/** The mean time between two stalls (ms). A shorter one finds the tests that depend on time sooner. */
+const stallGapMs = Number(process.env.DAS_TEST_STALL_GAP_MS ?? 55_000);
 const killRoundsMax = 5;
 /** Time for killed processes to exit (ms). */
 const exitMs = 200;
@@ -28,34 +25,50 @@ function kill({ pid }) {
 }
 
 export class Scratch {
-  #folder = mkdtempSync(join(tmpdir(), 'das-'));
-  #run = { run: randomUUID(), temp: join(this.#folder, 't'), since: Date.now() };
-  /** The environment of the tests. The settings of the user's own cluster are not in it. */
-  env = {
-    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^DAS_(?!PG_BIN$)/.test(name))),
-    ...programEnv,
-    DAS_TEST_RUN: this.#run.run,
-    DAS_TEST_SEED: chooseSeed(),
-    // An input of the cache of Nx. The seed of the commit is not an input, or each commit would empty the cache.
-    DAS_TEST_CHOSEN_SEED: process.env.DAS_TEST_SEED ?? '',
-    DAS_TEST_CACHE: join(this.#folder, 'cache'),
-    TMPDIR: this.#run.temp,
-    NX_DAEMON: 'false',
-    CI: '1',
-    FORCE_COLOR: process.stdout.isTTY ? '1' : '0',
-  };
+  #run;
+  #closed;
 
-  constructor() {
+  /** @throws Error if the run cannot have stalls. Nothing was created then. */
+  constructor({ env, hasStalls }) {
+    this.stalls = hasStalls ? new Stalls(stallGapMs) : undefined;
+    this.folder = mkdtempSync(join(tmpdir(), 'das-'));
+    // The ID of an inner run begins with that of the outer one, which therefore finds the processes of both.
+    const run = (process.env.DAS_TEST_RUN ?? '') + randomUUID();
+    this.#run = { run, temp: join(this.folder, 't'), since: Date.now() };
+    /** The environment of the tests. The settings of the user's own cluster are not in it. */
+    this.env = {
+      ...Object.fromEntries(
+        Object.entries(process.env).filter(([name]) => !/^DAS_(?!PG_BIN$|TEST_DEADLINE$)/.test(name)),
+      ),
+      ...programEnv,
+      ...env,
+      DAS_TEST_RUN: run,
+      DAS_TEST_CACHE: join(this.folder, 'cache'),
+      TMPDIR: this.#run.temp,
+      NX_DAEMON: 'false',
+      CI: '1',
+      FORCE_COLOR: process.stdout.isTTY ? '1' : '0',
+    };
     // Workers and servers run as other users.
-    chmodSync(this.#folder, 0o711);
+    chmodSync(this.folder, 0o711);
     for (const folder of [this.env.TMPDIR, this.env.DAS_TEST_CACHE]) {
       mkdirSync(folder);
       chmodSync(folder, 0o1777);
     }
   }
 
+  /** Runs a command, and resolves with its problem. After {@link close}, it never resolves, so that no other command starts. */
+  run = async (command, options) => {
+    const [file, ...args] = this.stalls?.wrap(command) ?? command;
+    const { problem } = await execute(file, args, { ...options, env: { ...this.env, ...options?.env } });
+    return this.#closed ? new Promise(() => undefined) : problem;
+  };
+
   /** Kills the remaining processes of the run and removes its files. Resolves with a failure for each thing that was left. */
-  async close(graceMs) {
+  close = (graceMs) => (this.#closed ??= this.#cleanUp(graceMs));
+
+  async #cleanUp(graceMs) {
+    this.stalls?.stop();
     const running = await findLeftovers({ ...this.#run, graceMs });
     const files = readdirSync(this.#run.temp);
     // A server with a cleared environment is found only after its parent has died.
@@ -64,7 +77,8 @@ export class Scratch {
       await pause(exitMs);
       found = await findLeftovers({ ...this.#run, graceMs: 0 });
     }
-    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    this.stalls?.remove();
     return [
       ...running.map(({ pid, command }) => formatFailure('a process was still running', `${pid} ${command}`)),
       ...files.map((name) => formatFailure('a temporary file was not deleted', name)),

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { root } from './needs.mjs';
 
 /** The tiers, from the one that runs most often. */
-const tiers = ['fast', 'always', 'slice'];
+export const tiers = ['fast', 'ci', 'release'];
 
 /** The variables that make a variant of an end-to-end file. */
 export const variants = { split: { DAS_E2E_PROCESSES: 'split' }, mqtt: { DAS_TEST_BUS: 'mqtt' } };
@@ -14,15 +14,20 @@ const read = (file) => readFileSync(join(root, file), 'utf8');
 /** Returns the text after `@name` in a comment line of its own. */
 const readTag = (text, name) => new RegExp(`^(?://|#) @${name}(?: (.*))?$`, 'm').exec(text)?.[1];
 
+/** Returns the name of the process that runs a file. Files share it if they load the same modules, or use the same cluster. */
+function chooseTask(file, text, project) {
+  if (project !== 'e2e') return file.endsWith('.ts') ? project : file;
+  return /ForTests\((shared\.\w+)\)/.exec(text)?.[1] ?? file;
+}
+
 /**
  * Returns the suites of one file.
  * @throws Error if the file declares something that would keep it from running.
  */
 export function parseSuites(file, text, project) {
   const isEndToEnd = project === 'e2e';
-  const tier = readTag(text, 'tier') ?? (isEndToEnd ? 'slice' : 'fast');
-  const allowed = isEndToEnd ? tiers : ['fast', 'always'];
-  if (!allowed.includes(tier)) throw new Error(`${file} must begin with "// @tier" and one of: ${allowed.join(', ')}`);
+  const tier = readTag(text, 'tier') ?? (isEndToEnd ? undefined : 'fast');
+  if (!tiers.includes(tier)) throw new Error(`${file} must begin with "// @tier" and one of: ${tiers.join(', ')}`);
   const also = readTag(text, 'also')?.split(' ') ?? [];
   if (also.some((name) => !isEndToEnd || !Object.hasOwn(variants, name)))
     throw new Error(`${file}: "@also" is for end-to-end files, and takes: ${Object.keys(variants).join(', ')}`);
@@ -30,11 +35,17 @@ export function parseSuites(file, text, project) {
     file,
     project,
     isIsolated: /^\/\/ @isolated\b/m.test(text),
-    pool: /clusterForTests\(shared\.(\w+)\)/.exec(text)?.[1],
     needs: readTag(text, 'needs')?.split(' ') ?? [],
   };
-  const others = also.map((variant) => ({ ...suite, name: `${file}@${variant}`, tier: 'slice', variant }));
-  return [{ ...suite, name: file, tier }, ...others];
+  const task = chooseTask(file, text, project);
+  const others = also.map((variant) => ({
+    ...suite,
+    name: `${file}@${variant}`,
+    task: `${task}@${variant}`,
+    tier: tier === 'fast' ? 'ci' : tier,
+    variant,
+  }));
+  return [{ ...suite, name: file, task, tier }, ...others];
 }
 
 /** Yields the test files below a folder, each with the folder of its Nx project. */

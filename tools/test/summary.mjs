@@ -1,45 +1,13 @@
 // Turns the results of a run into the text at its end. Pure functions.
 import { formatFailure, formatFailures } from './failures.mjs';
+import { groupBy, sumOf } from './lists.mjs';
 import { otherTitle, parseReason, table } from './needs.mjs';
-import { groupBy } from './plan.mjs';
 
-/** CPU seconds for `npm test` and for CI. Two cores give about 110 per minute. */
-const budgets = {
-  'static checks': { fast: 90, ci: 150 },
-  'tools and simulator': { fast: 25, ci: 200 },
-  'unit tests': { fast: 260, ci: 450 },
-  'end-to-end, fixed': { fast: 65, ci: 450 },
-  'end-to-end, slice': { ci: 870 },
-};
-const expensiveCount = 10;
 const namesMax = 6;
+const tierCommands = { fast: 'npm test', ci: '.ci/run', release: 'npm test -- --release' };
 
-const sumOf = (list, toNumber) => list.reduce((sum, entry) => sum + toNumber(entry), 0);
-const formatSeconds = (seconds) => String(Math.round(seconds)).padStart(6);
 const formatNames = (names) =>
   names.slice(0, namesMax).join(', ') + (names.length > namesMax ? ` and ${names.length - namesMax} more` : '');
-
-function findBudget({ name }, suites) {
-  if (name in budgets) return name;
-  if (name.startsWith('e2e'))
-    return suites.find((suite) => suite.name === name)?.tier === 'slice' ? 'end-to-end, slice' : 'end-to-end, fixed';
-  return /^(?:\.$|tools\/)/.test(name) ? 'tools and simulator' : 'unit tests';
-}
-
-/** Lists the CPU seconds of each kind of check, and of the most expensive files. `budget` is undefined for a run that has none. */
-function formatCosts(results, suites, budget) {
-  const groups = groupBy(results, (result) => findBudget(result, suites));
-  const kinds = Object.keys(budgets).filter((kind) => groups.has(kind));
-  const lines = kinds.map((kind) => {
-    const [used, limit] = [sumOf(groups.get(kind), ({ cpu }) => cpu), budgets[kind][budget]];
-    const note = limit === undefined ? '' : ` (${used > limit ? 'warning: over the ' : ''}budget of ${limit})`;
-    return `${formatSeconds(used)}  ${kind}${note}`;
-  });
-  const files = results.filter((result) => suites.some(({ name }) => name === result.name));
-  const top = files.sort((one, other) => other.cpu - one.cpu).slice(0, expensiveCount);
-  const topLines = top.map(({ cpu, wall, name }) => `${formatSeconds(cpu)}${formatSeconds(wall)}  ${name}`);
-  return ['── CPU seconds', ...lines, '── the most expensive files, in CPU and wall seconds', ...topLines];
-}
 
 const listSkips = (results) => results.flatMap(({ name, skips }) => skips.map((reason) => ({ name, reason })));
 
@@ -49,15 +17,26 @@ export function listMissingPrograms(results) {
   return [...new Set(names)].filter((name) => Object.hasOwn(table, name) && !table[name].ability);
 }
 
+/** Returns the end of a sentence that says why tests were skipped. */
+function explainSkip(reason) {
+  if (reason === otherTitle) return 'because -t selects other titles';
+  const describe = (name) => (Object.hasOwn(table, name) ? (table[name].ability ?? `the program ${name}`) : name);
+  const missing = parseReason(reason).map(describe);
+  return missing.length > 0 ? `because this run lacks ${missing.join(' and ')}` : 'without a reason';
+}
+
+const formatCount = ({ length }, noun) => `${length} ${noun}${length === 1 ? ' was' : 's were'}`;
+
 function formatLeftOut(results, others, commands) {
-  const format = (entries, unit, showNames) =>
-    [...groupBy(entries, ({ reason }) => reason)].sort().map(([reason, list]) => {
-      const names = showNames ? `: ${formatNames([...new Set(list.map(({ name }) => name))])}` : '';
-      return `${String(list.length).padStart(6)} ${unit}, ${reason || 'without a reason'}${names}`;
-    });
-  const lines = [...format(others, 'files', false), ...format(listSkips(results), 'tests', true)];
+  const files = [...groupBy(others, ({ tier }) => tier)].map(
+    ([tier, list]) => `${formatCount(list, 'file')} left to the tier ${tier}. To run that tier: ${tierCommands[tier]}`,
+  );
+  const tests = [...groupBy(listSkips(results), ({ reason }) => reason)].flatMap(([reason, list]) => [
+    `${formatCount(list, 'test')} skipped ${explainSkip(reason)}:`,
+    `  ${formatNames([...new Set(list.map(({ name }) => name))])}`,
+  ]);
   const hints = commands.length > 0 ? ['To install what is missing:', ...commands.map((line) => `  ${line}`)] : [];
-  return lines.length > 0 ? ['── not run', ...lines, ...hints] : [];
+  return files.length + tests.length > 0 ? ['── not run', ...files, ...tests, ...hints] : [];
 }
 
 /** Returns failures for tests that did not run although they should. Only what a machine cannot do excuses a test in a strict run. */
@@ -79,13 +58,12 @@ function findGaps(results, selected, isStrict) {
 
 /**
  * Returns the text of the summary, and whether the run has passed. The last line is `N passed, N failed, N skipped`.
- * `commands` install the missing programs.
+ * `others` are the suites of other tiers, and `commands` install the missing programs.
  */
-export function summarize(results, { selected, others, budget, isStrict, commands, footer }) {
+export function summarize(results, { selected, others, isStrict, commands, footer }) {
   const failures = [...results.flatMap((result) => result.failures), ...findGaps(results, selected, isStrict)];
   const passed = sumOf(results, (result) => result.passed);
   const lines = [
-    ...formatCosts(results, selected, budget),
     ...formatLeftOut(results, others, commands),
     formatFailures(failures),
     footer,

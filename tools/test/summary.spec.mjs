@@ -3,21 +3,24 @@ import { test } from 'node:test';
 import { formatInstallCommands } from './install.mjs';
 import { listMissingPrograms, summarize } from './summary.mjs';
 
-const toResult = (name, more) => ({ name, passed: 2, failures: [], skips: [], cpu: 1, wall: 1, ...more });
+const toResult = (name, more) => ({ name, passed: 2, failures: [], skips: [], seconds: 1, ...more });
 
 function run(results, more) {
   const commands = formatInstallCommands(listMissingPrograms(results));
-  return summarize(results, { selected: results, others: [], budget: 'fast', isStrict: false, commands, ...more });
+  return summarize(results, { selected: results, others: [], isStrict: false, commands, ...more });
 }
 
 test('a run without a program passes, and names the files and the command that installs it', () => {
-  const others = [{ name: 'e2e/b', reason: 'slice 2' }];
+  const others = [{ name: 'e2e/b', tier: 'ci' }];
   const { text, isPassed } = run([toResult('libs/a', { skips: ['needs nats, root', 'needs nats, root'] })], { others });
   assert.equal(isPassed, true);
-  assert.match(
-    text,
-    /1 files, slice 2\n +2 tests, needs nats, root: libs\/a\n.*\n {2}sudo apt-get install .* nats-server\n/,
-  );
+  assert.deepEqual(text.split('\n').slice(1, -1), [
+    '1 file was left to the tier ci. To run that tier: .ci/run',
+    '2 tests were skipped because this run lacks the program nats and the rights of root:',
+    '  libs/a',
+    'To install what is missing:',
+    '  sudo apt-get install -y --no-install-recommends nats-server',
+  ]);
   assert.match(text, /\n2 passed, 0 failed, 2 skipped$/);
 });
 
@@ -41,14 +44,4 @@ test('a failed test and a file without a result each fail the run', () => {
   const { text, isPassed } = run([], { selected: [{ name: 'libs/lost' }] });
   assert.equal(isPassed, false);
   assert.match(text, /files without a result\n +libs\/lost/);
-});
-
-test('an exceeded budget is a warning', () => {
-  const { text, isPassed } = run([toResult('e2e/a', { cpu: 66 }), toResult('libs/a', { cpu: 70 })]);
-  assert.equal(isPassed, true);
-  assert.match(
-    text,
-    /70 {2}unit tests \(budget of 260\)\n +66 {2}end-to-end, fixed \(warning: over the budget of 65\)/,
-  );
-  assert.match(text, /70 +1 {2}libs\/a\n +66 +1 {2}e2e\/a/);
 });

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { getLeader } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { readFileSync } from 'node:fs';
 import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { memberPresence, nodeAttributes, softwareVersion } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { ConfigError } from '@das/platform';

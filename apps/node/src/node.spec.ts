@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // An adversary with the admin token tries to run code in place. Each attack would create the file `hacked` in the folder of the victim.
 import { chmodSync, chownSync, existsSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

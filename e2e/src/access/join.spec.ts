@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer as createHttpsServer } from 'node:https';

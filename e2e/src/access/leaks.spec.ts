@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';

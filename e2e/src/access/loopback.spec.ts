@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

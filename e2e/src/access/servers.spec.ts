@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // @isolated Its tests and hooks need a longer timeout.
 import { existsSync } from 'node:fs';
 import { readFile, readdir, writeFile } from 'node:fs/promises';

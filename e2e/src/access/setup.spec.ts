@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

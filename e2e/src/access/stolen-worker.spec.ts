@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '@das/bundles';

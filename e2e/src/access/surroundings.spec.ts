@@ -1,3 +1,4 @@
+// @tier release
 import { chmod, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findServerPrograms } from '@das/supervisor';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 // The clients of a secured cluster: the home, logins, tokens, and certificates for gRPC.
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';

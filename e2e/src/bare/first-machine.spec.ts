@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The two commands of the README, for an ordinary user on a Debian that has only Node.js. The copy of the clone has its npm packages and
 // its build, because the machine reaches only a mirror of the programs.
 import { execFile } from 'node:child_process';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

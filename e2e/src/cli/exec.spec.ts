@@ -1,5 +1,4 @@
-// @tier always
-// @also split mqtt
+// @tier ci
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
 import { runDasLine } from '../support/command-line.js';

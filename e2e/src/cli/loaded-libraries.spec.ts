@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { once } from 'node:events';
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http2';

@@ -1,6 +1,5 @@
-// @tier slice
+// @tier release
 // @needs system-python
-// @also split
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, utimesSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

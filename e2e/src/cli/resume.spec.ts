@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

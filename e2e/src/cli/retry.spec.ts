@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { type JobView, api } from '@das/contracts';
 import { script, clusterForTests, shared } from '../support/harness.js';
 

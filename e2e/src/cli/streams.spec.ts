@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { requestOverBus } from '../support/bus-requests.js';

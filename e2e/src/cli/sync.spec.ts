@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { basename } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';

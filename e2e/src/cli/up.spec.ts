@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readState } from '@das/supervisor';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { once } from 'node:events';
 import { type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

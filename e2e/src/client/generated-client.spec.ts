@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { runWithGeneratedClient } from '../support/generated-client.js';
 import { clusterForTests, shared } from '../support/harness.js';
 

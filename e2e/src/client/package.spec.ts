@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

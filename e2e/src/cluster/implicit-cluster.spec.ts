@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/supervisor';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { watch } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The default mode under faults: a submitter with two nodes in place, and a second machine that runs a copy.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { PartView } from '@das/contracts';

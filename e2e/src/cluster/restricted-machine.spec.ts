@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,

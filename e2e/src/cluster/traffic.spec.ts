@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { once } from 'node:events';
 import { type AddressInfo, type Server, connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';

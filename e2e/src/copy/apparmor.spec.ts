@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The command that gives one group user namespaces on Ubuntu. No profile is loaded here; the job `apparmor` of the workflow does that.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

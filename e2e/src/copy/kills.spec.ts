@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // Each process that carries the files of a copy is killed in the middle of a transfer, and at each later step of a return.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { spareReasons } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';

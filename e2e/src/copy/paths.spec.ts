@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { compareWithShell } from '../workspace/differential.js';
 import { onCopy } from './places.js';
 import { CopySite } from './site.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
 import { programTasks } from '../workspace/tasks/programs.js';

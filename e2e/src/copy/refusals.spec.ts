@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createId } from '@das/platform/basics';

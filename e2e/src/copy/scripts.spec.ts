@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { scriptTasks } from '../workspace/tasks/scripts.js';
 import { CopySite } from './site.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { needs } from '@das/testing/run';
 import { atMost, exactly, expectCounts } from '../counts/gate.js';
 import { compareWithShell } from '../workspace/differential.js';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also mqtt
+// @tier release
 // The stream between a copy and its file service: on a link that breaks, and on its way through a relay and a second API node.
 import { until } from '../support/harness.js';
 import { type Traffic, cutLink, readTraffic, throttle } from './link.js';

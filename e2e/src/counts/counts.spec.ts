@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // The gate of counts (ADR 111). Times vary too much for a test, so it counts the work that causes them.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { api } from '@das/contracts';
 import type { Page } from 'playwright-core';
 import { activate, browserForTests, checkState, findViolations, openPage, signIn } from '../support/browser.js';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { api } from '@das/contracts';
 import type { Page } from 'playwright-core';
 import { browserForTests, openPage, signIn, typeScript } from '../support/browser.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { buffer } from 'node:stream/consumers';
 import { browserForTests, checkState, openPage, signIn } from '../support/browser.js';
 import { clusterForTests, until } from '../support/harness.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { browserForTests } from '../support/browser.js';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { readFile } from 'node:fs/promises';
 import { api } from '@das/contracts';
 import type { Page } from 'playwright-core';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { needs } from '@das/testing/run';
 import { allowGates } from '../support/gate.js';
 import { clusterForTests, until } from '../support/harness.js';

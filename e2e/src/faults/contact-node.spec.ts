@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { Gate, waitForHeldParts } from '../support/gate.js';
 import { clusterForTests, lines, script, until, waitForEnd } from '../support/harness.js';
 import type { Rest } from '../support/rest.js';

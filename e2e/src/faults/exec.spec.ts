@@ -1,5 +1,4 @@
-// @tier slice
-// @also split mqtt
+// @tier release
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

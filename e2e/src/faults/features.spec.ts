@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api } from '@das/contracts';

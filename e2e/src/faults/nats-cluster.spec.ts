@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { allowGates } from '../support/gate.js';
 import { clusterForTests } from '../support/harness.js';
 import { NatsTrio } from './nats-trio.js';

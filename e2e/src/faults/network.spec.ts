@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { setTimeout as pause } from 'node:timers/promises';
 import { type DistantCluster, bus, database, distantClusterForTests, servers } from './network/distant-cluster.js';
 import type { Network } from './network/network.js';

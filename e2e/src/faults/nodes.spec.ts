@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { setTimeout as pause } from 'node:timers/promises';
 import { clusterForTests } from '../support/harness.js';
 import { findRoles, parseNodeNumber, runWithFault, runWithKilledNode } from './work.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { until } from '../support/harness.js';
 import { distantClusterForTests } from './network/distant-cluster.js';
 import { expectCompleteResult, work } from './work.js';

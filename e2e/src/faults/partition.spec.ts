@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { distantClusterForTests, servers } from './network/distant-cluster.js';
 import { runWithFault } from './work.js';
 

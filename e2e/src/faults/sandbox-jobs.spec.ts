@@ -1,5 +1,4 @@
-// @tier slice
-// @also split mqtt
+// @tier release
 import { join } from 'node:path';
 import { type Strategy, performRuns, shortPace } from '@das/reliability';
 import { startClusterOnTestBus } from '@das/testing';

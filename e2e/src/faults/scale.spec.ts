@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { ReplicatedPostgres, queryOnce } from '@das/testing';
 import { startLine } from '../support/command-line.js';
 import { clusterForTests, needsCluster, until } from '../support/harness.js';

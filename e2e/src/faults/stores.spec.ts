@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { api } from '@das/contracts';
 import { Gate, waitForHeldParts } from '../support/gate.js';
 import { lines, needsCluster, testCluster, until } from '../support/harness.js';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split mqtt
+// @tier ci
 import { createHash, randomBytes } from 'node:crypto';
 import { chmod, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

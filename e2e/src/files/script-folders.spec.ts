@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

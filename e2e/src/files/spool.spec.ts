@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

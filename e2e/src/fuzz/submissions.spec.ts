@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import type { JobView, Problem } from '@das/contracts';
 import fc from 'fast-check';
 import { type FuzzCase, fuzzCase } from './arbitraries.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { needs } from '@das/testing/run';
 import { clusterForTests } from '../support/harness.js';
 import { GrpcGuide } from './guide.js';

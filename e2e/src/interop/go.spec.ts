@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { base64, compileMs, modes, original, ours, text } from './set-up.js';
 import { dropDatagrams } from './packet-filter.js';

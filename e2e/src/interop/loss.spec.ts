@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { compileMs, original, ours } from './set-up.js';
 import { countLost, losePackets } from './packet-filter.js';

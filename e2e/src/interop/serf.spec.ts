@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { SerfAgent } from './serf.js';
 import { modes, ours } from './set-up.js';

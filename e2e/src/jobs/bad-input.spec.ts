@@ -1,5 +1,4 @@
 // @tier fast
-// @also split
 import { api } from '@das/contracts';
 import { script, clusterForTests, shared } from '../support/harness.js';
 import { getRejection } from '../support/rest.js';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { createHash } from 'node:crypto';
 import { chmod, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 // @tier fast
-// @also split
 import { api } from '@das/contracts';
 import { Gate } from '../support/gate.js';
 import { script, clusterForTests, shared, until, parseLines } from '../support/harness.js';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import {
   assignParts,
   attemptFinished,

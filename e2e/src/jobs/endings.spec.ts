@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { clusterForTests, until } from '../support/harness.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The outcome of a job must not depend on how its items are cut into parts.
 import { clusterForTests, parseLines, shared } from '../support/harness.js';
 

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 // What a job can demand of its nodes. The cases that need special nodes are in limits, placement, venv and node-folders.spec.ts.
 import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

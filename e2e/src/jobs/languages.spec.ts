@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { existsSync } from 'node:fs';
 import { Gate } from '../support/gate.js';
 import { clusterForTests, shared, until, parseLines } from '../support/harness.js';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { type JobOptions, api } from '@das/contracts';
 import { script, clusterForTests, parseLines } from '../support/harness.js';
 

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { api } from '@das/contracts';
 import { Gate } from '../support/gate.js';
 import { lines, script, clusterForTests, shared, parseLines, until } from '../support/harness.js';

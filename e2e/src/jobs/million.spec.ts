@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { script, clusterForTests } from '../support/harness.js';
 import { listDescendants, readLines, readStatus } from '../support/processes.js';
 

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { clusterForTests, script } from '../support/harness.js';
 
 // A new leader lets no job expire within the timeout for heartbeats.

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { type Problem, api } from '@das/contracts';
 import { requestOverBus } from '../support/bus-requests.js';
 import { clusterForTests, shared, lines, parseLines, script, until } from '../support/harness.js';

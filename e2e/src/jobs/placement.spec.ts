@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { type NodeView, api } from '@das/contracts';
 import { script, clusterForTests, until } from '../support/harness.js';
 import { requestOverBus } from '../support/bus-requests.js';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';

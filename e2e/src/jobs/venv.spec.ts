@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { execFile } from 'node:child_process';
 import { chmod, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

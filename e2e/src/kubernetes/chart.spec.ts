@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

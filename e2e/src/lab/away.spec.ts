@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { X509Certificate } from 'node:crypto';
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

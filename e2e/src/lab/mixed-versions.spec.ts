@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
 import { Gate, allowGates, waitForHeldParts } from '../support/gate.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // A home between two real major versions of Postgres: the system's version, and an older one from conda-forge.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statfsSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { getJoinHome, readHomeRecord } from '@das/supervisor';
 import { client, serversForTests, testMs } from '../faults/machines/servers.js';
 import { until } from '../support/harness.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { startFileJob, waitForJob } from '../faults/machines/load.js';
 import { createCheck, expectNoLoss } from '../faults/machines/outage.js';
 import { type Servers, machines } from '../faults/machines/servers.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { createHash } from 'node:crypto';
 import { lstatSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // One cluster goes through a year in a lab. At the end, it still has every result of its first day.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MembersView } from '@das/contracts';

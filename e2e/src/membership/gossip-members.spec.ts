@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import type { MembersView } from '@das/contracts';
 import { startLine } from '../support/command-line.js';
 import { clusterForTests, shared, until } from '../support/harness.js';

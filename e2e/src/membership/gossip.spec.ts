@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';

@@ -1,5 +1,4 @@
-// @tier slice
-// @also split mqtt
+// @tier release
 import { startLine } from '../support/command-line.js';
 import { parseNodeNumber, runWithKilledNode } from '../faults/work.js';
 import { allowGates } from '../support/gate.js';

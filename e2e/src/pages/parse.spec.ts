@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs git
 import { execFileSync } from 'node:child_process';
 import { prepareArguments } from '../../../apps/cli/src/input/run-line/first-word.js';

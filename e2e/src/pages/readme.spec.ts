@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // ssh/readme.spec.ts runs the commands that need files or further machines.
 import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';

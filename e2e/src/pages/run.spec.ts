@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { needs } from '@das/testing/run';
 import { asksForPackages, describeGuides } from './guides.js';
 

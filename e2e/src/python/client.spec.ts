@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { needs } from '@das/testing/run';
 import { pythonClusterForTests, pythons, withoutInPlace } from './pytest.js';
 

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
 import { needs } from '@das/testing/run';

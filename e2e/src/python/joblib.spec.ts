@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The tests of other projects, unchanged, with das_node in place of their pools, and programs that use these projects.
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // The first program of the README: no cluster runs, so `Cluster()` starts one with the `das` on the PATH.
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

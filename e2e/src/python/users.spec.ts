@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // Uses the package as people do: in a notebook, and installed from its wheel.
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

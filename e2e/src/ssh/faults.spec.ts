@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import type { Report } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';

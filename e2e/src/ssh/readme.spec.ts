@@ -1,3 +1,4 @@
+// @tier release
 // The commands of the README that need files or further machines. pages/readme.spec.ts runs the others.
 import type { Report } from '@das/contracts';
 import { needs } from '@das/testing/run';

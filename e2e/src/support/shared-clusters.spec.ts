@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { existsSync } from 'node:fs';
 import { api } from '@das/contracts';
 import { Gate } from './gate.js';

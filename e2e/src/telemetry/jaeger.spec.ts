@@ -1,5 +1,4 @@
-// @tier slice
-// @also split
+// @tier release
 import { type JobView, api } from '@das/contracts';
 import { freePort } from '@das/supervisor';
 import { needs } from '@das/testing/run';

@@ -1,5 +1,4 @@
-// @tier always
-// @also split
+// @tier ci
 import { api } from '@das/contracts';
 import { clusterForTests, script } from '../support/harness.js';
 import type { Span } from '../support/otlp-receiver.js';

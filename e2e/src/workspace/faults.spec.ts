@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';

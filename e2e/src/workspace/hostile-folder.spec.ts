@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type Terminal, machineForTests } from '../pages/machine.js';
 import { runOnFreshCopy, saveHome } from './differential.js';
 

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Terminal, machineForTests } from '../pages/machine.js';

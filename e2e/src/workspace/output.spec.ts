@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs procps
 // The result of a command is its bytes and its exit code. Outputs go to files, because the comparison reads these as bytes.
 import { needs } from '@das/testing/run';

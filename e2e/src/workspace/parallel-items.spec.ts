@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import fc from 'fast-check';
 import { listLines, prepareComparison } from './against-parallel.js';
 

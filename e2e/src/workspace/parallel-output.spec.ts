@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // The options of GNU parallel that shape the output.
 import { formatShellWords } from '@das/kernel';
 import { listLines, prepareComparison } from './against-parallel.js';

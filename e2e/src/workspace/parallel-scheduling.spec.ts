@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs procps
 import { needs } from '@das/testing/run';
 import { type Terminal, machineForTests } from '../pages/machine.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { listLines, prepareComparison } from './against-parallel.js';
 
 /** Each line runs with GNU parallel and with `das run` in the place of `RUN`. */

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs procps
 import { type Terminal, machineForTests } from '../pages/machine.js';
 

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, readdir } from 'node:fs/promises';

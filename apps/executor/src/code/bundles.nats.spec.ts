@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { chmod, mkdir, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { formatFrameHeader, limits } from '@das/contracts';
 import { Scenario, createLines, none, createJobSpec } from '@das/store/testing/contract';
 import type { PartId } from '@das/kernel';

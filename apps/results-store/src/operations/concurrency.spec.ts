@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { Scenario, createLines } from '@das/store/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction as commitBehind, hasBlockedQuery } from '../testing/concurrent-transaction.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { hashToken } from '@das/platform';
 import { Scenario } from '@das/store/testing/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { limits } from '@das/contracts';
 import { Scenario, encodeText, createLines, createJobSpec } from '@das/store/testing/contract';
 import type { JobId, PartId } from '@das/kernel';

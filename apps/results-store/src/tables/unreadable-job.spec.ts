@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type JobRecord, listJobs, loadJobs } from '@das/contracts';
 import { Scenario, createJobSpec } from '@das/store/testing/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 // Ordinary programs on a copy, against a serial loop. CI runs a few cheap ones. `node tools/survey.mjs` runs all, and prints the table.
 import { appendFileSync, chmodSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';

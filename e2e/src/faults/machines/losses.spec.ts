@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { testSeed } from '@das/testing/run';
 import { type FaultName, expectSurvival } from './faults.js';
 import { machines, serversForTests, testMs } from './servers.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { setTimeout as pause } from 'node:timers/promises';
 import { runDas, waitForFault } from '../network/status.js';
 import { expectSurvival } from './faults.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { dasProgram } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { jobResult, machineForTests, submitJob } from './power-machine.js';

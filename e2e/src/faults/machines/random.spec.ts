@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Rng, createRng } from '@das/kernel';
 import { checkParts, checkResult, createExpectedJob, drawShape } from '@das/reliability';

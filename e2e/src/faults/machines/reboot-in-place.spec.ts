@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Proof } from '@das/workspace';

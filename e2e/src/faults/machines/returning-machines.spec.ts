@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../support/harness.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { api } from '@das/contracts';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { setTimeout as pause } from 'node:timers/promises';
 import { dasProgram, until } from '../../support/harness.js';
 import { waitForFault } from '../network/status.js';

@@ -1,4 +1,4 @@
-// @tier slice
+// @tier release
 import { execFileSync } from 'node:child_process';
 import { needs } from '@das/testing/run';
 import { until } from '../../support/harness.js';

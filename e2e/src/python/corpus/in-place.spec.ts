@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { needs } from '@das/testing/run';
 import { compareCorpus } from './compare.js';
 

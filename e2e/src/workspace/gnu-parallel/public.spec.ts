@@ -1,3 +1,4 @@
+// @tier release
 import { compareWithParallel, readCases } from './compare.js';
 
 compareWithParallel(readCases('public.txt'));

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { limits } from '@das/contracts';

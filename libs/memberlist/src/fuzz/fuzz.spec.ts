@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { decodePacket } from '../core/codec/packet.js';
 import { encodeStream } from '../core/codec/stream-message.js';
 import { StreamReader } from '../core/codec/stream-reader.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';

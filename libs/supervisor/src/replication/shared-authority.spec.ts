@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @isolated It replaces a module.
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { on, once } from 'node:events';
 import { accessSync, constants, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type FolderWay, tryFolderEscapes } from '../testing/escapes/folder-escapes.js';
 import { type Way, escapeWays } from '../testing/escapes/scripts.js';
 import { type Escapes, tryEscapes } from '../testing/escapes/try-escapes.js';

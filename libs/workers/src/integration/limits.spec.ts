@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type Limited, at3, plainCommand, shellAt3, startLimitedWorker } from '../testing/limited.js';
 
 const limits = { memoryBytes: 128 * 1024 * 1024 };

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { statSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import process from 'node:process';

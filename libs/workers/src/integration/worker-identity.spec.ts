@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { createId } from '@das/platform';
 import { runPython } from '../testing/runtime-parts.js';
 import { type LaunchMode, type WorkerBench, workerBench } from '../testing/worker-bench.js';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import process from 'node:process';
 import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { nodeScripts } from '../testing/nodejs-scripts.js';

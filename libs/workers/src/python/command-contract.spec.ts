@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type UnsupportedRules, mapContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import type { MapScripts } from '../testing/runtime-scripts.js';

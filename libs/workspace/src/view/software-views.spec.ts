@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

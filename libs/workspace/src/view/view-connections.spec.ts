@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { once } from 'node:events';
 import { symlinkSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import {
   chmodSync,

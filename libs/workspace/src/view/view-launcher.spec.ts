@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 // @needs system-python
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { findConfigProblems, getProbePeriod } from '@das/memberlist';
 import { gossipConfig } from './members.js';
 

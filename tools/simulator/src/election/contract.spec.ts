@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { electionStrategyContract } from './election-strategy.contract.js';
 
 electionStrategyContract('bully', { startMs: 2_000, crashMs: 2_500, needsMajority: false });

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { type Mutant, mutants } from './mutants.js';
 import { hasAgreed, runFaults } from './run-faults.js';
 import type { StrategyName } from '@das/election';

@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import type { ElectorState, StrategyName } from '@das/election';
 import { hasAgreed, runFaults } from './run-faults.js';
 import { SimCluster } from './sim-cluster.js';

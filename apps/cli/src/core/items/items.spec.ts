@@ -1,4 +1,4 @@
-// @tier always
+// @tier ci
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
