@@ -1,10 +1,8 @@
 // Starts a cluster for one measurement. Removes all of its processes and files afterwards, even after Ctrl-C.
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Agent } from 'undici';
 import { NodeClient } from '../../libs/api-client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
@@ -93,34 +91,7 @@ export function createClient(cluster, ca) {
       const result = await (await client.open(api.getResults, { job: job.id })).text();
       return { job, result, wallMs: performance.now() - from };
     },
-    /** Runs a job whose items use `ms` milliseconds of CPU time each, like {@link measurePool}. */
-    async measureItems({ ms, items }, options = {}) {
-      const submission = { code: { text: spin(ms) }, input: { range: [0, items] }, ...options };
-      const measured = await this.measureJob(submission);
-      if (measured.result.split('\n').length !== items + 1) throw new Error('results are missing');
-      return measured;
-    },
   });
 }
 
-/** Runs items that use `ms` milliseconds of CPU time each with Python's `multiprocessing.Pool`. Returns the wall time (ms). */
-export async function measurePool({ ms, items }, slots) {
-  const args = [ms, items, slots, Math.ceil(items / slots / 16)].map(String);
-  const { stdout } = await promisify(execFile)('/usr/bin/python3', [join(import.meta.dirname, 'pool.py'), ...args]);
-  return Number(stdout);
-}
-
-export const median = (values) => quantile(values, 0.5);
-export function quantile(values, q) {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))];
-}
-
-/**
- * Returns a script that uses `ms` milliseconds of CPU time for each item. Unlike wall time, CPU time does not depend on the load of the
- * machine. `result`: the Python expression that the script returns for each item.
- */
-export const spin = (ms, result = 'item') =>
-  ms === 0
-    ? 'def map(item):\n    return item\n'
-    : `import time\nclock = time.thread_time\ndef map(item):\n    end = clock() + ${ms / 1000}\n    while clock() < end:\n        pass\n    return ${result}\n`;
+export const median = (values) => [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)];

@@ -1,32 +1,11 @@
 // Writes the input files of the benchmarks.
-import { randomFillSync } from 'node:crypto';
-import { mkdir, open, readFile, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const corpus = join(import.meta.dirname, '../../examples/word-count/corpus');
 
 /** Number of files in the word count. Their results have about 11 MB. */
 export const textCount = 2_785;
-
-/**
- * Creates a folder with `count` files of random bytes. Each measurement needs new ones, because a cluster does not receive a file that it
- * already has.
- */
-export async function writeRandomFiles(folder, { count, bytes }, signal) {
-  await mkdir(folder);
-  const buffer = Buffer.alloc(Math.min(bytes, 2 ** 23));
-  for (let n = 0; n < count; n += 1) {
-    const file = await open(join(folder, `${n}.bin`), 'w');
-    try {
-      for (let left = bytes; left > 0; left -= buffer.length) {
-        signal.throwIfAborted();
-        await file.writeFile(randomFillSync(buffer).subarray(0, left));
-      }
-    } finally {
-      await file.close();
-    }
-  }
-}
 
 /**
  * Creates a folder with `count` texts, and with the total of each word in `counts.json`. Each text repeats a passage of the example's

@@ -36,19 +36,3 @@ export function watchMemory(nameOf) {
     },
   };
 }
-
-/** Records the highest sum of the memory of all descendants (MiB) until `stop` is called. A page that they share counts once. */
-export function watchTotalMemory() {
-  let peak = 0;
-  const readKiB = ({ pid }) => Number(/^Pss:\s*(\d+)/m.exec(readProcessFile(pid, 'smaps_rollup'))?.[1] ?? 0);
-  const timer = setInterval(() => {
-    const [, ...descendants] = listDescendants(process.pid);
-    peak = Math.max(peak, descendants.reduce((sum, one) => sum + readKiB(one), 0) / 1024);
-  }, sampleMs).unref();
-  return {
-    stop() {
-      clearInterval(timer);
-      return peak;
-    },
-  };
-}

@@ -58,18 +58,6 @@ export async function run(words, place) {
   return output;
 }
 
-/**
- * Returns the CPU time that the whole machine has used (ms). A sum over processes would miss the workers: when a sandbox is killed, Linux
- * does not add their time to that of any parent.
- */
-export function readCpuMs() {
-  const [user, nice, system, , , interrupts, softInterrupts] = readFileSync('/proc/stat', 'utf8')
-    .split(/\s+/, 8)
-    .slice(1)
-    .map(Number);
-  return (user + nice + system + interrupts + softInterrupts) * tickMs;
-}
-
 /** Returns the CPU time of a process and its descendants (ms), including those that have ended. Returns 0 if the process has ended. */
 export function readTreeCpuMs(pid) {
   try {

@@ -1,4 +1,4 @@
-"""The work that bench/peers.mjs and bench/data.mjs give to each product, and the measurement. The program of each
+"""The work that bench/peers.mjs gives to each product, and the measurement. The program of each
 product calls `measure` with a function that applies `handle` to a list of items and returns the results."""
 import json
 import os
@@ -54,13 +54,6 @@ def prepare(job):
     return job['ms'], items, list, items
 
 
-def pause(job):
-    """Lets the caller read the CPU time of all processes, if it asks for that: prints a line, and waits for one."""
-    if job.get('pauses'):
-        print(flush=True)
-        sys.stdin.readline()
-
-
 def measure(run):
     """Runs the jobs that the command line lists as JSON: [{"ms", "items", "rounds"} or {"texts", "rounds"}]. Before each
     measurement, `run` handles a trivial job that is not measured. Prints the wall times (ms) of the rounds of each job
@@ -71,11 +64,9 @@ def measure(run):
         run(0, [0, 1])
         times = []
         for _ in range(job['rounds']):
-            pause(job)
             begin = time.perf_counter()
             answer = finish(run(task, items))
             times.append((time.perf_counter() - begin) * 1000)
-            pause(job)
             if answer != expected:
                 raise SystemExit('wrong results')
         walls.append(times)
