@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { signal as sendSignal } from '../../tools/reliability/dist/processes.js';
 
@@ -31,18 +30,9 @@ export function start([program, ...args], { cwd, signal, env = measuredEnv }) {
       if (code !== 0) throw new Error(`${[program, ...args].join(' ')} failed (${code}):\n${errors}`);
     });
   const settled = ended.catch(() => undefined);
-  let lines;
   return {
     child,
     ended,
-    /** Resolves with the next line of the output. Rejects if the program ends first. */
-    async readLine() {
-      lines ??= createInterface(child.stdout)[Symbol.asyncIterator]();
-      const { done, value } = await lines.next();
-      if (!done) return value;
-      await ended;
-      throw new Error(`${program} ended too early`);
-    },
     async stop() {
       if (child.exitCode === null && child.signalCode === null && !signal.aborted) end();
       await settled;

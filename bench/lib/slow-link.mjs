@@ -57,17 +57,15 @@ function createDirection(delayMs, rate) {
 
 /**
  * Forwards connections to a port of loopback, makes each round trip `latencyMs` longer, and limits each direction to `megabits` per second.
- * Timers have a resolution of 1 ms, so one direction has the whole delay. `countBytes` returns the traffic of both directions.
+ * Timers have a resolution of 1 ms, so one direction has the whole delay.
  */
 export async function openSlowLink(target, latencyMs, megabits = Infinity) {
   const [copyUp, copyDown] = [0, latencyMs].map((delayMs) => createDirection(delayMs, 125 * megabits));
-  let bytes = 0;
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ port: target, host: '127.0.0.1', noDelay: true });
-    for (const socket of [near, far])
-      socket.on('error', () => socket.destroy()).on('data', (chunk) => (bytes += chunk.length));
+    for (const socket of [near, far]) socket.on('error', () => socket.destroy());
     copyUp(near, far);
     copyDown(far, near);
   });
-  return { port: await listen(server), close: () => void server.close(), countBytes: () => bytes };
+  return { port: await listen(server), close: () => void server.close() };
 }
