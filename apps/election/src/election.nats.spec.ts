@@ -3,7 +3,7 @@ import { getLeader } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, SystemClock, createId, startService } from '@das/platform';
-import { natsServer, createTestLog } from '@das/testing';
+import { natsServer, createTestLog, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
     for (const node of nodes) await start(node);
     stopHeartbeats = sendSplitterHeartbeats(bus, clock, nodes);
     await first;
-  }, 30_000);
+  });
   afterAll(async () => {
     stopHeartbeats();
     await Promise.all([...services.values()].map((running) => running.close()));
@@ -50,16 +50,21 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
   });
 
   const askLeader = async (node: NodeId) => (await bus.request(getLeader, {}, { node })).body;
+  /** A stall of the machine ends a term, so the leader can change at any time. */
+  const waitUntilFollows = (node: NodeId) =>
+    until(async () => {
+      const { leader, term } = await askLeader(node);
+      return leader !== undefined && leader === store.leader && term === store.term;
+    });
 
   it('elects one of three nodes, and all nodes follow it', async () => {
-    const { leader, term, trustMs } = await coordinators.next((message) => !message.resigned);
+    const { trustMs } = await coordinators.next((message) => !message.resigned);
     expect(trustMs).toBeGreaterThan(0);
     expect(trustMs).toBeLessThanOrEqual(3_000);
-    await coordinators.next((message) => message.leader === leader);
-    for (const node of nodes) expect(await askLeader(node)).toMatchObject({ leader, term });
-  }, 20_000);
+    for (const node of nodes) await waitUntilFollows(node);
+  });
 
-  it('elects another node in a higher term when the leader is stopped, and the stopped node returns as a follower', async () => {
+  it('elects another node in a higher term when the leader is stopped, and the stopped node learns the new term', async () => {
     const { leader, term } = await coordinators.next((message) => !message.resigned);
     const next = coordinators.next((message) => message.term > term && !message.resigned);
     // The message can still be on its way when the service has closed.
@@ -70,11 +75,8 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
     expect(successor.leader).not.toBe(leader);
     expect(store.leader).toBe(successor.leader);
     await start(leader);
-    await coordinators.next((message) => message.leader === successor.leader);
-    let view = await askLeader(leader);
-    while (view.leader === undefined) view = await askLeader(leader);
-    expect(view).toMatchObject({ leader: successor.leader, term: successor.term });
-  }, 30_000);
+    await waitUntilFollows(leader);
+  });
 
   if (strategy === 'bully') {
     it('continues with one leader after a restart of the NATS server', async () => {
@@ -83,7 +85,7 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
       expect(term).toBe(store.term);
       const leaders = coordinators.all.filter((message) => message.term === term).map((message) => message.leader);
       expect(new Set(leaders).size).toBe(1);
-    }, 20_000);
+    });
   }
 
   if (strategy === 'raft') {

@@ -40,11 +40,11 @@ describe('the membership service over NATS, UDP and TCP', () => {
         told.push(`${reportedBy}: ${member.node} ${word}`);
         look();
       });
-  }, 20_000);
+  });
   afterAll(async () => {
     await Promise.all([...services.values()].map((running) => running.close()));
     await bus.close();
-  }, 20_000);
+  });
 
   async function start(node: NodeId, more: Record<string, string> = {}): Promise<void> {
     const { url, token } = nats();
@@ -66,7 +66,7 @@ describe('the membership service over NATS, UDP and TCP', () => {
     await until('node-1: node-2 joined');
     await until('node-2: node-1 joined');
     expect((await members(one)).map((member) => member.node).sort()).toEqual([one, two]);
-  }, 20_000);
+  });
 
   it('declares no node dead during a restart of the NATS server', async () => {
     const before = told.length;
@@ -75,7 +75,7 @@ describe('the membership service over NATS, UDP and TCP', () => {
     expect((await members(one)).map((member) => member.state)).toEqual(['alive', 'alive']);
     expect((await members(two)).map((member) => member.state)).toEqual(['alive', 'alive']);
     expect(told.slice(before).filter((line) => / (suspected|dead)$/.test(line))).toEqual([]);
-  }, 20_000);
+  });
 
   it('reports that a node left, and that it returned at the same address', async () => {
     const address = await getAddress(two);
@@ -86,7 +86,7 @@ describe('the membership service over NATS, UDP and TCP', () => {
     await until('node-1: node-2 joined');
     expect((await members(one)).map((member) => member.state)).toEqual(['alive', 'alive']);
     expect(await getAddress(two)).toBe(address);
-  }, 20_000);
+  });
 
   it('reports an address or port that it cannot listen on', async () => {
     const port = (await getAddress(one)).split(':')[1] ?? '';
@@ -99,5 +99,5 @@ describe('the membership service over NATS, UDP and TCP', () => {
       await expect(start(parseNodeId('node-3'), { ...fresh, DAS_GOSSIP_BIND: bind })).rejects.toMatchObject({
         hint: expect.stringContaining('--bind') as string,
       });
-  }, 30_000);
+  });
 });

@@ -38,7 +38,7 @@ describe('a built node', () => {
     await start(false);
     expect(await ready()).toEqual({ ready: true, reasons: [] });
     expect(existsSync(join(home, 'pids'))).toBe(false);
-  }, 60_000);
+  });
 
   it('starts its executor while Postgres starts, and stops if Postgres fails', async () => {
     needs('nats', 'python', 'bubblewrap');
@@ -59,7 +59,7 @@ describe('a built node', () => {
     expect(await starting).toMatch(/^Error: initdb failed: .*no space/s);
     expect(() => process.kill(pid, 0)).toThrow();
     expect(readLog()).not.toContain('results-store');
-  }, 90_000);
+  });
 
   it('runs each service in its own process, and restarts a killed one', async () => {
     needs('nats', 'postgres', 'python', 'bubblewrap');
@@ -76,7 +76,7 @@ describe('a built node', () => {
     expect(await ready()).toEqual({ ready: true, reasons: [] });
     await cluster?.stop();
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow();
-  }, 90_000);
+  });
 
   it('replies to pings of its supervisor', async () => {
     const nats = { DAS_NATS_URL: 'nats://127.0.0.1:1', DAS_CONNECT_TIMEOUT_MS: '300', DAS_NATS_TOKEN: 'x' };
@@ -88,7 +88,7 @@ describe('a built node', () => {
     child.send({ kind: 'ping' });
     expect((await once(child, 'message'))[0]).toEqual({ kind: 'pong' });
     await exited;
-  }, 30_000);
+  });
 
   it('reports why it waits if its start has no time limit', async () => {
     const nats = { DAS_NATS_URL: 'nats://127.0.0.1:1', DAS_CONNECT_TIMEOUT_MS: '0', DAS_NATS_TOKEN: 'x' };
@@ -98,7 +98,7 @@ describe('a built node', () => {
     let log = '';
     for await (const chunk of child.stderr) if ((log += String(chunk)).includes('trying again')) child.kill('SIGKILL');
     expect(log).toMatch(/NATS does not reply: .*; trying again/);
-  }, 30_000);
+  });
 
   it.each([
     [{ DAS_NODE: 'a.b' }, 2, /^error: .*DAS_NODE/],

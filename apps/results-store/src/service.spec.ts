@@ -77,12 +77,12 @@ describe('the results-store as a service', () => {
       notifyListeners();
     });
     await bus.subscribe(jobEnded, (body) => (ended.push(body), notifyListeners()));
-  }, 90_000);
+  });
   afterAll(async () => {
     for (const close of closing) await close();
     for (const one of running) await one.close();
     await postgres?.close();
-  }, 60_000);
+  });
 
   const readStates = async (job: JobId) =>
     (await events.read(job, { after: 0, limit: 100 })).map(({ event }) =>
@@ -198,7 +198,7 @@ describe('the results-store as a service', () => {
       // The request may succeed or be rejected. Only a subject without a handler returns SERVICE_UNAVAILABLE.
       const request = connection.request(
         { subject: `${subject}.me`, envelope: {}, payload: encodeText('{}') },
-        { timeoutMs: 5_000 },
+        { timeoutMs: 60_000 },
       );
       await expect(request.then(() => name)).resolves.toBe(name);
     }

@@ -20,7 +20,7 @@ describe('the telemetry service over NATS', () => {
     running = await startService(service, { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token }, { log });
     const connection = await connectNats({ url, token, name: 'test' });
     bus = new TypedServiceBus(connection, { node, service: 'executor' }, new SystemClock(), createId);
-  }, 20_000);
+  });
   afterAll(async () => {
     await running?.close();
     await bus?.close();

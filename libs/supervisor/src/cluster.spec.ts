@@ -46,7 +46,7 @@ server.listen(Number(process.env.DAS_REST_PORT), '127.0.0.1', async () => {
 const clock = new SystemClock();
 const readEnvironment = async (url: string | undefined): Promise<Record<string, string>> =>
   (await (await fetch(url ?? '')).json()) as Record<string, string>;
-const become = (holds: () => Promise<boolean>) => waitUntil(holds, { clock, withinMs: 10_000 });
+const become = (holds: () => Promise<boolean>) => waitUntil(holds, { clock, withinMs: 60_000 });
 
 describe('a local cluster', () => {
   let folder: string;
@@ -358,7 +358,7 @@ describe('a cluster with its own servers', () => {
     } finally {
       await cluster.stop();
     }
-  }, 60_000);
+  });
 });
 
 describe('a cluster that other machines can join', () => {
@@ -388,7 +388,7 @@ describe('a cluster that other machines can join', () => {
     } finally {
       other.close();
     }
-  }, 60_000);
+  });
 });
 
 /** A clock whose periodic timers fire only when the test calls `step`. */
@@ -430,5 +430,5 @@ describe('a node that does not reply to its supervisor', () => {
     } finally {
       await node.stop();
     }
-  }, 30_000);
+  });
 });

@@ -49,5 +49,5 @@ describe('guard', () => {
     child.kill('SIGKILL');
     await exited;
     while ((await findRunning()).length > 0) await new Promise(setImmediate);
-  }, 60_000);
+  });
 });

@@ -15,11 +15,11 @@ describe('a test that is killed', () => {
   beforeAll(async () => {
     postgres = await startTestPostgres();
     await Promise.all([postgres.server.restart(), nats().restart()]);
-  }, 60_000);
+  });
   afterAll(() => postgres?.close());
 
   it('keeps its servers running', async () => {
     process.stdout.write(`servers: ${postgres.server.pid} ${nats().pid}\n`);
     await new Promise(() => undefined);
-  }, 60_000);
+  });
 });

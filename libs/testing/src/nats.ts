@@ -19,7 +19,7 @@ export function natsServer(): () => NatsServer {
     dir = await mkdtemp(join(tmpdir(), 'das-nats-'));
     server = await startNatsServer({ dir });
     release = guard(server, 'TERM');
-  }, 20_000);
+  });
   afterAll(async () => {
     await server?.stop();
     await release?.();

@@ -61,7 +61,7 @@ export function databasePerTest(migrate: (url: string) => Promise<void>): {
   let database: TestDatabase;
   beforeAll(async () => {
     postgres = await startTestPostgres(migrate);
-  }, 60_000);
+  });
   afterAll(() => postgres?.close());
   beforeEach(async () => {
     database = await postgres.freshDatabase();

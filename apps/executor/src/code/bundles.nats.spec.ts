@@ -94,7 +94,7 @@ describe('the executor and code bundles', () => {
     const commits = await run(spec, 10);
     expect(commits.map(({ output }) => output.map(({ text }) => text).join(''))).toEqual(Array(10).fill('5\n'));
     expect(reads() - before).toBe(1);
-  }, 60_000);
+  });
 
   it('reuse the bundle after a restart', async () => {
     const one = bundle({ 'main.py': 'def map(n): return 6', 'v.py': '' });
@@ -104,7 +104,7 @@ describe('the executor and code bundles', () => {
     const before = reads();
     expect((await run(createSpec(one.digest)))[0]?.output[0]?.text).toBe('6\n');
     expect(reads()).toBe(before);
-  }, 60_000);
+  });
 
   it('fail the job with a message if the bundle is missing or damaged, and report that to the store', async () => {
     const lost = await run(createSpec('0'.repeat(64)));
@@ -121,7 +121,7 @@ describe('the executor and code bundles', () => {
     expect(new Set(store.doubted.seen)).toEqual(new Set([one.digest]));
     storeBundle(one);
     expect((await run(createSpec(one.digest)))[0]?.output[0]?.text).toBe('7\n');
-  }, 60_000);
+  });
 
   it('open only the files of the manifest, for any path that a job names', async () => {
     const secret = join(home, 'secret.py');
@@ -133,7 +133,7 @@ describe('the executor and code bundles', () => {
       expect(commit?.fatal).toMatchObject({ code: 'CODE_INVALID', message: expect.stringContaining('has no file') });
       expect(JSON.stringify(commit)).not.toContain('SECRET_WORD');
     }
-  }, 60_000);
+  });
 
   it('are checked completely before a job is created', async () => {
     const good = storeBundle(bundle({ 'a/job.py': 'from . import b\ndef map(n): return b.X', 'a/b.py': 'X = 1' }));
@@ -162,7 +162,7 @@ describe('the executor and code bundles', () => {
       message: expect.stringMatching(/the script user \(\d+\) cannot access/),
       hint: expect.stringContaining('DAS_CODE_CACHE'),
     });
-  }, 30_000);
+  });
 
   it('have the language of their entry', async () => {
     const text = "import { X } from './lib/x.mts';\nexport const map = (n: number): number[] => [n, X];\n";
@@ -175,7 +175,7 @@ describe('the executor and code bundles', () => {
     });
     expect((await run(createSpec(digest, 'index.ts', 'javascript')))[0]?.output[0]?.text).toBe('[0,3]\n');
     await expect(inspect(digest, undefined, 'python')).rejects.toMatchObject({ code: 'CODE_INVALID' });
-  }, 60_000);
+  });
 
   it('contain the packages that their requirements name, installed once', async () => {
     const text = 'import tiny_das, v\ndef map(n): return [tiny_das.ANSWER, v.V, tiny_das.__file__, v.__file__]';
@@ -188,7 +188,7 @@ describe('the executor and code bundles', () => {
     );
     await run(createSpec(storeBundle(bundle({ ...files, 'v.py': 'V = 2' }))));
     expect(await readdir(join(home, 'cache', node, 'packages'))).toEqual([expect.stringMatching(/^p-/)]);
-  }, 60_000);
+  });
 
   it("fail with pip's message if a package is unavailable, and before the job is created if no source is configured", async () => {
     const wants = (line: string) =>
@@ -208,7 +208,7 @@ describe('the executor and code bundles', () => {
       code: 'REQUIREMENTS_UNAVAILABLE',
       hint: expect.stringContaining('DAS_PIP_SOURCE'),
     });
-  }, 60_000);
+  });
 
   it('import as a package, with their other files, and are read-only', async () => {
     const text = [

@@ -324,7 +324,7 @@ describe('reading a job', () => {
   describe('over the bus, in plain JSON', () => {
     const ask = async (subject: string, body: unknown) => {
       const payload = new TextEncoder().encode(JSON.stringify(body));
-      const reply = await api.plain.request({ subject, envelope: {}, payload }, { timeoutMs: 5_000 });
+      const reply = await api.plain.request({ subject, envelope: {}, payload }, { timeoutMs: 60_000 });
       return { text: new TextDecoder().decode(reply.payload), next: reply.headers?.['das-next'] };
     };
 

@@ -54,7 +54,7 @@ describe('the requests that help to write a script', () => {
       const payload = Buffer.from(JSON.stringify({ job: job.id, from: 1, limit: 3, cursor }));
       const reply = await api.plain.request(
         { subject: 'das.v1.jobs.items.me', envelope: {}, payload },
-        { timeoutMs: 5_000 },
+        { timeoutMs: 60_000 },
       );
       received += Buffer.from(reply.payload).toString();
       cursor = reply.headers?.['das-next'];

@@ -112,7 +112,7 @@ export async function startTestApi(
     };
     const ask = async <T>(subject: string, body: object | string): Promise<T> => {
       const payload = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
-      const reply = await connection.request({ subject, envelope: {}, payload }, { timeoutMs: 10_000 });
+      const reply = await connection.request({ subject, envelope: {}, payload }, { timeoutMs: 60_000 });
       return JSON.parse(Buffer.from(reply.payload).toString()) as T;
     };
     const fakes = { store, executor, events, bus, attributes, plain: connection };

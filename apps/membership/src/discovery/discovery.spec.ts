@@ -52,7 +52,7 @@ describe('discovery', () => {
     await cluster.pass(45_000);
     await cluster.cut();
     await cluster.until(() => allKnow(nodes.length), 2_000);
-  }, 120_000);
+  });
 
   it('releases timers and sockets if the subscription fails at the start', async () => {
     const before = clock.pending;

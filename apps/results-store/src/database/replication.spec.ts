@@ -28,7 +28,7 @@ beforeAll(async () => {
   store = await testStore(postgres.url);
   s = new Scenario(store, store);
   await s.lead();
-}, 120_000);
+});
 afterAll(async () => {
   await store?.close();
   await postgres?.stop();
@@ -152,7 +152,7 @@ describe('after the standby was promoted', () => {
     } finally {
       for (const each of stores) await each.close();
     }
-  }, 60_000);
+  });
 
   it('a store finds a primary that its file has not named at the start', async () => {
     const fresh = await testStore(postgres.url);

@@ -17,7 +17,7 @@ beforeAll(async () => {
   stores = [await testStore(database.url), await testStore(database.url)];
   admin = new Client(database.url);
   await admin.connect();
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all([...(stores ?? []).map((store) => store.close()), admin?.end()]);
   await postgres?.close();

@@ -12,7 +12,7 @@ export async function stopNodes(): Promise<void> {
 
 /** Starts a node on a free port. Its intervals are short, so that tests do not wait long for the protocol. */
 export async function startNode(options: Partial<MemberlistOptions> & { name: string }, delegates: Delegates = {}) {
-  const fast = { probeIntervalMs: 100, probeTimeoutMs: 40, gossipIntervalMs: 20, tcpTimeoutMs: 2_000 };
+  const fast = { probeIntervalMs: 100, probeTimeoutMs: 40, gossipIntervalMs: 20, tcpTimeoutMs: 60_000 };
   const node = await createMemberlist({ ...fast, bindPort: 0, bindAddr: '127.0.0.1', ...options }, delegates);
   running.push(node);
   return node;

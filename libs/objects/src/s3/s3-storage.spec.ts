@@ -34,7 +34,7 @@ describe('S3ObjectStorage', () => {
       code: 'OBJECTS_UNAVAILABLE',
       message: expect.stringContaining('s3://das-test'),
     });
-  }, 20_000);
+  });
 
   it.each(['http://key:hu/sh@127.0.0.1:1', 'key:hu/sh@127.0.0.1:1', 'http://key:hush@127.0.0.1:1?a'])(
     'does not report the password in the endpoint %s',
@@ -55,7 +55,7 @@ describe('S3ObjectStorage', () => {
       silent.closeAllConnections();
       silent.close();
     }
-  }, 20_000);
+  });
 });
 
 describe('a busy S3 storage', () => {
@@ -79,7 +79,7 @@ describe('a busy S3 storage', () => {
       busy.closeAllConnections();
       busy.close();
     }
-  }, 20_000);
+  });
 });
 
 describe('parseS3Url', () => {

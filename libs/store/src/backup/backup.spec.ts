@@ -35,7 +35,7 @@ beforeAll(async () => {
   postgres = await startTestPostgres();
   source = (await postgres.freshDatabase()).url;
   await queryOnce(source, [...migrations.flatMap(({ statements }) => statements), rows].join(';'));
-}, 60_000);
+});
 afterAll(() => postgres?.close());
 
 async function backUp(allObjects = false, url = source) {

@@ -53,7 +53,7 @@ describe('startPostgres', () => {
     const again = await start();
     expect(await ask(again.url, 'select n from t')).toBe(7);
     expect(await ask(again.url, 'show fsync')).toBe('on');
-  }, 60_000);
+  });
 
   it('requires the password, which only the owner can read', async () => {
     const server = await start();
@@ -63,7 +63,7 @@ describe('startPostgres', () => {
     expect((await stat(join(dir, 'pg', 'password'))).mode & 0o777).toBe(0o600);
     expect(await ask(server.url, 'show listen_addresses')).toBe('127.0.0.1');
     expect(await ask(server.adminUrl, 'show unix_socket_directories')).toBe('');
-  }, 60_000);
+  });
 
   it('reports that a port or a data folder is in use, and leaves no process', async () => {
     const server = await start();
@@ -72,7 +72,7 @@ describe('startPostgres', () => {
     );
     await expect(start()).rejects.toThrow(new RegExp(`a Postgres \\(pid ${server.pid}\\) already runs in`));
     expect(await ask(server.url, 'select 1')).toBe(1);
-  }, 60_000);
+  });
 
   it('starts after a crash even if another program has the process ID in the lock file', async () => {
     const server = await start();
@@ -90,15 +90,15 @@ describe('startPostgres', () => {
     } finally {
       other.kill('SIGKILL');
     }
-  }, 60_000);
+  });
 
   it('returns no process ID while the server is down, because another program may get it', async () => {
     const server = await start();
     const { pid } = server;
     process.kill(pid, 'SIGKILL');
-    await waitUntil(async () => server.pid !== pid, { clock: new SystemClock(), withinMs: 10_000 });
+    await waitUntil(async () => server.pid !== pid, { clock: new SystemClock(), withinMs: 60_000 });
     expect(server.pid).toBe(0);
-  }, 60_000);
+  });
 
   it('gives nodes a role without superuser rights, which keeps its tables with a new password', async () => {
     const server = await start();
@@ -111,7 +111,7 @@ describe('startPostgres', () => {
     await ask(again.url, 'alter table earlier add column added int');
     await ask(again.url, 'insert into earlier values (default, 1)');
     expect((await stat(join(dir, 'pg', 'node-password'))).mode & 0o777).toBe(0o600);
-  }, 60_000);
+  });
 });
 
 describe('a Postgres on a Unix socket', () => {
@@ -133,7 +133,7 @@ describe('a Postgres on a Unix socket', () => {
     expect(await ask(server.url, 'select inet_server_port()')).toBeNull();
     expect((await stat(socketFolder)).mode & 0o777).toBe(0o700);
     expect((await stat(join(socketFolder, socketName))).mode & 0o777).toBe(0o700);
-  }, 60_000);
+  });
 
   it('accepts a starting node while many other connections do not log in', async () => {
     const socketFolder = await openSocketFolder(dir);
@@ -151,11 +151,11 @@ describe('a Postgres on a Unix socket', () => {
           () => true,
           () => false,
         );
-      expect(await waitUntil(login, { clock: new SystemClock(), withinMs: 10_000, everyMs: 250 })).toBe(true);
+      expect(await waitUntil(login, { clock: new SystemClock(), withinMs: 60_000, everyMs: 250 })).toBe(true);
     } finally {
       for (const socket of silent) socket.destroy();
     }
-  }, 60_000);
+  });
 
   it('has a short path even if its home has a long one', async () => {
     const home = join(dir, 'x'.repeat(100));
@@ -169,7 +169,7 @@ describe('a Postgres on a Unix socket', () => {
       await removeSocketFolder(home);
     }
     await expect(stat(socketFolder)).rejects.toThrow(/ENOENT/);
-  }, 60_000);
+  });
 });
 
 /** The first message of a client. It contains its length, the version 3.0 of the protocol, and the user. */

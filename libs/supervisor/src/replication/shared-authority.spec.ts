@@ -45,4 +45,4 @@ it('checks only changed accounts, and revokes a key again if an account without 
     await server.stop();
     await rm(home, { recursive: true });
   }
-}, 120_000);
+});

@@ -100,7 +100,7 @@ describe('shell text with placeholders', () => {
       expect([stdout, existsSync(join(folder, 'ran'))]).toEqual([`<${item}>`, false]);
     });
     fc.assert(property, { numRuns: 100, maxSkipsPerRun: 1 });
-  }, 120_000);
+  });
 
   it.each([
     'echo $(( {} ))',

@@ -94,7 +94,7 @@ describe('cgroups', () => {
     } finally {
       await jobs.close();
     }
-  }, 60_000);
+  });
 
   it('are removed with their processes after an executor and its reaper were killed', async () => {
     const folder = createTestFolder();
@@ -121,7 +121,7 @@ describe('cgroups', () => {
     } finally {
       killGroup(lost);
     }
-  }, 60_000);
+  });
 });
 
 function killGroup({ pid }: ChildProcess): void {

@@ -22,4 +22,4 @@ it('a script can use its functions in its child processes', async () => {
   expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual(
     [0, 1, 2].map((item) => [item * 2, 'y', 'das_job', 'job.py']),
   );
-}, 60_000);
+});

@@ -17,7 +17,7 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     // The worker possibly exits before it has sent the results of the first items. These items then run again.
     expect(['0', '1', '2'].slice(0, lines.length)).toEqual(lines);
     expect(jobs.last.runtime.readPosition().item).toBe(3);
-  }, 60_000);
+  });
 
   const burn = 'import time\nuntil = time.process_time() + 0.4\nwhile time.process_time() < until: pass';
   it.each<[string, string, CommandSpec | undefined]>([
@@ -44,7 +44,7 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
     expect(lines).toEqual(['"0"', '"1"', '"2"', '"4"', '"5"']);
     expect(end.kind).toBe('ended');
-  }, 60_000);
+  });
 
   const printLimits = 'echo $(ulimit -S -t) $(ulimit -H -t)';
   it.each<[string, string, Partial<CommandSpec>]>([

@@ -128,7 +128,7 @@ describe.each(layers)('a script in %s', (_name, expected, how, gpus, ways) => {
   let escapes: Escapes;
   beforeAll(async () => {
     escapes = await tryEscapes(how, gpus, ways);
-  }, 120_000);
+  });
 
   it.each(ways)('%s: has the expected result, and the next job runs', (way) => {
     expect(escapes[way]).toEqual({ gave: expected[way], next: 'well' });

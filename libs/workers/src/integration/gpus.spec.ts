@@ -51,7 +51,7 @@ describe.each(['bwrap', 'landlock'] as const)('two GPUs in %s (needs root, to cr
       { variable: null, devices: [false, false], created: false, sys: [false, false, false] },
     ]);
     await expect(acquire('many', 3)).rejects.toMatchObject({ failure: 'NODE_NONE_FITS' });
-  }, 60_000);
+  });
 
   it('stay with a worker until it is idle and another job needs them', async () => {
     const [first, second] = await Promise.all([acquire('one', 1), acquire('one', 1)]);
@@ -67,5 +67,5 @@ describe.each(['bwrap', 'landlock'] as const)('two GPUs in %s (needs root, to cr
     bench.pool.release(other);
     expect(await look(await both)).toMatchObject({ variable: 'a,b', devices: [true, true] });
     expect(other.alive).toBe(false);
-  }, 60_000);
+  });
 });

@@ -43,7 +43,7 @@ describe.each(modes)('workers (%s)', (how) => {
         await bench.close();
       }
     }
-  }, 120_000);
+  });
 
   it('have different process IDs and, with bubblewrap, different host names', () => {
     const distinct = (key: 'pid' | 'host'): number => new Set(seen.map((identity) => identity[key])).size;

@@ -62,7 +62,7 @@ export function deliveryContract(bench: Bench): void {
     const texts = Array.from({ length: 200 }, (_, n) => String(n));
     for (const n of texts) await sender.publish(message('q.work', n));
     await other.until(texts.length);
-    for (const member of members) await member.request(message('q.work', 'end'), { timeoutMs: 5_000 });
+    for (const member of members) await member.request(message('q.work', 'end'), { timeoutMs: 60_000 });
     await other.until(texts.length + members.length);
     // `close` waits for running handlers. So after `close`, the counts are complete.
     await Promise.all(members.map((member) => member.close()));

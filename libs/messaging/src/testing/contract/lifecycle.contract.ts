@@ -13,7 +13,7 @@ export function lifecycleContract(bench: Bench): void {
       'SERVICE_UNAVAILABLE',
     );
     await responder.subscribe('c.sub', {}, async () => ({ payload: bytes('new') }));
-    expect(decodePayload(await caller.request(message('c.sub', ''), { timeoutMs: 5_000 }))).toBe('new');
+    expect(decodePayload(await caller.request(message('c.sub', ''), { timeoutMs: 60_000 }))).toBe('new');
   });
 
   it('waits for running handlers, which can use the bus, before it closes', async () => {
@@ -25,9 +25,9 @@ export function lifecycleContract(bench: Bench): void {
     await responder.subscribe('c.drain', {}, async () => {
       resolveRunning();
       await new Promise<void>((resolve) => (release = resolve));
-      return { payload: (await responder.request(message('c.further', ''), { timeoutMs: 5_000 })).payload };
+      return { payload: (await responder.request(message('c.further', ''), { timeoutMs: 60_000 })).payload };
     });
-    const reply = caller.request(message('c.drain', ''), { timeoutMs: 5_000 });
+    const reply = caller.request(message('c.drain', ''), { timeoutMs: 60_000 });
     await running;
     const closing = responder.close();
     release();
@@ -70,5 +70,5 @@ async function requestUntilReply(caller: MessageBus, request: BusMessage): Promi
     if (error instanceof Fault && error.code === 'SERVICE_UNAVAILABLE') return requestUntilReply(caller, request);
     throw error;
   };
-  return caller.request(request, { timeoutMs: 5_000 }).catch(retryIfUnavailable);
+  return caller.request(request, { timeoutMs: 60_000 }).catch(retryIfUnavailable);
 }

@@ -13,11 +13,11 @@ export function payloadsContract(bench: Bench): void {
       return { payload: new Uint8Array(Number(decodePayload(received))) };
     });
     const tooLarge = { subject: 'r.large', envelope: {}, payload: new Uint8Array(limits.payloadBytesMax + 1) };
-    expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 5_000 }))).toBe('PAYLOAD_TOO_LARGE');
+    expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 60_000 }))).toBe('PAYLOAD_TOO_LARGE');
     expect(await getFaultCode(caller.publish(tooLarge))).toBe('PAYLOAD_TOO_LARGE');
-    const reply = await caller.request(message('r.large', String(limits.payloadBytesMax + 1)), { timeoutMs: 5_000 });
+    const reply = await caller.request(message('r.large', String(limits.payloadBytesMax + 1)), { timeoutMs: 60_000 });
     expect(parseErrorReply(reply)?.code).toBe('PAYLOAD_TOO_LARGE');
-    const most = await caller.request(message('r.large', String(limits.payloadBytesMax)), { timeoutMs: 5_000 });
+    const most = await caller.request(message('r.large', String(limits.payloadBytesMax)), { timeoutMs: 60_000 });
     expect(most.payload.byteLength).toBe(limits.payloadBytesMax);
     expect(seen.got).toHaveLength(2);
   });
@@ -40,7 +40,7 @@ export function payloadsContract(bench: Bench): void {
       headers: { 'x-note': hostile },
     }));
     const sent = { ...message('r.control', '', { epoch: hostile }), headers: { 'x-note': hostile } };
-    const reply = await caller.request(sent, { timeoutMs: 5_000 });
+    const reply = await caller.request(sent, { timeoutMs: 60_000 });
     expect([decodePayload(reply), reply.headers]).toEqual(['a b c d e €|a b c d e €', { 'x-note': 'a b c d e €' }]);
   });
 
@@ -48,7 +48,7 @@ export function payloadsContract(bench: Bench): void {
     const [caller, responder] = [await bench().connect(), await bench().connect()];
     await responder.subscribe('r.raw', {}, async (received) => ({ payload: received.payload }));
     const payload = Uint8Array.from({ length: limits.pageBytesMax }, (_, n) => (n * 31) % 256);
-    const reply = await caller.request({ subject: 'r.raw', envelope: {}, payload }, { timeoutMs: 10_000 });
+    const reply = await caller.request({ subject: 'r.raw', envelope: {}, payload }, { timeoutMs: 60_000 });
     expect(Buffer.compare(Buffer.from(reply.payload), Buffer.from(payload))).toBe(0);
   });
 
@@ -59,9 +59,9 @@ export function payloadsContract(bench: Bench): void {
       return encodeBody({ received: body }, Buffer.concat([raw, raw]));
     });
     const request = (raw: Uint8Array) => ({ subject: 'r.both', envelope: {}, ...encodeBody({ n: 1 }, raw) });
-    const { body, raw } = decodeBody(await caller.request(request(Buffer.from('ab')), { timeoutMs: 5_000 }));
+    const { body, raw } = decodeBody(await caller.request(request(Buffer.from('ab')), { timeoutMs: 60_000 }));
     expect([body, Buffer.from(raw).toString()]).toEqual([{ received: { n: 1 } }, 'abab']);
     const tooLarge = request(new Uint8Array(limits.payloadBytesMax));
-    expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 5_000 }))).toBe('PAYLOAD_TOO_LARGE');
+    expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 60_000 }))).toBe('PAYLOAD_TOO_LARGE');
   });
 }

@@ -11,7 +11,7 @@ export function requestsContract(bench: Bench): void {
       bodyBytes: 2,
       headers: { 'das-next': 'ü 1' },
     }));
-    const reply = await caller.request(message('r.echo', 'hé'), { timeoutMs: 5_000 });
+    const reply = await caller.request(message('r.echo', 'hé'), { timeoutMs: 60_000 });
     expect(decodePayload(reply)).toBe('hé!true');
     expect(reply.bodyBytes).toBe(2);
     expect(reply.headers).toEqual({ 'das-next': 'ü 1' });
@@ -21,7 +21,7 @@ export function requestsContract(bench: Bench): void {
     const [caller, responder] = [await bench().connect(), await bench().connect()];
     await responder.subscribe('r.many', {}, async (received) => ({ payload: received.payload }));
     const texts = Array.from({ length: 300 }, (_, n) => `n${n}`);
-    const replies = await Promise.all(texts.map((t) => caller.request(message('r.many', t), { timeoutMs: 10_000 })));
+    const replies = await Promise.all(texts.map((t) => caller.request(message('r.many', t), { timeoutMs: 60_000 })));
     expect(replies.map(decodePayload)).toEqual(texts);
   });
 
@@ -55,14 +55,14 @@ export function requestsContract(bench: Bench): void {
       Promise.reject(new Fault('JOB_NOT_FOUND', 'no job x', { field: 'job', expected: 'an id', hint: 'das jobs' })),
     );
     await responder.subscribe('r.bug', {}, () => Promise.reject(new TypeError('oops')));
-    const fault = parseErrorReply(await caller.request(message('r.fault', ''), { timeoutMs: 5_000 }));
+    const fault = parseErrorReply(await caller.request(message('r.fault', ''), { timeoutMs: 60_000 }));
     expect(fault).toMatchObject({
       code: 'JOB_NOT_FOUND',
       message: 'no job x',
       hint: 'das jobs',
       details: { field: 'job', expected: 'an id' },
     });
-    const bug = await caller.request(message('r.bug', ''), { timeoutMs: 5_000 });
+    const bug = await caller.request(message('r.bug', ''), { timeoutMs: 60_000 });
     expect(parseErrorReply(bug)?.code).toBe('INTERNAL');
     expect(decodePayload(bug)).not.toContain('at ');
   });
