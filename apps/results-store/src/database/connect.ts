@@ -16,7 +16,7 @@ const statementTimeoutMs = 30_000;
  * Time in milliseconds after which Postgres rolls back an idle transaction. So an instance of this service that is disconnected or frozen
  * does not keep its locks.
  * A working instance never reaches this limit. Its transactions are idle only while it publishes events, which takes less time.
- * A transaction that was rolled back fails with STORE_UNAVAILABLE and can be repeated.
+ * An instance that was stalled repeats the transaction.
  */
 const idleInTransactionMs = 3_000;
 /** Time after which Postgres closes a connection if the client acknowledges no data (ms). */
@@ -200,7 +200,8 @@ async function findVersion(runner: QueryRunner, migration: string): Promise<stri
 }
 
 /** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. A migration can deadlock with running nodes. */
-const canRetry = (thrown: unknown): boolean => /^(E[A-Z]+|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(thrown));
+const canRetry = (thrown: unknown): boolean =>
+  /^(E[A-Z]+|25P03|57P0\d|53300|40P01|08.*|XX.*|)$/.test(getErrorCode(thrown));
 
 function createStartError(config: StoreConfig, thrown: unknown): StartError {
   const servers = parseHosts(config.DAS_DATABASE_URL).map(({ where }) => where);

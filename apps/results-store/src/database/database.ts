@@ -16,7 +16,7 @@ import {
 import { ConnectionQueue } from './connection-queue.js';
 import { type Sql, sql, toPrepared } from './sql.js';
 
-/** Maximum number of times that a transaction runs if it fails because of deadlocks or serialization failures. */
+/** Maximum number of times that a transaction runs if it fails because of deadlocks, serialization failures or stalls. */
 const conflictTriesMax = 6;
 /** Pause before the first retry in milliseconds. Each further pause is longer by the same amount. */
 const conflictWaitMs = 3;
@@ -107,7 +107,7 @@ export class Database {
   }
 
   /**
-   * Runs `act` in a transaction. After a conflict with another transaction, `act` runs again, so it must not use values from an earlier
+   * Runs `act` in a transaction. After a conflict or a stall of this process, `act` runs again, so it must not use values from an earlier
    * run.
    * The first statement is sent together with `begin`. If `begin` fails, this statement runs outside a transaction, so it must not write.
    * Further statements are sent together if `act` does not wait for a reply between them.
@@ -119,7 +119,7 @@ export class Database {
       try {
         return await this.#useClient((client) => runOnClient(client, act), { recover: tryRollback });
       } catch (thrown) {
-        if (!isConflict(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
+        if (!isRolledBack(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
         await sleep(this.clock, conflictWaitMs * tries);
       }
     }
@@ -164,7 +164,7 @@ export class Database {
     let broken: Error | undefined;
     let unconfirmed: Fault | undefined;
     // If the connection is lost between two statements, the client emits `error`. Without a listener, this event would end the process.
-    const recordError = (error: Error) => (broken = error);
+    const recordError = (error: Error) => (broken ??= error);
     // If the wait for a standby is cancelled, Postgres reports success and only sends a warning, whose text depends on the locale.
     const recordNotice = ({ routine }: { readonly routine: string | undefined }): void => {
       if (routine === 'SyncRepWaitForLSN')
@@ -180,7 +180,8 @@ export class Database {
       const mayRecover = !broken && !silent.test(getErrorMessage(thrown)) && !isStale(thrown);
       const isUsable = mayRecover && (await recover?.(client));
       if (isUsable !== true) broken ??= new Error(getErrorMessage(thrown));
-      throw thrown;
+      // A statement on a closed connection does not tell why Postgres has closed it.
+      throw isRolledBack(broken) ? broken : thrown;
     } finally {
       client.off('error', recordError).off('notice', recordNotice);
       client.release(broken);
@@ -250,7 +251,8 @@ const tryRollback = (client: PoolClient): Promise<boolean> => succeeds(client.qu
 export const getErrorCode = (thrown: unknown): string =>
   typeof thrown === 'object' && thrown !== null && 'code' in thrown ? String(thrown.code) : '';
 
-const isConflict = (thrown: unknown): boolean => ['40001', '40P01'].includes(getErrorCode(thrown));
+/** Postgres has given up the transaction: after a conflict, after a deadlock, or because this process was idle in it for too long. */
+const isRolledBack = (thrown: unknown): boolean => ['40001', '40P01', '25P03'].includes(getErrorCode(thrown));
 
 /** A newer node has added a column to the result of a prepared statement. The statement then works only on a new connection. */
 const isStale = (thrown: unknown): boolean =>

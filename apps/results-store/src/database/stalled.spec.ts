@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import process from 'node:process';
-import { Fault } from '@das/contracts';
+import { setTimeout as pause } from 'node:timers/promises';
 import { SystemClock } from '@das/platform';
 import pg from 'pg';
 import { storeDatabasePerTest } from '../testing/test-store.js';
@@ -36,28 +36,23 @@ describe('a store that is blocked within a transaction, over TCP', () => {
       connectionString: postgres.url,
       max: 1,
       pipeline: true,
-      idle_in_transaction_session_timeout: 50,
+      idle_in_transaction_session_timeout: 500,
     });
   });
   afterEach(() => pool.end());
 
-  /**
-   * Blocks this process within a transaction until Postgres has closed the session. Then continues with a `select` or with the commit, and
-   * returns the error.
-   */
-  const runBlocked = (next: 'select' | 'commit'): Promise<unknown> =>
-    new Database(pool, new SystemClock(), createDataSource(pool, { warn: () => undefined }))
-      .runTransaction(async (query) => {
-        const [session] = await query<{ pid: number }>(sql`select pg_backend_pid() as pid`);
-        blockUntilClosed(session?.pid ?? 0);
-        if (next === 'select') await query(sql`select 1`);
-      })
-      .catch((thrown: unknown) => thrown);
-
-  it.each(['select', 'commit'] as const)('returns a retryable error for a %s, and then continues', async (next) => {
-    const fault = await runBlocked(next);
-    expect(fault).toBeInstanceOf(Fault);
-    expect(fault).toMatchObject({ code: 'STORE_UNAVAILABLE', cause: { code: '25P03' } });
-    expect((await pool.query('select 1 as one')).rows).toEqual([{ one: 1 }]);
+  it.each(['a select', 'the commit', 'a pause'])('repeats it after %s, and writes once', async (next) => {
+    await pool.query('create table marks (pid int)');
+    const sessions: number[] = [];
+    const db = new Database(pool, new SystemClock(), createDataSource(pool, { warn: () => undefined }));
+    await db.runTransaction(async (query) => {
+      const [mark] = await query<{ pid: number }>(sql`insert into marks values (pg_backend_pid()) returning pid`);
+      if (sessions.push(mark!.pid) === 1) blockUntilClosed(mark!.pid);
+      // In a pause, the client reads the error while it has no open statement.
+      if (next === 'a pause') await pause(20);
+      if (next !== 'the commit') await query(sql`select 1`);
+    });
+    expect(sessions.length).toBeGreaterThan(1);
+    expect((await pool.query('select pid from marks')).rows).toEqual([{ pid: sessions.at(-1) }]);
   });
 });

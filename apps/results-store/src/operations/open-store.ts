@@ -46,8 +46,9 @@ export async function openStore(
   clock: Clock,
   log: Pick<Logger, 'warn'>,
   env: Env = {},
+  connect = connectDatabase,
 ): Promise<PostgresResultStore> {
-  const { dataSource, pool } = await connectDatabase(config, clock, log);
+  const { dataSource, pool } = await connect(config, clock, log);
   const db = new Database(pool, clock, dataSource);
   try {
     const store = new PostgresResultStore(db, openStorage(config, db, clock, env), () => dataSource.destroy());

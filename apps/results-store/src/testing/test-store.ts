@@ -7,10 +7,17 @@ import { storeConfig } from '../config.js';
 import { openStore } from '../operations/open-store.js';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 
+/** These tests do not repeat a request as the clients of a store do, so a stall must not end the wait for a connection. */
+const connectPatiently: typeof connectDatabase = async (...settings) => {
+  const connected = await connectDatabase(...settings);
+  connected.pool.options.connectionTimeoutMillis = 30_000;
+  return connected;
+};
+
 /** Opens a store instance for the database of a test. @internal */
 export function testStore(url: string, clock: Clock = new SystemClock(), pool = 4): Promise<PostgresResultStore> {
   const config = loadConfig(storeConfig, { DAS_DATABASE_URL: url, DAS_DATABASE_POOL: `${pool}` });
-  return openStore(config, clock, { warn: () => undefined });
+  return openStore(config, clock, { warn: () => undefined }, {}, connectPatiently);
 }
 
 /** Creates a database with the tables of the store for each test. @internal */
@@ -20,6 +27,6 @@ export const storeDatabasePerTest = () => databasePerTest(async (url) => (await 
 export async function openTestDatabase(url: string) {
   const clock = new SystemClock();
   const config = loadConfig(storeConfig, { DAS_DATABASE_URL: url });
-  const { dataSource, pool } = await connectDatabase(config, clock, { warn: () => undefined });
+  const { dataSource, pool } = await connectPatiently(config, clock, { warn: () => undefined });
   return { db: new Database(pool, clock, dataSource), dataSource };
 }

@@ -5,7 +5,7 @@ import {
   defineNodeOperation,
   defineOperation,
 } from '@das/contracts';
-import { parseNodeId } from '@das/kernel';
+import { parseNodeId, toDurationMs } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
 import { MemoryHub } from '../testing/memory/hub.js';
@@ -233,6 +233,18 @@ describe('TypedServiceBus: lost replies', () => {
   it('waits for a service that is still starting', async () => {
     const reply = caller.request(double, { n: 4 });
     await clock.advanceAsync(1_000);
+    await responder.handle(double, async ({ n }) => ({ n }));
+    await clock.advanceAsync(500);
+    expect((await reply).body).toEqual({ n: 4 });
+  });
+
+  it('tries again if its own process was stalled until the deadline', async () => {
+    const { caller, responder, clock } = bench();
+    const reply = caller.request(double, { n: 4 });
+    await flushPromises();
+    const readTime = clock.monotonic.bind(clock);
+    clock.monotonic = () => toDurationMs(readTime() + 5_000);
+    await clock.advanceAsync(100);
     await responder.handle(double, async ({ n }) => ({ n }));
     await clock.advanceAsync(500);
     expect((await reply).body).toEqual({ n: 4 });

@@ -17,8 +17,19 @@ export class Tries {
   #count = 0;
   readonly #arrived: Outcome[] = [];
   #notify: Cancel = () => undefined;
+  #deadline: number;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    timeoutMs: number,
+  ) {
+    this.#deadline = clock.monotonic() + timeoutMs;
+  }
+
+  /** The time until the deadline of the request. A late timer postpones it, because a stalled process cannot read a reply. */
+  get leftMs(): number {
+    return this.#deadline - this.clock.monotonic();
+  }
 
   /** Adds the next try. `outcome` must never reject. */
   add(outcome: Promise<Outcome>): void {
@@ -33,12 +44,14 @@ export class Tries {
   /** Returns the next result of any try, or undefined if none arrives within `timeoutMs`, or before `until` has resolved. */
   async waitForNext(timeoutMs: number, until?: Promise<unknown>): Promise<Outcome | undefined> {
     if (this.#arrived.length === 0) {
+      const due = this.clock.monotonic() + Math.max(0, timeoutMs);
       await new Promise<void>((resolve) => {
         const cancel = this.clock.callAfter(timeoutMs, resolve);
         this.#notify = () => (cancel(), resolve());
         void until?.then(this.#notify);
       });
       this.#notify = () => undefined;
+      this.#deadline += Math.max(0, this.clock.monotonic() - due);
     }
     return this.#arrived.shift();
   }

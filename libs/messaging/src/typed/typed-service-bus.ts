@@ -139,11 +139,10 @@ export class TypedServiceBus implements ServiceBus {
       ...encodeBody(body, options.raw),
     };
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
-    const deadline = this.clock.monotonic() + timeoutMs;
-    const tries = new Tries(this.clock);
+    const tries = new Tries(this.clock, timeoutMs);
     const near =
       options.node === undefined ? await this.#requestLocal(operation, message, timeoutMs, options, tries) : undefined;
-    const reply = near ?? (await this.#requestAny(message, deadline, options, tries));
+    const reply = near ?? (await this.#requestAny(message, options, tries));
     const decoded = decodeBody(reply);
     return { body: validateReply(operation.reply, decoded.body, operation.name), raw: decoded.raw };
   }
@@ -174,18 +173,17 @@ export class TypedServiceBus implements ServiceBus {
   /** Sends the message to the service on any node. Repeats it until there is a reply or a permanent fault, or until the deadline. */
   async #requestAny(
     message: BusMessage,
-    deadline: number,
     { tryMs = callTryMs, once = false }: CallOptions,
     tries: Tries,
   ): Promise<BusMessage> {
     for (let made = 1; ; made += 1) {
-      const leftMs = deadline - this.clock.monotonic();
+      const { leftMs } = tries;
       tries.add(this.#try(message, leftMs));
       const first = await tries.waitForNext(Math.min(tryMs, leftMs));
-      const arrived = first ?? (once ? undefined : await this.#waitForLink(tries, deadline, tryMs));
+      const arrived = first ?? (once ? undefined : await this.#waitForLink(tries, tryMs));
       const outcome = arrived ?? toTimeout(message, Math.min(tryMs, leftMs));
       if (outcome.fault === undefined) return outcome.reply;
-      const next = planRetry(outcome.fault.code, made, deadline - this.clock.monotonic());
+      const next = planRetry(outcome.fault.code, made, tries.leftMs);
       if (once || !next.again || this.#closed) throw outcome.fault;
       const late = await tries.waitForNext(next.pauseMs);
       if (late !== undefined && late.fault === undefined) return late.reply;
@@ -196,14 +194,14 @@ export class TypedServiceBus implements ServiceBus {
    * Waits for a request or a reply that is still on a slow link, where a repetition would only add to the queue. The link is empty after a
    * round trip. If that was slow, the request may have only just arrived, so the service gets up to `tryMs` again.
    */
-  async #waitForLink(tries: Tries, deadline: number, tryMs: number): Promise<Outcome | undefined> {
+  async #waitForLink(tries: Tries, tryMs: number): Promise<Outcome | undefined> {
     const from = this.clock.monotonic();
-    if (from >= deadline) return undefined;
+    if (tries.leftMs <= 0) return undefined;
     let isFlushed = false;
     const flushing = succeeds(this.bus.flush()).then((hasSucceeded) => (isFlushed = hasSucceeded));
-    const arrived = await tries.waitForNext(deadline - from, flushing);
+    const arrived = await tries.waitForNext(tries.leftMs, flushing);
     const now = this.clock.monotonic();
-    const againMs = isFlushed ? Math.min(now - from, tryMs, deadline - now) : 0;
+    const againMs = isFlushed ? Math.min(now - from, tryMs, tries.leftMs) : 0;
     return arrived ?? (againMs > 0 ? tries.waitForNext(againMs) : undefined);
   }
 

@@ -2,9 +2,10 @@ import { FakeClock } from '@das/testing';
 import { createStartWait } from './start-wait.js';
 
 /** Returns the number of pauses of a second, at most 100, and the reports. */
-async function waitOften(timeoutMs: number) {
+async function waitOften(timeoutMs: number, firstTryMs = 0) {
   const [clock, reports] = [new FakeClock(), [] as string[]];
   const wait = createStartWait(clock, { timeoutMs, pauseMs: 1_000 }, (message) => reports.push(message));
+  clock.advance(firstTryMs);
   let pauses = 0;
   for (; pauses < 100; pauses++) {
     const waiting = wait('refused');
@@ -16,6 +17,10 @@ async function waitOften(timeoutMs: number) {
 
 it('a start with a limit gives up without a report', async () => {
   expect(await waitOften(3_000)).toEqual({ pauses: 3, reports: [] });
+});
+
+it('a slow first try does not use up the time of the others', async () => {
+  expect(await waitOften(3_000, 5_000)).toMatchObject({ pauses: 3 });
 });
 
 it('a start without a limit never gives up, and repeats its reason every 10 s', async () => {

@@ -17,9 +17,11 @@ export function createStartWait(
   { timeoutMs, pauseMs = 250 }: { readonly timeoutMs: number; readonly pauseMs?: number },
   report: (message: string) => void,
 ): (reason: string) => Promise<boolean> {
-  const deadline = clock.monotonic() + (timeoutMs || Infinity);
+  let deadline: number | undefined;
   let reportedAt = -Infinity;
   return async (reason) => {
+    // The time counts from the first failure. Otherwise a stall of the machine could both fail the first try and prevent a second.
+    deadline ??= clock.monotonic() + (timeoutMs || Infinity);
     if (clock.monotonic() + pauseMs > deadline) return false;
     if (timeoutMs === 0 && clock.monotonic() >= reportedAt + reportMs) {
       reportedAt = clock.monotonic();
