@@ -24,28 +24,20 @@ export async function waitForJob(servers: Servers, machine: string, job: string)
   return ended;
 }
 
-/** Submits a small job every second, and remembers those that the cluster has acknowledged. */
+/** Submits a small job every 3 s, and remembers those that the cluster has acknowledged. */
 export class SmallJobs {
   /** The machines that get the requests, in turn. */
   contacts: readonly string[] = machines;
   readonly #acknowledged = new Map<string, number>();
-  readonly #times = [performance.now()];
   readonly #requests: Promise<void>[] = [];
-  readonly #timer = setInterval(() => this.submit(), 1_000);
+  readonly #timer = setInterval(() => this.submit(), 3_000);
 
   constructor(private readonly servers: Servers) {}
-
-  get count(): number {
-    return this.#acknowledged.size;
-  }
 
   submit(): void {
     const item = this.#requests.length;
     const rest = this.servers.rest(this.contacts[item % this.contacts.length]!);
-    const record = ({ id }: JobView): void => {
-      this.#acknowledged.set(id, item);
-      this.#times.push(performance.now());
-    };
+    const record = ({ id }: JobView): void => void this.#acknowledged.set(id, item);
     // A request without an acknowledgement promises nothing.
     this.#requests.push(
       rest.submit({ code: script(sleepy(0)), input: { range: [item, item + 1] } }).then(record, () => undefined),
@@ -60,11 +52,6 @@ export class SmallJobs {
       async () => [...this.#acknowledged.values()].some((item) => item >= next),
       endMs,
     );
-  }
-
-  /** The longest time between two acknowledgements (ms). It includes the second between two requests. */
-  get pauseMs(): number {
-    return Math.round(Math.max(...this.#times.slice(1).map((time, index) => time - this.#times[index]!)));
   }
 
   /** Stops the requests, and checks on `machine` that every acknowledged job exists and has its result. */

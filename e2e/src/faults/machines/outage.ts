@@ -12,12 +12,6 @@ export function runStatement(servers: Servers, machine: string, text: string): P
   return servers.site.run(machine, ['psql', '-XAtc', text, url]);
 }
 
-/** Ends the sessions whose commits wait for a standby, which makes these commits visible. Resolves with their number. */
-export async function interruptCommits(servers: Servers, machine: string): Promise<number> {
-  const text = `select count(pg_terminate_backend(pid)) from pg_stat_activity where wait_event = 'SyncRep' and usename = user`;
-  return Number(await runStatement(servers, machine, text));
-}
-
 /** Runs `act` while small jobs arrive. Checks all of them on `machine` when the cluster is complete again. */
 export async function expectNoLoss(
   servers: Servers,

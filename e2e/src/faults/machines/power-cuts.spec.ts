@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { dasProgram } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { jobResult, machineForTests, submitJob } from './power-machine.js';

@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Survival, api } from '@das/contracts';
-import { findServerPrograms, getTokenFile } from '@das/supervisor';
+import { getTokenFile } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../support/gate.js';
 import { dasProgram, needsCluster, until } from '../../support/harness.js';
@@ -116,20 +115,6 @@ export class Servers {
     return primary;
   }
 
-  /** Lets Patroni move the primary to a machine. */
-  async movePrimary(machine: string): Promise<void> {
-    if ((await this.waitUntilComplete()) === machine) return;
-    const patronictl = `${(await findServerPrograms(process.env)).patroni}ctl`;
-    const settings = join(this.site.getHome(machine), 'servers/patroni.yml');
-    await this.site.run(machine, [patronictl, '-c', settings, 'switchover', '--candidate', machine, '--force']);
-    await this.waitForSurvival(
-      machine,
-      'it has the primary',
-      ({ primary, survives }) => primary === machine && survives,
-    );
-    await this.waitUntilComplete();
-  }
-
   /** Drops all packets of a machine. */
   isolate(machine: string): Promise<void> {
     return this.site.network.between([machine], this.site.network.hosts, 'cut');
@@ -141,8 +126,9 @@ export class Servers {
     await this.site.cutPower(machine, 'names');
   }
 
-  eraseDisk(machine: string): Promise<void> {
-    return rm(this.site.getHome(machine), { recursive: true });
+  async restorePower(machine: string): Promise<void> {
+    await this.site.network.heal();
+    this.boot(machine);
   }
 
   /** Returns the output of the supervisors and the ends of their logs. */

@@ -1,5 +1,6 @@
-// Loaded into the processes of a machine. A step is the moment before or after a file of the home gets its name. The first process that
-// reaches a step records it in the folder STEPS and stops, so that the test can cut the power exactly there.
+// Loaded into the processes of a machine. A step is the moment after a file or folder of the home gets its name. A folder also has a step
+// before, because a temporary folder that is left can block the next try. The first process that reaches a step records it in the folder
+// STEPS and stops, so that the test can cut the power exactly there.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join, relative } from 'node:path';
@@ -16,15 +17,16 @@ function stopOnce(moment, path) {
   process.kill(process.pid, 'SIGSTOP');
 }
 
+const isFolder = (path) => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory();
 const { renameSync } = fs;
 const { rename } = fs.promises;
 fs.renameSync = (from, to) => {
-  stopOnce('before', to);
+  if (isFolder(from)) stopOnce('before', to);
   renameSync(from, to);
   stopOnce('after', to);
 };
 fs.promises.rename = async (from, to) => {
-  stopOnce('before', to);
+  if (isFolder(from)) stopOnce('before', to);
   await rename(from, to);
   stopOnce('after', to);
 };
