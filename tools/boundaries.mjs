@@ -133,7 +133,7 @@ export const projects = {
     node: true,
     testing: true,
   },
-  'tools/reliability': { das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor'], npm: [], node: true },
+  'tools/reliability': { das: [], npm: [], node: true },
 };
 
 /**

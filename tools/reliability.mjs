@@ -1,30 +1,24 @@
 // Causes random faults while jobs run in the default mode: in place and on a copy. It needs root for its two machines.
 // `node tools/reliability.mjs [--faults 200] [--seed N]`. The same seed gives the same faults.
 // `node tools/reliability.mjs --outage SECONDS` instead cuts the link and pauses the submitter, each for this time.
-// `node tools/reliability.mjs --sandbox …` uses sandbox jobs, and measures the times of recovery. reliability-sandbox.mjs has its options.
 import { parseArgs } from 'node:util';
 
-if (process.argv.includes('--sandbox')) await import('./reliability-sandbox.mjs');
-else await runDefaultMode();
-
-/** The test runner builds the machines, and removes them after Ctrl-C. */
-async function runDefaultMode() {
-  const seed = { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) };
-  const { values } = parseArgs({
-    options: { faults: { type: 'string', default: '200' }, outage: { type: 'string' }, seed },
-  });
-  for (const [name, value] of Object.entries(values)) {
-    if (/^[1-9]\d*$/.test(value)) continue;
-    console.error(`error: --${name} must be a positive integer, not "${value}"`);
-    process.exit(2);
-  }
-  Object.assign(process.env, {
-    FAULTS: values.faults,
-    OUTAGE_SECONDS: values.outage ?? '0',
-    DAS_TEST_SEED: values.seed,
-    DAS_TEST_DEADLINE: '86400',
-  });
-  const title = values.outage === undefined ? 'under random faults' : 'a cut link|a paused submitter';
-  process.argv.splice(2, Infinity, 'e2e/src/cluster/reliability.spec.ts', '-t', title);
-  await import('./test/main.mjs');
+const seed = { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) };
+const { values } = parseArgs({
+  options: { faults: { type: 'string', default: '200' }, outage: { type: 'string' }, seed },
+});
+for (const [name, value] of Object.entries(values)) {
+  if (/^[1-9]\d*$/.test(value)) continue;
+  console.error(`error: --${name} must be a positive integer, not "${value}"`);
+  process.exit(2);
 }
+Object.assign(process.env, {
+  FAULTS: values.faults,
+  OUTAGE_SECONDS: values.outage ?? '0',
+  DAS_TEST_SEED: values.seed,
+  DAS_TEST_DEADLINE: '86400',
+});
+const title = values.outage === undefined ? 'under random faults' : 'a cut link|a paused submitter';
+process.argv.splice(2, Infinity, 'e2e/src/cluster/reliability.spec.ts', '-t', title);
+// The test runner builds the machines, and removes them after Ctrl-C.
+await import('./test/main.mjs');

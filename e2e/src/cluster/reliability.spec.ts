@@ -3,7 +3,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { PartView } from '@das/contracts';
 import { type Rng, createRng } from '@das/kernel';
-import { shuffle } from '@das/reliability';
 import { explainFailures, testSeed } from '@das/testing/run';
 import { faults } from '../copy/faults.js';
 import { cutLink, listProcesses } from '../copy/link.js';
@@ -22,6 +21,15 @@ const faultsPerJob = 20;
 /** The slots finish about this many items from one fault to the next. */
 const itemsPerFault = 50;
 const gapMs = { min: 200, max: 1_500 };
+
+function shuffle<T>(values: readonly T[], rng: Rng): T[] {
+  const result = [...values];
+  for (let last = result.length - 1; last > 0; last -= 1) {
+    const other = Math.floor(rng() * (last + 1));
+    [result[last], result[other]] = [result[other]!, result[last]!];
+  }
+  return result;
+}
 
 /** No kind of fault is repeated before all others were used. */
 function planJobs(rng: Rng): string[][] {

@@ -1,5 +1,3 @@
-import type { PartView } from '@das/contracts';
-
 /** Maximum number of differences that one message lists as examples. */
 const differencesMax = 5;
 
@@ -21,30 +19,6 @@ export function checkResult(source: string, expected: string, got: string): stri
       ? [`${source}: ${extra.length} lines are repeated or unexpected: ${formatSample(extra)}`]
       : []),
   ];
-}
-
-/**
- * Checks the parts of a successful job. Every item must be in exactly one part. Every part must be committed, and no part may be committed
- * by two attempts. Returns a message for each violation.
- */
-export function checkParts(parts: readonly PartView[], items: number): string[] {
-  const faults: string[] = [];
-  const maps = parts.filter(({ kind }) => kind === 'map').sort((one, other) => one.from - other.from);
-  let reached = 0;
-  for (const { part, from, to } of maps) {
-    if (from > reached) faults.push(`no part has the items ${reached} to ${from - 1}`);
-    if (from < reached) faults.push(`${part} repeats items from ${from} onwards`);
-    reached = Math.max(reached, to);
-  }
-  if (reached !== items) faults.push(`the parts end at item ${reached} instead of ${items}`);
-  for (const { part, state, attempts } of parts) {
-    const commits = attempts.filter((attempt) => attempt.state === 'committed').length;
-    if (state !== 'committed') faults.push(`${part} is ${state}, although the job succeeded`);
-    else if (commits > 1) faults.push(`${part} was committed by ${commits} attempts`);
-  }
-  return faults.length <= differencesMax
-    ? faults
-    : [...faults.slice(0, differencesMax), `… and ${faults.length - differencesMax} more`];
 }
 
 function countLines(text: string): Map<string, number> {

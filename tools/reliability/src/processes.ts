@@ -1,5 +1,4 @@
 import { readFileSync, readdirSync } from 'node:fs';
-import type { Helper } from './faults.js';
 
 export interface Process {
   readonly pid: number;
@@ -32,13 +31,6 @@ export function listDescendants(pid: number): Process[] {
   return found;
 }
 
-/** Returns the child processes of a node's executor that have the given role, for example all workers. */
-export function listHelpers(nodePid: number, helper: Helper): Process[] {
-  const role = { reaper: 'reaper', forkServer: 'fork server', worker: '(?:sandbox|worker)' }[helper];
-  const title = new RegExp(`^das: (?:\\S+: )?${role}$`);
-  return listDescendants(nodePid).filter(({ command }) => title.test(command));
-}
-
 /** Sends a signal. Returns false if the process does not exist. A negative PID names a process group. */
 export function signal(pid: number, name: NodeJS.Signals): boolean {
   if (pid === 0) return false;
@@ -48,17 +40,4 @@ export function signal(pid: number, name: NodeJS.Signals): boolean {
   } catch {
     return false;
   }
-}
-
-/** Suspends a process and all its descendants, like a suspended machine. The returned function resumes them. */
-export function freeze(root: number): () => void {
-  const frozen = new Set<number>();
-  // Look twice, because a process can start another process before it receives the signal.
-  for (let round = 0; round < 2; round += 1) {
-    const found = listDescendants(root).filter(({ pid }) => !frozen.has(pid));
-    for (const { pid } of found) if (signal(pid, 'SIGSTOP')) frozen.add(pid);
-  }
-  return () => {
-    for (const pid of [...frozen].reverse()) signal(pid, 'SIGCONT');
-  };
 }
