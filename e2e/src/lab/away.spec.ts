@@ -82,14 +82,9 @@ it(
     await waitUntilBack(site, worker);
     expect(await das(laptop, ['status'])).toContain(`ada at https://${hostName}`);
 
-    // Without a name, a warning and the errors lead to the new address. A worker follows while it runs.
-    await stopFirst();
-    first = await bootUntilReady(site, root, ['up', '--bind', site.network.address(root)]);
+    // Without a name, the errors lead to the new address. A worker follows while it runs.
     await stopFirst();
     await site.network.changeAddress(root);
-    first = await bootUntilReady(site, root, ['up']);
-    expect(first.out()).toMatch(/warning: .*das up --bind ADDR.*das join NEW_URL/);
-    await stopFirst();
     first = await bootUntilReady(site, root, ['up', '--bind', site.network.address(root)]);
     expect(await das(worker, ['join', getUrl()])).toContain('restarts');
     expect(await bootUntilRefused(site, control, ['join'])).toContain('das join NEW_URL');

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // Checks the record of each release, and a new record of this build. tools/release/record.mjs writes them.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';

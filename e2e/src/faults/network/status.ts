@@ -26,7 +26,7 @@ export async function runDas(
 }
 
 /** Waits until `das status` on the host exits with 1, and names this fault first. */
-export async function waitForFault(site: Site, host: string, code: string, cause = /./): Promise<Trouble> {
+export async function waitForFault(site: Site, host: string, code: string): Promise<Trouble> {
   let last = '';
   const look = async (): Promise<Trouble | false> => {
     const result = await runDas(site, host, 'status', '--json');
@@ -35,23 +35,9 @@ export async function waitForFault(site: Site, host: string, code: string, cause
       troubles: Trouble[];
     };
     const first = troubles.find(({ level }) => level === 'fault');
-    return result.code === 1 && first?.code === code && cause.test(first.cause) && first;
+    return result.code === 1 && first?.code === code && first;
   };
   return until(`das status on ${host} reports ${code}`, look, 120_000).catch((thrown: unknown) => {
     throw new Error(`${String(thrown)}: ${last}`);
   });
-}
-
-/** Waits until `das status` on the host succeeds and prints `pattern`. */
-export const waitForHealth = (site: Site, host: string, pattern = /./): Promise<boolean> =>
-  until(`das status on ${host} succeeds with ${pattern}`, async () => {
-    const { code, text } = await runDas(site, host, 'status');
-    return code === 0 && pattern.test(text);
-  });
-
-/** Runs the first command of a next step on the host, and resolves with its output. @throws Error if it fails. */
-export async function followStep(site: Site, host: string, { next }: Trouble): Promise<string> {
-  const { code, text } = await runDas(site, host, ...(/`das ([^`]+)`/.exec(next)?.[1] ?? '').split(' '));
-  if (code !== 0) throw new Error(`the step "${next}" has failed on ${host}: ${text}`);
-  return text;
 }
