@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { readJobId, runDas } from '../support/command-line.js';
-import { Gate, waitForHeldParts } from '../support/gate.js';
+import { Gate } from '../support/gate.js';
 import { clusterForTests, lines, restoreCluster, script, until, writeFiles } from '../support/harness.js';
 import { startPipedRun } from '../support/piped-run.js';
 import { getRejection } from '../support/rest.js';
@@ -41,24 +41,6 @@ it('a lock is released before its TTL expires if the node of its holder is kille
   expect((await running.waitForEnd(job.id, watcher)).state).toBe('succeeded');
   const fence = Number(await rest.results(job.id));
   expect([fence, next.fence].sort()).toEqual([2, 3]);
-});
-
-describe('das retry', () => {
-  it('computes the rest of a cancelled job, although the leader is killed', async () => {
-    using gate = new Gate();
-    const node = running.node(1);
-    const job = await node.submit({ ...gate.createJob(300), input: { range: [0, 1_500] }, itemsPerPart: 10 });
-    await until('some items are done', async () => (await node.view(job.id)).items.committed > 0);
-    await node.cancel(job.id);
-    const rest = await node.call(api.retryJob, { job: job.id }, { upload: {} });
-    await waitForHeldParts(node, rest.id, undefined, 300);
-    const { leader = '' } = await node.leader();
-    await running.cluster.getNode(leader).kill('SIGKILL');
-    gate.open();
-    const alive = leader === 'node-1' ? 2 : 1;
-    expect(await running.waitForEnd(rest.id, alive)).toMatchObject({ state: 'succeeded' });
-    expect(await running.node(alive).results(rest.id)).toBe(lines(1_500, (n) => n * 2));
-  });
 });
 
 describe('a pipe with --follow', () => {

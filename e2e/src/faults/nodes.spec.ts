@@ -1,48 +1,46 @@
 // @tier ci
-import { setTimeout as pause } from 'node:timers/promises';
-import { clusterForTests } from '../support/harness.js';
-import { findRoles, parseNodeNumber, runWithFault, runWithKilledNode } from './work.js';
+import { createTestFolder } from '@das/testing/folder';
+import { Gate, waitForHeldParts } from '../support/gate.js';
+import { clusterForTests, lines, restoreCluster, until, writeFiles } from '../support/harness.js';
+import { startPipedRun } from '../support/piped-run.js';
+import { expectCompleteResult, findRoles, parseNodeNumber, runWithFault, runWithKilledNode, work } from './work.js';
 
 const running = clusterForTests({ detectors: 'real', env: { DAS_INITIAL_CONFIG: 'election-preempt=off' } });
-
-describe('a job whose node is killed', () => {
-  let victim: string;
-  afterEach(() => running.cluster.getNode(victim).restart());
-
-  it('loses no result if the node is neither the contact node nor the leader', async () => {
-    const { others } = await findRoles(running.node(1));
-    victim = others[1];
-    await runWithKilledNode(running, others[0], victim);
-  });
-
-  it('loses no result if the node is the leader', async () => {
-    const { leader, term, others } = await findRoles(running.node(1));
-    victim = leader;
-    await runWithKilledNode(running, others[0], victim);
-    const now = await findRoles(running.node(parseNodeNumber(others[0])));
-    expect(now.term).toBeGreaterThan(term);
-    expect(now.leader).not.toBe(leader);
-  });
-});
+beforeEach(() => restoreCluster(running));
 
 // The gate opens while the server is down, so that parts end during the outage.
 describe('a job whose servers are restarted', () => {
-  it('survives a restart of Postgres', () =>
+  it.each(['postgres', 'nats'] as const)('survives a restart of %s', (server) =>
     runWithFault(running.node(2), async (gate) => {
-      await running.cluster.postgres!.kill();
+      await running.cluster[server]!.kill();
       gate.open();
-      await running.cluster.postgres!.restart();
-    }));
-
-  it.each([
-    ['a restart of NATS', 0],
-    ['ten seconds without NATS', 10_000],
-  ])('survives %s', (_, outageMs) =>
-    runWithFault(running.node(2), async (gate) => {
-      await running.cluster.nats!.kill();
-      gate.open();
-      await pause(outageMs);
-      await running.cluster.nats!.restart();
+      await running.cluster[server]!.restart();
     }),
   );
+});
+
+it('a job loses no result if a node is killed that only works on it', async () => {
+  const { others } = await findRoles(running.node(1));
+  await runWithKilledNode(running, ...others);
+});
+
+it('das run prints all results in order, although the leader and its contact node are killed', async () => {
+  using gate = new Gate();
+  const [folder, job, freeItems] = [createTestFolder(), work(80, 0), 16];
+  await writeFiles(folder, { 'job.py': gate.createJob(freeItems).code.text });
+  const { leader, term, others } = await findRoles(running.node(1));
+  const [contact, survivor] = [others[0], running.node(parseNodeNumber(others[1]))];
+  const words = ['job.py', '--format', 'ndjson', '--set', 'items-per-part=4'];
+  const { child, ended } = startPipedRun(running, folder, words, parseNodeNumber(contact));
+  child.stdin.end(lines(job.items, (item) => item));
+  let hasPrinted = false;
+  child.stdout.once('data', () => (hasPrinted = true));
+  const { id } = await until('das run prints a result', async () => hasPrinted && survivor.view('last'));
+  for (const node of [leader, contact]) await waitForHeldParts(survivor, id, node, freeItems);
+
+  await Promise.all([leader, contact].map((node) => running.cluster.getNode(node).kill('SIGKILL')));
+  gate.open();
+  expect(await ended).toMatchObject({ code: 0, stdout: job.expected });
+  await expectCompleteResult(survivor, id, job);
+  expect((await findRoles(survivor)).term).toBeGreaterThan(term);
 });

@@ -1,4 +1,5 @@
-import type { PartView } from '@das/contracts';
+import { randomUUID } from 'node:crypto';
+import { type PartView, api } from '@das/contracts';
 import { Gate, waitForHeldParts } from '../support/gate.js';
 import { type TestCluster, lines, script, sleepy, until, waitForEnd } from '../support/harness.js';
 import type { Rest } from '../support/rest.js';
@@ -31,14 +32,16 @@ export async function runWithFault(
 ): Promise<PartView[]> {
   using gate = new Gate();
   const job = work(itemCount, 0);
-  const { id } = await rest.submit({ ...job.submission, ...gate.createJob(freeItemCount) });
+  // A node refuses jobs while it recovers from an earlier fault or a stall. With the key, a repeated request creates no second job.
+  const upload: object = { ...job.submission, ...gate.createJob(freeItemCount) };
+  const headers = { 'idempotency-key': randomUUID() };
+  const { id } = await until('the job is accepted', () => rest.call(api.submitJob, {}, { upload, headers }));
   await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
   const held = await waitForHeldParts(rest, id, victim, freeItemCount);
   await causeFault(gate);
   gate.open();
-  await waitForEnd(rest, id);
   await expectCompleteResult(rest, id, job);
-  return (await rest.parts(id)).filter(({ part }) => held.includes(part));
+  return (await until('the node lists the parts', () => rest.parts(id))).filter(({ part }) => held.includes(part));
 }
 
 /** Kills a node that holds parts of a job. Checks the result, and that other nodes have run these parts. */
@@ -63,11 +66,11 @@ export async function findRoles(rest: Rest): Promise<{ leader: string; term: num
  * exactly once.
  */
 export async function expectCompleteResult(rest: Rest, id: string, { items, expected }: Work): Promise<void> {
-  const view = await rest.view(id);
+  const view = await waitForEnd(rest, id);
   expect(view.failure).toBeUndefined();
   expect(view.state).toBe('succeeded');
-  expect(await rest.results(id)).toBe(expected);
-  const parts = await rest.parts(id);
+  expect(await until('the node returns the results', () => rest.results(id))).toBe(expected);
+  const parts = await until('the node lists the parts', () => rest.parts(id));
   for (const part of parts) expect([part.part, commits(part)]).toEqual([part.part, 1]);
   const ranges = parts.map(({ part }) => parseRange(part)).sort(([one], [other]) => one - other);
   expect(ranges.map(([from]) => from)).toEqual([0, ...ranges.slice(0, -1).map(([, to]) => to)]);

@@ -3,11 +3,10 @@ import { closeSync } from 'node:fs';
 import { mkdir, mkdtemp, chmod, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { JobView } from '@das/contracts';
 import { openLog } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../support/gate.js';
-import { needsCluster, repository, until, waitForEnd } from '../../support/harness.js';
+import { needsCluster, repository, until } from '../../support/harness.js';
 import type { Rest } from '../../support/rest.js';
 import { Network } from './network.js';
 import { User, firstWord, stopProgram, onHost } from './programs.js';
@@ -68,11 +67,6 @@ export class DistantCluster {
    */
   rest(node: string): Rest {
     return this.#user.rest(this.#rests.get(node) ?? '', token);
-  }
-
-  /** Waits until the given node reports that the job has ended. Resolves with the job. */
-  waitForEnd(id: string, node: string, withinMs?: number): Promise<JobView> {
-    return waitForEnd(this.rest(node), id, withinMs);
   }
 
   /** Waits until all `nodes` report the same leader, which must be one of them. */
