@@ -1,34 +1,62 @@
-// @tier ci
-import { api } from '@das/contracts';
+// @tier release
+import { type JobView, api } from '@das/contracts';
+import { Gate, waitForHeldParts } from '../support/gate.js';
 import { clusterForTests, script } from '../support/harness.js';
+import { sweep } from '../support/jaeger.mjs';
 import type { Span } from '../support/otlp-receiver.js';
 import { tracesForTests } from '../support/traces.js';
 
-const { getSettings, readTrace } = tracesForTests();
-const running = clusterForTests(() => ({ nodes: 2, env: { ...getSettings(), OTEL_TRACES_EXPORTER: 'otlp' } }));
+const { getSettings, readLogs, readTrace } = tracesForTests();
+const running = clusterForTests(() => ({
+  nodes: 2,
+  detectors: 'real',
+  env: { ...getSettings(), OTEL_TRACES_EXPORTER: 'otlp' },
+}));
 
-const lengthMs = ({ startTimeUnixNano, endTimeUnixNano }: Span): number =>
-  Number(BigInt(endTimeUnixNano) - BigInt(startTimeUnixNano)) / 1e6;
+const isError = ({ status }: Span): boolean => status?.code === 2;
 
-it('the trace of a job continues the trace of the client, and contains the parents of the spans of scripts', async () => {
-  const [traceId, client] = ['4bf92f3577b34da6a3ce929d0e0e4701', '00f067aa0ba902b7'];
-  // The slow items make the executors divide their parts.
-  const text =
-    'import os, time\ndef map(x):\n    time.sleep(3 if x in (30, 31) else 0)\n    return os.environ["TRACEPARENT"]\n';
-  const upload: object = { code: script(text), input: { range: [0, 48] } };
-  const headers = { traceparent: `00-${traceId}-${client}-01` };
-  const job = await running.waitForEnd((await running.node(1).call(api.submitJob, {}, { upload, headers })).id);
-  expect(job).toMatchObject({ state: 'succeeded', traceId });
+it('a job with a million items has a readable number of spans', async () => {
+  const code = script('def map(x):\n    return x\n');
+  const { spans } = await readTrace(
+    await running.runJob({ code, input: { range: [0, 1_000_000] }, itemsPerPart: 1_000 }),
+  );
+  expect(spans.length).toBeGreaterThan(100);
+  expect(spans.length).toBeLessThan(1_000);
+});
 
-  const { root, attempts, spans } = await readTrace(job);
-  expect(root).toMatchObject({ name: 'job job.py', parentSpanId: client });
-  expect(Math.abs(lengthMs(root) - (job.wallMs ?? 0))).toBeLessThan(2);
-  const parents = attempts.map(({ spanId }) => `"00-${traceId}-${spanId}-01"`);
-  expect(parents).toEqual(expect.arrayContaining((await running.node(1).results(job.id)).trimEnd().split('\n')));
-  for (const attempt of attempts) {
-    expect(attempt.name).toBe(`${attempt.attributes['das.part']?.replace(':', ' ')} on ${attempt.node}`);
-    const phases = spans.filter(({ parentSpanId }) => parentSpanId === attempt.spanId);
-    if (phases.length > 0) expect(phases.reduce((sum, phase) => sum + lengthMs(phase), 0)).toBe(lengthMs(attempt));
-  }
-  expect(spans.length).toBeLessThanOrEqual(1 + 5 * attempts.length);
+describe('a job with a failed item and a killed node', () => {
+  let job: JobView;
+  beforeAll(async () => {
+    using gate = new Gate();
+    const code = script(`import os\n${sweep.code.text.replace('time.sleep(0.5)', gate.wait)}`, sweep.code.filename);
+    const { id } = await running.node(1).submit({ ...sweep, code, ...gate.options });
+    await waitForHeldParts(running.node(1), id, 'node-2');
+    await running.cluster.getNode('node-2').kill('SIGKILL');
+    gate.open();
+    job = await running.waitForEnd(id);
+  });
+
+  it('shows each lost attempt and each failed try, linked with the attempt that repeats it', async () => {
+    const { root, attempts } = await readTrace(job);
+    expect(root.parentSpanId).toBeUndefined();
+    const findNext = ({ spanId }: Span) => attempts.find(({ links }) => links?.[0]?.spanId === spanId);
+    const lost = attempts.filter((span) => isError(span) && span.attributes['das.attempt.state'] === 'ended');
+    expect(lost.length).toBeGreaterThan(0);
+    for (const attempt of lost) {
+      expect(attempt.node).toBe('node-2');
+      expect(findNext(attempt)?.attributes['das.part']).toBe(attempt.attributes['das.part']);
+    }
+    const failed = attempts.filter(({ events = [] }) => JSON.stringify(events).includes('the model diverges'));
+    expect(failed.filter(isError).map(({ attributes }) => attributes['das.part'])).toEqual(['map:3-6', 'map:4-5~1']);
+    expect(findNext(failed[0]!)?.name).toMatch(/^map 4-5 on node-\d, try 2$/);
+    expect(readLogs()).toContain('"das.node"');
+  });
+
+  it('is linked from the trace of its retry', async () => {
+    const retry = await running.node(1).call(api.retryJob, { job: job.id }, { upload: {} });
+    const { root, attempts } = await readTrace(await running.waitForEnd(retry.id));
+    expect(root.links).toMatchObject([{ traceId: job.traceId, spanId: (await readTrace(job)).root.spanId }]);
+    expect(root.traceId).not.toBe(job.traceId);
+    expect(attempts.map(({ name }) => name)).toContain('map 4-5 on node-1');
+  });
 });
