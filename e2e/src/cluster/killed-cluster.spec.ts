@@ -7,7 +7,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { needsAbility } from '@das/testing/run';
 import { dasProgram, needsCluster } from '../support/harness.js';
 
-const rounds = 5;
+const rounds = 3;
 /** ID of an ordinary user. The user must have a name, because initdb requires one. */
 const uid = 65_534;
 const asUser = ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups', '--'];

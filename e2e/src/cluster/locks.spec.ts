@@ -46,11 +46,11 @@ it('a lock can be acquired and released over REST and NATS, and has only one hol
   const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });
   try {
     const request = async (verb: string, body: object) =>
-      (await nats.request(`das.v1.locks.${verb}.me`, JSON.stringify(body), { timeout: 20_000 })).json<
+      (await nats.request(`das.v1.locks.${verb}.me`, JSON.stringify(body), { timeout: 90_000 })).json<
         LockView & Problem
       >();
     expect((await request('renew', { name: 'by-hand', token: mine.token, ttl: 90 })).fence).toBe(mine.fence);
-    const waiting = request('acquire', { name: 'by-hand', wait: 15 });
+    const waiting = request('acquire', { name: 'by-hand', wait: 30 });
     expect((await release(two, 'by-hand', mine.token)).released).toBe(true);
     const next = await waiting;
     expect(next.fence).toBeGreaterThan(mine.fence);

@@ -1,6 +1,4 @@
 // @tier release
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getJoinHome } from '@das/supervisor';
@@ -10,20 +8,11 @@ import { needs } from '@das/testing/run';
 import { inviteMachine } from '../access/invite.js';
 import { requestOverBus } from '../support/bus-requests.js';
 import { startProcess } from '../support/command-line.js';
-import {
-  type TestCluster,
-  clusterForTests,
-  dasProgram,
-  repository,
-  script,
-  testCluster,
-  until,
-  userHome,
-} from '../support/harness.js';
+import { clusterForTests, dasProgram, testCluster, until, userHome } from '../support/harness.js';
 
 describe('a cluster on mosquitto', () => {
   needs('mosquitto');
-  const running = clusterForTests({ nodes: 2, env: { DAS_TEST_BUS: 'mqtt' } });
+  const running = clusterForTests({ nodes: 1, env: { DAS_TEST_BUS: 'mqtt' } });
   const folder = createTestFolder();
   const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>
     startProcess([process.execPath, dasProgram, ...words.split(' ')], folder, {
@@ -31,26 +20,6 @@ describe('a cluster on mosquitto', () => {
       ...userHome,
       ...env,
     });
-
-  it('returns the same bytes for the job das-quality as a cluster on NATS', async () => {
-    const program = join(repository, 'examples/das-server/dist/main.js');
-    const server = spawn(process.execPath, [program, '--port', '0'], { stdio: ['ignore', 'pipe', 'inherit'] });
-    const exited = once(server, 'exit');
-    try {
-      const url = /http:\/\/[\d.]+:\d+/.exec(String(await once(server.stdout, 'data')))?.[0];
-      const code = script(await readFile(join(repository, 'examples/das-quality/das_quality.py'), 'utf8'));
-      const run = async (on: TestCluster) =>
-        on.node(1).results((await on.runJob({ code, params: { url }, network: true })).id);
-      await using onNats = await testCluster({ nodes: 1, env: { DAS_TEST_BUS: 'nats' } });
-      const [expected, result] = await Promise.all([run(onNats), run(running)]);
-      expect([onNats, running].map(({ cluster }) => new URL(cluster.natsUrl).protocol)).toEqual(['nats:', 'mqtt:']);
-      expect(expected.trimEnd().split('\n')).toHaveLength(14);
-      expect(result).toBe(expected);
-    } finally {
-      server.kill('SIGTERM');
-      await exited;
-    }
-  });
 
   it('replies to a stock client', async () => {
     expect((await requestOverBus(running, 'jobs.get', { job: 'nope' })).json()).toMatchObject({

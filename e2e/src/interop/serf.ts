@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { freePort } from '@das/supervisor';
 import { findProgram } from '@das/platform/basics';
-import { until } from '../support/harness.js';
 import { LineProcess, type Waiting } from './line-process.mjs';
 
 const run = promisify(execFile);
@@ -12,14 +11,10 @@ interface SerfOptions {
   readonly bind: string;
   /** The encryption key as hexadecimal text. */
   readonly key?: string | undefined;
-  readonly tags?: Readonly<Record<string, string>>;
 }
 
 interface SerfMember {
   readonly name: string;
-  readonly addr: string;
-  readonly status: 'alive' | 'leaving' | 'left' | 'failed';
-  readonly tags: Readonly<Record<string, string>>;
 }
 
 /** A Serf agent from the Debian package, in its own process. Its events are the lines of its log. */
@@ -35,7 +30,7 @@ export class SerfAgent extends LineProcess {
 
   /** Starts an agent and resolves when it accepts commands. */
   static async start(options: SerfOptions): Promise<SerfAgent> {
-    const { name, bind, key, tags = {} } = options;
+    const { name, bind, key } = options;
     const [address, rpc] = [`${bind}:${await freePort(bind)}`, `${bind}:${await freePort(bind)}`];
     const command = [
       findProgram('serf')!,
@@ -46,7 +41,6 @@ export class SerfAgent extends LineProcess {
       `-rpc-addr=${rpc}`,
       '-profile=lan',
       ...(key === undefined ? [] : [`-encrypt=${Buffer.from(key, 'hex').toString('base64')}`]),
-      ...Object.entries(tags).map(([tag, value]) => `-tag=${tag}=${value}`),
     ];
     const agent = new SerfAgent(command, options, address, rpc);
     try {
@@ -69,33 +63,7 @@ export class SerfAgent extends LineProcess {
     return members;
   }
 
-  async member(name: string): Promise<SerfMember | undefined> {
-    return (await this.members()).find((member) => member.name === name);
-  }
-
-  /** Waits until the agent reports that a member has this status. @throws Error with the log lines about the member. */
-  async holds(name: string, status: SerfMember['status']): Promise<void> {
-    let last: string | undefined;
-    const look = async (): Promise<boolean> => {
-      last = (await this.member(name))?.status;
-      return last === status;
-    };
-    await until(`${name} is ${status}`, look).catch((cause: unknown) => {
-      const lines = this.events.map(({ text }) => text).filter((text) => text.includes(name));
-      throw new Error(`${this.name} reports ${name} as ${last} instead of ${status}:\n${lines.join('\n')}`, { cause });
-    });
-  }
-
   waitForLog(pattern: RegExp, waiting?: Waiting): Promise<{ readonly text: string }> {
     return this.until(String(pattern), ({ text }) => pattern.test(text), waiting);
-  }
-
-  /** Waits until the agent has logged this event about a member. */
-  saw(
-    event: 'Join' | 'Leave' | 'Failed' | 'Update',
-    name: string,
-    waiting?: Waiting,
-  ): Promise<{ readonly text: string }> {
-    return this.waitForLog(new RegExp(`EventMember${event}: ${name}\\b`), waiting);
   }
 }

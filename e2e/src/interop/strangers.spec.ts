@@ -3,11 +3,12 @@ import { needs } from '@das/testing/run';
 import { base64, compileMs, modes, original, ours, text } from './set-up.js';
 import { Peer, loopbackNetwork, type PeerOptions } from './peer.mjs';
 import { SerfAgent } from './serf.js';
-import { serfDelegateVersion } from './serf-wire.js';
 
 needs('memberlist', 'serf');
 
 const [plain, encrypted] = modes;
+/** Version of the protocol that Serf uses inside of memberlist. */
+const serfDelegateVersion = [2, 5, 5] as const;
 const otherKey = 'ab'.repeat(32);
 
 for (const { mode, key } of [plain, encrypted]) {
@@ -119,7 +120,7 @@ describe('a Serf agent', () => {
       await expect(otherKeyPeer.ask('join', { to: [agent.address] })).rejects.toThrow(/could not join/);
       const compatible = await start({ name: 'compatible', delegateVersion: serfDelegateVersion });
       await compatible.ask('join', { to: [agent.address] });
-      await agent.saw('Join', 'compatible');
+      await agent.waitForLog(/EventMemberJoin: compatible/);
       expect((await agent.members()).map(({ name }) => name).sort()).toEqual(['compatible', 'serf-1']);
     } finally {
       await Promise.all([agent, ...peers].map((process) => process.kill()));

@@ -11,18 +11,21 @@ const das = (args: readonly string[], node = 1) =>
 
 describe('three nodes with gossip', () => {
   it('know each other, and report this in `das nodes --wide`', async () => {
-    const shown = await until('every service is up', async () => {
-      const { code, stdout } = await das(['nodes', '--wide']);
+    // A stall makes members suspect for a moment.
+    const shown = await until('every node is alive, with all services', async () => {
+      const { stdout } = await das(['nodes', '--wide']);
       const services = 'election,executor,job-splitter,membership,results-store,telemetry';
-      return code === 0 && stdout.split(services).length === 4 ? stdout : undefined;
+      return names.every((name) => new RegExp(`${name} +alive .*${services}`).test(stdout)) && stdout;
     });
-    for (const name of names) expect(shown).toMatch(new RegExp(`${name} +alive`));
     expect(shown).toContain('gossip  encrypted, profile cluster');
-    const { stdout } = await das(['nodes', '--wide', '--json'], 3);
-    const view = JSON.parse(stdout) as MembersView;
+    const view = await until('node-3 knows the slots and addresses', async () => {
+      const now = JSON.parse((await das(['nodes', '--wide', '--json'], 3)).stdout) as MembersView;
+      const members = now.members.filter(({ state, slots, restUrl }) => state === 'alive' && slots && restUrl);
+      return members.length === names.length && { ...now, members };
+    });
     expect(view.reportedBy).toBe('node-3');
-    expect(view.members.map(({ node, state, slots, restUrl }) => [node, state, slots, restUrl])).toEqual(
-      [1, 2, 3].map((node) => [`node-${node}`, 'alive', 2, running.node(node).url]),
+    expect(view.members.map(({ node, slots, restUrl }) => [node, slots, restUrl])).toEqual(
+      [1, 2, 3].map((node) => [`node-${node}`, 2, running.node(node).url]),
     );
   });
 });

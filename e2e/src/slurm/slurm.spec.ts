@@ -20,6 +20,19 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     );
   });
 
+  it('cancels queued allocations at a stop and if nothing waits, and continues after a restart', async () => {
+    const id = await addAllocator('--backlog 2 -- --partition=closed');
+    const job = await submit('--range 0:1');
+    await waitFor('squeue -h | wc -l', /^2$/);
+    expect(await run('das down > /dev/null; squeue -h')).toBe('');
+    await run('das up --detach');
+    await waitFor('das alloc list', /queued.*\n.*queued/);
+    await run(`das cancel ${job}`);
+    await expectNothingLeft();
+    await waitFor(`das token list | awk '$3 == "join" { print $4 }' | sort -u`, /^revoked$/);
+    await run(`das alloc remove ${id}`);
+  });
+
   it('starts two nodes for a waiting job, loses nothing if an allocation ends, and lets the nodes leave', async () => {
     const job = await submit('--range 0:6 --set items-per-part=1');
     await waitFor(`das job ${job}`, /no node is available/);
