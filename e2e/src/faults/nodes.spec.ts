@@ -33,9 +33,10 @@ it('das run prints all results in order, although the leader and its contact nod
   const words = ['job.py', '--format', 'ndjson', '--set', 'items-per-part=4'];
   const { child, ended } = startPipedRun(running, folder, words, parseNodeNumber(contact));
   child.stdin.end(lines(job.items, (item) => item));
-  let hasPrinted = false;
-  child.stdout.once('data', () => (hasPrinted = true));
-  const { id } = await until('das run prints a result', async () => hasPrinted && survivor.view('last'));
+  const { id } = await until('an item is committed', async () => {
+    const view = await survivor.view('last');
+    return view.state === 'running' && view.items.committed > 0 && view;
+  });
   for (const node of [leader, contact]) await waitForHeldParts(survivor, id, node, freeItems);
 
   await Promise.all([leader, contact].map((node) => running.cluster.getNode(node).kill('SIGKILL')));
