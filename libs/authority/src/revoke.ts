@@ -48,7 +48,7 @@ async function revoke(
   const getCredential = () => ({ natsJwt, natsSeed, ca: authority.ca.certificate });
   const bus = await connectNats({ url, fallbackUrl, tunnelPath, name: 'authority', getCredential });
   const ask = async (subject: string, text = ''): Promise<string> =>
-    (await bus.connection.request(`$SYS.REQ.${subject}`, text, { timeout: 5_000 })).string();
+    (await bus.connection.request(`$SYS.REQ.${subject}`, text, { timeout: 10_000 })).string();
   const until = forMs === undefined ? forever : Math.ceil((now + forMs) / 1_000);
   try {
     // The account is read again after each change, because another node may have replaced it at the same time.

@@ -25,7 +25,7 @@ export interface NatsOptions {
   readonly tls?: TlsOptions;
   /** Unix socket that leads to the server. The client connects only to it, and TLS verifies the host of the first URL. */
   readonly tunnelPath?: string | undefined;
-  /** Time limit for one try to connect (default: 2,000 ms). */
+  /** Time limit for one try to connect (default: 10,000 ms). */
   readonly timeoutMs?: number;
   readonly log?: BusLog;
 }
@@ -88,7 +88,7 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     servers,
     noRandomize: true,
     name: options.name,
-    timeout: options.timeoutMs ?? 2_000,
+    timeout: options.timeoutMs ?? 10_000,
     maxReconnectAttempts: -1,
     reconnectTimeWait: reconnectWaitMs,
     reconnectJitter: reconnectWaitMs / 5,

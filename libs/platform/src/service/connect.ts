@@ -57,6 +57,9 @@ function checkCaFile(path: string): void {
   }
 }
 
+/** Time for one try to connect (ms). It is short, so that a service soon passes a silent server. */
+const tryMs = 2_000;
+
 /**
  * Connects to NATS. Tries again for up to DAS_CONNECT_TIMEOUT_MS, because the NATS server often starts at the same time as the services.
  * @throws StartError.
@@ -73,7 +76,7 @@ export async function connectToNats(
   const wait = createStartWait(clock, { timeoutMs: config.DAS_CONNECT_TIMEOUT_MS }, (text) => log.warn({}, text));
   for (;;) {
     try {
-      const bus = await connectNats({ ...options, name, log });
+      const bus = await connectNats({ timeoutMs: tryMs, ...options, name, log });
       warnIfPayloadTooSmall(bus, url, log);
       // The server would close the connection when the old credential expires.
       if (options.getCredential) credential?.onChange(() => void bus.connection.reconnect().catch(() => undefined));
