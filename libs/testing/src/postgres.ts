@@ -31,7 +31,9 @@ export async function startTestPostgres(migrate?: (url: string) => Promise<void>
   let close = () => rm(dir, { recursive: true, force: true, maxRetries: 5 });
   try {
     await copyEmptyPostgres(dir);
-    const server = await startPostgres({ dir, bin: process.env['DAS_PG_BIN'] });
+    // These tests do not repeat a login that a stall has interrupted, and they cut no power.
+    const settings = { authentication_timeout: 60, fsync: 'off' };
+    const server = await startPostgres({ dir, bin: process.env['DAS_PG_BIN'], settings });
     const release = guard(server, 'INT');
     const remove = close;
     close = async () => {

@@ -5,7 +5,7 @@ import { ServerReaper, startPostgres, type PostgresServer } from '@das/superviso
 import { queryOnce } from './postgres.js';
 
 /** Settings for replication. With `synchronous`, a commit succeeds only when both servers have written it to disk. */
-const settings = { wal_level: 'replica', max_wal_senders: 4 };
+const settings = { wal_level: 'replica', max_wal_senders: 4, authentication_timeout: 60 };
 const synchronous = { ...settings, synchronous_standby_names: '*' };
 
 /** A Postgres server and its synchronous standby. Each has its own folder. Both use the same programs as `das up`. */

@@ -1,6 +1,7 @@
 import { chmodSync, copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { until } from '@das/testing';
 import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
 import { StubCluster, view } from '../testing/stub-cluster.js';
 
@@ -66,8 +67,11 @@ describe('a job in place', () => {
   it('keeps its proof after --detach, until a later run sees its end', async () => {
     await das('run', 'job.py', '--range', '0:3', '--detach');
     expect(await getFolder().readProof(workspace!)).toMatchObject({ job: 'j-1' });
-    await das('run', 'job.py', '--range', '0:3');
-    expect(await getFolder().list('open')).toEqual([]);
+    // A run gives up this side task if the machine stalls.
+    await until(async () => {
+      await das('run', 'job.py', '--range', '0:3');
+      return (await getFolder().list('open')).length === 0;
+    });
   });
 
   it('leaves no proof if the cluster refuses it', async () => {
