@@ -19,6 +19,19 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  release-tier:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --shm-size 1g
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - run: npm test -- --release
+
   audit:
     uses: ./.github/workflows/audit.yml
 
@@ -47,7 +60,7 @@ jobs:
           if-no-files-found: error
 
   github:
-    needs: [test, audit, pack]
+    needs: [test, release-tier, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -67,7 +80,7 @@ jobs:
           PRERELEASE: ${{ env.CHANNEL == 'next' }}
 
   npm:
-    needs: [test, audit, pack]
+    needs: [test, release-tier, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: npm
@@ -95,7 +108,7 @@ jobs:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
 
   pypi:
-    needs: [test, audit, pack]
+    needs: [test, release-tier, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: pypi
@@ -111,7 +124,7 @@ jobs:
           skip-existing: true
 
   image:
-    needs: [test, audit, pack]
+    needs: [test, release-tier, audit, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

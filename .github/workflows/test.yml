@@ -23,7 +23,7 @@ jobs:
       matrix:
         node: [22, 24]
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
     container:
       image: node:${{ matrix.node }}-bookworm
       options: --privileged --init --shm-size 1g

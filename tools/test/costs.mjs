@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { groupBy, sumOf } from './lists.mjs';
-import { otherTitle } from './needs.mjs';
 import { tiers } from './suites.mjs';
 
 const tableFile = join(import.meta.dirname, 'costs.json');
@@ -30,9 +29,9 @@ const groupByEntry = (suites, tier) => [
 export const weigh = (suites, costs) =>
   sumOf(tiers, (tier) => sumOf(groupByEntry(suites, tier), ([entry]) => costs[tier][entry] ?? 0));
 
-/** Returns the table after a run. An entry changes only if all its suites have passed, and `-t` has left out no test. */
+/** Returns the table after a run. An entry changes only if all its tests have passed. */
 export function updateCosts(suites, costs, results) {
-  const isComplete = ({ failures, skips }) => failures.length === 0 && !skips.includes(otherTitle);
+  const isComplete = ({ failures, skips }) => failures.length + skips.length === 0;
   const findSeconds = ({ name }) => results.find((result) => result.name === name && isComplete(result))?.seconds;
   const toRow = (tier, [entry, list]) => {
     const isMeasured = list.every((suite) => findSeconds(suite) !== undefined);

@@ -9,13 +9,15 @@ import { startTimer, writeResult } from './results.mjs';
 import { variants } from './suites.mjs';
 
 /**
- * Runs suites of one task in one Jest process. `args` are further options of Jest. With `isEachIsolated`, Jest loads and
+ * Runs suites of one kind in one Jest process. `args` are further options of Jest. With `isEachIsolated`, Jest loads and
  * reports each file alone, which is slower.
  */
 export async function runJest(suites, { args, timeout, isEachIsolated }) {
   const [{ project, variant }] = suites;
+  // Only one shared cluster is alive at a time, and the files with a cluster of their own do not have to run next to it.
+  const ordered = suites.toSorted((one, other) => (one.pool ?? '').localeCompare(other.pool ?? ''));
   const listFiles = (isIsolated) =>
-    suites.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
+    ordered.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
   const paths = [...(listFiles(false).length > 0 ? ['tools/test/entry.cjs'] : []), ...listFiles(true)];
   const config =
     project === 'e2e' ? ['-c', 'e2e/jest.config.mjs'] : ['-c', 'tools/test/jest.config.mjs', '--rootDir', project];

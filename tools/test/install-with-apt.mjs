@@ -10,7 +10,7 @@ function toRootCommand(file, ...args) {
 }
 
 /** Maximum duration of one `apt-get` command (ms). Without it, a slow mirror could block the preparation. */
-const aptMsMax = 600_000;
+const aptMsMax = 1_800_000;
 
 const runAsRoot = (script) =>
   spawnSync(...toRootCommand('sh', '-c', `exec 2>&1; ${script}`), {

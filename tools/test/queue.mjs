@@ -6,8 +6,29 @@ import { readBranches } from './coverage.mjs';
 import { formatFailure } from './failures.mjs';
 import { groupBy, sumOf } from './lists.mjs';
 import { readResults, startTimer, toResult } from './results.mjs';
+import { getKind } from './suites.mjs';
 
-async function runTask({ name, suites, isAlone }, { run, reports, args, env }) {
+/**
+ * Divides suites into tasks, the longest first, so that the lanes end at about the same time (Graham, 1969). The start of Jest costs more
+ * than many a file. So a task has all unit tests of a project, or end-to-end files for up to half of the time that remains for a lane.
+ */
+export function planTasks(suites, costs) {
+  const byWeight = (one, other) => weigh(other, costs) - weigh(one, costs);
+  const groups = groupBy(suites, (suite) => (getKind(suite) === 'e2e' ? (suite.pool ?? suite.name) : getKind(suite)));
+  const waiting = [...groups.values()].sort(byWeight);
+  const tasks = [];
+  while (waiting.length > 0) {
+    const secondsMax = weigh(waiting.flat(), costs) / lanes / 2;
+    const task = waiting.shift();
+    const fits = (group) => getKind(group[0]) === getKind(task[0]) && weigh([...task, ...group], costs) < secondsMax;
+    while (waiting.some(fits)) task.push(...waiting.splice(waiting.findIndex(fits), 1)[0]);
+    tasks.push(task);
+  }
+  return tasks.sort(byWeight);
+}
+
+async function runTask(suites, { run, reports, args, env, isAlone }) {
+  const name = getKind(suites[0]);
   const folder = mkdtempSync(join(reports, 'task-'));
   // A pipe would stay open as long as any server that a test has left behind.
   const output = openSync(join(folder, 'output'), 'w');
@@ -19,7 +40,7 @@ async function runTask({ name, suites, isAlone }, { run, reports, args, env }) {
   const seconds = stop();
   closeSync(output);
   if (problem !== undefined) console.log(readFileSync(join(folder, 'output'), 'utf8'));
-  console.log(`${problem === undefined ? 'ok' : 'FAILED'} ${name} (${Math.round(seconds)} s)`);
+  console.log(`${problem === undefined ? 'ok' : 'FAILED'} ${name} (files: ${suites.length}, ${Math.round(seconds)} s)`);
   const results = readResults(join(folder, 'results.jsonl'));
   // The suites share the time in which the task has loaded them.
   const share = (seconds - sumOf(results, (result) => result.seconds)) / results.length;
@@ -30,17 +51,15 @@ async function runTask({ name, suites, isAlone }, { run, reports, args, env }) {
 }
 
 /**
- * Runs suites, and resolves with their results and the branches of their coverage. The longest task starts first, so that the lanes end at
- * about the same time (Graham, 1969). `context.run` runs a command, and resolves with its problem.
+ * Runs suites, and resolves with their results and the branches of their coverage.
+ * `context.run` runs a command, and resolves with its problem.
  */
 export async function runQueue(selected, context) {
-  const costs = readCosts();
-  const groups = groupBy(selected, ({ task }) => task);
-  const waiting = [...groups].map(([name, suites]) => ({ name, suites, isAlone: groups.size === 1 }));
-  waiting.sort((one, other) => weigh(other.suites, costs) - weigh(one.suites, costs));
+  const waiting = planTasks(selected, readCosts());
+  const isAlone = waiting.length === 1;
   const outcomes = [];
   const runLane = async () => {
-    while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), context));
+    while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), { ...context, isAlone }));
   };
   await Promise.all(Array.from({ length: lanes }, runLane));
   return {

@@ -12,7 +12,7 @@ import { Stalls } from './stalls.mjs';
 
 /** The mean time between two stalls (ms). A shorter one finds the tests that depend on time sooner. */
 const stallGapMs = Number(process.env.DAS_TEST_STALL_GAP_MS ?? 55_000);
-const killRoundsMax = 5;
+const killRoundsMax = 25;
 /** Time for killed processes to exit (ms). */
 const exitMs = 200;
 
@@ -72,10 +72,11 @@ export class Scratch {
     const running = await findLeftovers({ ...this.#run, graceMs });
     const files = readdirSync(this.#run.temp);
     // A server with a cleared environment is found only after its parent has died.
-    for (let found = running, round = 0; found.length > 0 && round < killRoundsMax; round += 1) {
+    for (let round = 0; round < killRoundsMax; round += 1) {
+      const found = [...(await findLeftovers({ ...this.#run, graceMs: 0 })), ...(this.stalls?.listProcesses() ?? [])];
+      if (found.length === 0) break;
       found.forEach(kill);
       await pause(exitMs);
-      found = await findLeftovers({ ...this.#run, graceMs: 0 });
     }
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
     this.stalls?.remove();

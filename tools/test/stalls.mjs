@@ -1,6 +1,6 @@
 // Stops all processes of a run from time to time, as an overloaded machine does. It uses the freezer of control groups, because shells notice
 // SIGSTOP, and SIGCONT would wake the nodes that a test has suspended.
-import { existsSync, mkdtempSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const stallMs = 5_000;
@@ -44,6 +44,12 @@ export class Stalls {
   stop() {
     clearTimeout(this.#timer);
     this.#set('thawed');
+  }
+
+  /** Returns the processes of the run, also those that have cleared their environment. */
+  listProcesses() {
+    const pids = readFileSync(join(this.#group, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean);
+    return pids.map((pid) => ({ pid: Number(pid) }));
   }
 
   /** Removes the control group, after its last process has exited. */

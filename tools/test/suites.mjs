@@ -14,12 +14,6 @@ const read = (file) => readFileSync(join(root, file), 'utf8');
 /** Returns the text after `@name` in a comment line of its own. */
 const readTag = (text, name) => new RegExp(`^(?://|#) @${name}(?: (.*))?$`, 'm').exec(text)?.[1];
 
-/** Returns the name of the process that runs a file. Files share it if they load the same modules, or use the same cluster. */
-function chooseTask(file, text, project) {
-  if (project !== 'e2e') return file.endsWith('.ts') ? project : file;
-  return /ForTests\((shared\.\w+)\)/.exec(text)?.[1] ?? file;
-}
-
 /**
  * Returns the suites of one file.
  * @throws Error if the file declares something that would keep it from running.
@@ -35,18 +29,21 @@ export function parseSuites(file, text, project) {
     file,
     project,
     isIsolated: /^\/\/ @isolated\b/m.test(text),
+    pool: /ForTests\(shared\.(\w+)\)/.exec(text)?.[1],
     needs: readTag(text, 'needs')?.split(' ') ?? [],
   };
-  const task = chooseTask(file, text, project);
   const others = also.map((variant) => ({
     ...suite,
     name: `${file}@${variant}`,
-    task: `${task}@${variant}`,
     tier: tier === 'fast' ? 'ci' : tier,
     variant,
   }));
-  return [{ ...suite, name: file, task, tier }, ...others];
+  return [{ ...suite, name: file, tier }, ...others];
 }
+
+/** Suites of the same kind can run in one process, which then loads Nest, zod and the contracts only once. */
+export const getKind = ({ file, project, variant }) =>
+  file.endsWith('.ts') ? project + (variant ? `@${variant}` : '') : file;
 
 /** Yields the test files below a folder, each with the folder of its Nx project. */
 function* listFiles(folder, outer) {

@@ -8,7 +8,7 @@ import { runJest, runNodeTest, runUnittest } from './frameworks.mjs';
 import { groupBy } from './lists.mjs';
 import { findMissing, formatReason, programEnv, root } from './needs.mjs';
 import { readResults, writeResult } from './results.mjs';
-import { listSuites, matchSuites } from './suites.mjs';
+import { getKind, listSuites, matchSuites } from './suites.mjs';
 
 const { DAS_TEST_REPORTS: folderOfQueue, NX_TASK_TARGET_PROJECT: nxProject = 'files' } = process.env;
 const reports = folderOfQueue ?? join(root, 'coverage', nxProject);
@@ -35,7 +35,7 @@ const chooseDeadline = (suites) =>
   1000 * (Number(process.env.DAS_TEST_DEADLINE ?? 900) + 3 * weigh(suites, readCosts()));
 
 async function runGroup(suites, args) {
-  const [{ file, project, task }] = suites;
+  const [{ file, project }] = suites;
   const runSuites = file.endsWith('.ts') ? runJest : file.endsWith('.mjs') ? runNodeTest : runUnittest;
   // A person who calls `nx test` reads the report of Jest, and `npm test` has its own. End-to-end files must share their clusters.
   const isEachIsolated = folderOfQueue === undefined && project !== 'e2e';
@@ -46,7 +46,7 @@ async function runGroup(suites, args) {
   if (own.length < suites.length || own.every(({ failures }) => failures.length === 0))
     writeResult({
       name: project,
-      failures: [formatFailure(`the tests of ${task}`, `${problem}; see their output above`)],
+      failures: [formatFailure(`the tests of ${project}`, `${problem}; see their output above`)],
     });
 }
 
@@ -65,4 +65,4 @@ const runnable = suites.filter(({ name, needs }) => {
   if (missing.length > 0) writeResult({ name, skips: [formatReason(missing)] });
   return missing.length === 0;
 });
-for (const group of groupBy(runnable, ({ task }) => task).values()) await runGroup(group, argv.slice(wordCount));
+for (const group of groupBy(runnable, getKind).values()) await runGroup(group, argv.slice(wordCount));

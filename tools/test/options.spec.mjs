@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseOptions } from './options.mjs';
+
+const parse = (line, env = {}) => parseOptions(line.split(' ').filter(Boolean), env);
+
+test('each kind of run has its tiers', () =>
+  assert.deepEqual(
+    ['', '--ci', '--release', '--release lab', '--nightly'].map((line) => parse(line).tiers.join(' ')),
+    ['fast', 'fast ci', 'release', 'release', 'fast ci release'],
+  ));
+
+test('only a nightly run changes the seed, unless a person chooses it', () => {
+  for (const line of ['', '--ci', '--release']) assert.deepEqual(parse(line).env, { DAS_TEST_SEED: '1' });
+  assert.notEqual(parse('--nightly').env.DAS_TEST_SEED, '1');
+  assert.equal(parse('--nightly', { DAS_TEST_SEED: '7' }).env.DAS_TEST_SEED, '7');
+});
+
+test('CI cannot run a part of its tests', () => {
+  for (const line of ['--ci lab', '--ci --release', '--ci -t title']) assert.throws(() => parse(line));
+});

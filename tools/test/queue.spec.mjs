@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readCosts } from './costs.mjs';
+import { planTasks } from './queue.mjs';
+import { getKind, listSuites } from './suites.mjs';
+
+const suites = listSuites();
+const tasks = planTasks(suites, readCosts());
+const listNames = (list) => list.map(({ name }) => name).sort();
+
+test('each suite is in exactly one task', () => assert.deepEqual(listNames(tasks.flat()), listNames(suites)));
+
+test('a task needs only one process of its framework', () => {
+  for (const task of tasks) assert.equal(new Set(task.map(getKind)).size, 1);
+});
+
+test('a shared cluster starts in only one task', () => {
+  const usesCluster = ({ pool, variant }) => pool === 'twoNodes' && variant === undefined;
+  assert.equal(tasks.filter((task) => task.some(usesCluster)).length, 1);
+});
