@@ -181,7 +181,8 @@ export class CopyPart {
   /** Names the items that run again in place, once for each cause. Must be called before the part is returned to the leader. */
   async noteRefusal(): Promise<void> {
     const [{ cause, failure }, { job, node, assignment, note }] = [this.#line, this.context];
-    if (cause === undefined || !isRefusal(failure) || job.causes.size >= causesMax) return;
+    if (cause === undefined || !isRefusal(failure) || assignment.copy === 'final' || job.causes.size >= causesMax)
+      return;
     job.causes.add(cause);
     const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
     const message = `${node} cannot run ${describePart(assignment.part)}, because ${failure.message}. Your machine takes over`;

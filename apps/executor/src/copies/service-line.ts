@@ -14,6 +14,9 @@ type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 export const isRefusal = (error: unknown): error is NodeIncompatibleError =>
   error instanceof NodeIncompatibleError && error.failure === 'COPY_REFUSED';
 
+/** A file has changed while the part used it. Unlike other refusals, this one can disappear in another run. */
+export class ConflictError extends NodeIncompatibleError {}
+
 /** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
 export class ServiceLine {
   /** The reason why the attempt is returned to the leader. */
@@ -89,7 +92,8 @@ export class ServiceLine {
     // Without the settings, the refusal concerns the node and not an item.
     const code = settings === undefined ? 'WORKSPACE_UNAVAILABLE' : 'COPY_REFUSED';
     if (this.failure === undefined) this.cause = `${refusal.kind} ${refusal.detail ?? ''} ${hint}`;
-    return this.fail(new NodeIncompatibleError(code, message, hint));
+    const Refusal = refusal.kind === 'changed' ? ConflictError : NodeIncompatibleError;
+    return this.fail(new Refusal(code, message, hint));
   }
 
   /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */

@@ -7,6 +7,7 @@ import {
   type JobSpec,
   type OutputStream,
   appendBlock,
+  conflictAttemptsMax,
 } from '@das/contracts';
 import {
   type NodeIncompatibleError,
@@ -34,7 +35,7 @@ import {
   toSharedCrashOutcome,
 } from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
-import { isRefusal } from '../../copies/service-line.js';
+import { ConflictError, isRefusal } from '../../copies/service-line.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';
@@ -127,6 +128,9 @@ export class PartRun extends PartCommits implements WorkSink {
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
+    const { from, to, attempt } = this.part;
+    // The other writer can be a node in place that has arrived since the assignment. A larger part is divided, and so runs again anyway.
+    if (error instanceof ConflictError && to - from === 1 && attempt < conflictAttemptsMax) return undefined;
     return isRefusal(error) && this.part.copy === 'final' ? this.#toHomelessCommit(error) : undefined;
   }
 

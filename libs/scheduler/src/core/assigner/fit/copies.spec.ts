@@ -1,4 +1,12 @@
-import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, JobSpec, NodeAttempt } from '@das/contracts';
+import {
+  type AttemptFinished,
+  type ExecutorHeartbeat,
+  type Failure,
+  type JobRecord,
+  type JobSpec,
+  type NodeAttempt,
+  conflictAttemptsMax,
+} from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import {
   Scenario,
@@ -171,6 +179,20 @@ describe('a node that needs a copy', () => {
     commit('own', { busyMs: 10 });
     expect(listLive('lab')).toHaveLength(1);
     expect(listSent(reportAs('lab', { itemMs: 600_000 }))).toEqual([]);
+  });
+
+  it('passes a final part with a conflict to the node of the submitter, if that has arrived since', () => {
+    start({ lab: 1 }, createRecord(1, { workspace: { id: 'a'.repeat(64), ownNodes: [], mayCopy: true } }));
+    report('own');
+    expect(listSent(giveBack('lab', sentHome))).toEqual(['own map:0-1 plain']);
+  });
+
+  it('repeats a final part with a conflict at once, but only a few times', () => {
+    start({ lab: 1 }, createRecord(1));
+    for (let attempt = 2; attempt < conflictAttemptsMax; attempt++)
+      expect(listSent(giveBack('lab', sentHome))).toEqual(['lab map:0-1 final']);
+    for (let returns = 0; returns < cluster.state.config.returnsMax; returns++) giveBack('lab', sentHome);
+    expect(findFailure()).toMatchObject({ code: 'PART_RETURNED' });
   });
 
   it.each([needed, failed])('cannot return a final part with $code without end', (reason) => {

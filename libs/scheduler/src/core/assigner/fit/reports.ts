@@ -5,6 +5,7 @@ import {
   type NodeFit,
   type OpenPart,
   type Pin,
+  conflictAttemptsMax,
   getMode,
   hasBegunItems,
   namesNodes,
@@ -122,8 +123,12 @@ export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: No
   });
 
 /** Returns whether a node has ignored the field `copy`. Its return must count, because it could repeat without end. */
-export const ignoresCopyUse = ({ copy }: LiveAttempt, { code }: Failure): boolean =>
-  code === 'COPY_NEEDED' ? copy !== undefined : (code === 'COPY_FAILED' || code === 'COPY_REFUSED') && copy === 'final';
+export function ignoresCopyUse({ copy, ref }: LiveAttempt, { code }: Failure): boolean {
+  if (code === 'COPY_NEEDED') return copy !== undefined;
+  return (
+    copy === 'final' && (code === 'COPY_FAILED' || (code === 'COPY_REFUSED' && ref.attempt >= conflictAttemptsMax))
+  );
+}
 
 const copyCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
 
@@ -146,7 +151,8 @@ export function recordRefusal(
   if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
   apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
-  if (code === 'COPY_REFUSED') addStrike(state, job, live, reason, now);
+  // A final copy returns only conflicts, and the job may have no other node.
+  if (code === 'COPY_REFUSED' && live.copy !== 'final') addStrike(state, job, live, reason, now);
   const suspicion = { node, item, exitCode, message: message.slice(0, limits.suspicionChars) };
   return code === 'COPY_FAILED' ? { suspicion } : code === 'COPY_REFUSED' ? {} : undefined;
 }
