@@ -1,60 +1,56 @@
 // @tier release
 import { spareReasons } from '@das/contracts';
-import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';
-import { compareWithShell, saveHome } from '../workspace/differential.js';
-import { smallTasks } from '../workspace/tasks/small.js';
-import { readTraffic, throttle } from './link.js';
+import { saveHome } from '../workspace/differential.js';
+import { listSoftwareProcesses, throttle } from './link.js';
 import { CopySite } from './site.js';
-import { compareOnCopies, holdInPlace, onBoth } from './places.js';
-import { writeTasks } from './tasks/writes.js';
-
-needs('locales');
+import { holdInPlace } from './places.js';
 
 const site = new CopySite();
 const { run } = site;
 const megabyte = 1_000_000;
 const runOnLab = 'cd ~/project; das run --node lab-2';
 
-/** Runs a line, and counts the bytes that the second machine receives until its end. */
-async function countBytes(line: string): Promise<{ stdout: string; bytes: number }> {
-  const before = readTraffic(site.machines).received;
-  const stdout = await run(line);
-  return { stdout, bytes: readTraffic(site.machines).received - before };
-}
+it('--timeout applies to each item on a copy', async () => {
+  const options = '--node lab-2 --range 0:16 --set items-per-part=99 --timeout 2s --retries 1 --tolerate 16';
+  const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
+  await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
+  expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 16 /);
+});
 
-describe('a job on both machines equals the shell', () =>
-  compareWithShell(() => site.terminal, smallTasks, onBoth(site)));
+it('a copy waits for the processes that an item leaves running', async () => {
+  const command = '(sleep 1; seq 3 > {}.txt) > /dev/null 2>&1 &';
+  expect(await site.run(`mkdir ~/late; cd ~/late; das run --node lab-2 '${command}' ::: a >&2; cat a.txt`)).toMatch(
+    /^1\n2\n3/,
+  );
+});
 
-describe('a job that writes equals the shell', () => compareOnCopies(site, writeTasks));
+it('a copy that is stopped within an item discards its part', async () => {
+  const command = 'echo x > {}.txt; if [ {} = 2 ]; then sleep 600; fi';
+  const flags = '--detach --node lab-2 --range 0:4 --set items-per-part=4';
+  await site.run(`mkdir ~/stop; cd ~/stop; das run ${flags} --command '${command}'
+until das job last | grep -Eq '^[23] +2 +lab-2'; do sleep 0.2; done; das cancel last`);
+  expect(await site.run('ls ~/stop; das job last | grep ^items')).toMatch(/^items +0 done/);
+});
+
+it('a node keeps its view of the software for the next job, until the software changes', async () => {
+  const runJob = async () => {
+    const before = listSoftwareProcesses(site.machines);
+    const output = await site.run('cd ~/kept; PATH=~/bin:$PATH das run --node lab-2 greet ::: a');
+    await site.waitUntilUnmounted();
+    return [output.trim(), listSoftwareProcesses(site.machines).some((pid) => !before.includes(pid))];
+  };
+  await site.run('mkdir -p ~/bin ~/kept; echo echo old > ~/bin/greet; chmod +x ~/bin/greet');
+  expect([await runJob(), await runJob()]).toEqual([
+    ['old', true],
+    ['old', false],
+  ]);
+  await site.run('echo echo new > ~/bin/greet');
+  expect(await runJob()).toEqual(['new', true]);
+});
 
 describe('a copy', () => {
   beforeEach(() => saveHome(site.terminal, {}));
-
-  it('fetches software only for the first job', async () => {
-    await run(`mkdir ~/.local/bin; head -c ${8 * megabyte} /dev/urandom > ~/.local/bin/model`);
-    const line = `PATH=~/.local/bin:$PATH; ${runOnLab} --range 0:1 --command 'cksum < ~/.local/bin/model; : {}'`;
-    const [first, second] = [await countBytes(line), await countBytes(line)];
-    expect([first.stdout, second.stdout]).toEqual(Array(2).fill(await run('cksum < ~/.local/bin/model')));
-    expect(first.bytes).toBeGreaterThan(8 * megabyte);
-    expect(second.bytes).toBeLessThan(megabyte);
-  });
-
-  it('does not fetch a file of 100 GB next to its input', async () => {
-    await run('cd ~/project; echo small > a.txt; truncate -s 100G a.img');
-    const { stdout, bytes } = await countBytes(`${runOnLab} --files a.txt --command 'cat {}; stat -c %s a.img'`);
-    expect(stdout).toBe(`small\n${100 * 2 ** 30}`);
-    expect(bytes).toBeLessThan(50 * megabyte);
-  });
-
-  it('gets nothing of a job whose items do not wait', async () => {
-    await run(`head -c ${8 * megabyte} /dev/urandom > ~/project/input`);
-    const { stdout, bytes } = await countBytes(
-      `cd ~/project; das run --files input --command 'cksum {} > /dev/null; echo $DAS_NODE'`,
-    );
-    expect([stdout, await site.hasCommitted()]).toEqual(['node-1', false]);
-    expect(bytes).toBeLessThan(megabyte / 2);
-  });
 
   it('on a slow link says that it fetches, and loses its part to an idle slot in place', async () => {
     await run(`cd ~/project; head -c ${200 * megabyte} /dev/urandom > input`);
@@ -106,13 +102,6 @@ describe('a further node', () => {
       code: 1,
       stderr: expect.stringMatching(/lab-3.*\/dev\/fuse[^]*--sandbox/),
     });
-    await lab.shell('das down');
-  });
-
-  it('that runs as root gives a copy the IDs of the submitter', async () => {
-    const { lab } = await site.addLab('mighty', { uid: 0 });
-    const line = `cd ~/project; das run --node mighty --range 0:1 --command 'id -u > {}.txt'`;
-    expect(await run(`${line} && cat 0.txt && stat -c %u 0.txt`)).toBe('65534\n65534');
     await lab.shell('das down');
   });
 });

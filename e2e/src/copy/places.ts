@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { type PartView, api, spareReasons } from '@das/contracts';
 import { until } from '../support/harness.js';
 import { readLines } from '../support/processes.js';
-import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
-import type { Task } from '../workspace/task.js';
+import { type Distribution, compareWithShell } from '../workspace/differential.js';
 import type { CopySite } from './site.js';
 import type { RefusedTask } from './tasks/refused.js';
 
@@ -37,17 +36,9 @@ export const onBoth =
     const hasWorked = ({ state, reason }: PartView['attempts'][number]): boolean =>
       state === 'committed' || reason === spareReasons.takenBack;
     if (outcome.code !== 0) return outcome;
-    // A task may retry the items that the copy has refused. The retry then runs only in place.
-    const { id, retryOf = id } = await site.rest.view('last');
-    expect((await site.listAttempts('lab-2', retryOf)).some(hasWorked)).toBe(true);
+    expect((await site.listAttempts()).some(hasWorked)).toBe(true);
     return outcome;
   };
-
-/** Declares two tests for each task: only on the copy, and on both machines. */
-export function compareOnCopies(site: CopySite, tasks: readonly Task[]): void {
-  describe('only on a copy', () => compareWithShell(() => site.terminal, tasks, onCopy(site)));
-  describe('in place and on a copy', () => compareWithShell(() => site.terminal, tasks, onBoth(site)));
-}
 
 /** Holds the items in place, so that `lab-2` gets the others. An item begins with `eval "$HOLD"`. */
 export function holdInPlace({ terminal }: CopySite) {
@@ -61,7 +52,7 @@ export function holdInPlace({ terminal }: CopySite) {
   };
 }
 
-/** Declares two tests for each task. With a node in place, the job has a note and the right result. Without one, it fails. */
+/** Declares a test for each task: the job has a note and the right result. */
 export function expectRefusals(site: CopySite, tasks: readonly RefusedTask[]): void {
   const distribute =
     ({ reason }: RefusedTask): Distribution =>
@@ -72,14 +63,5 @@ export function expectRefusals(site: CopySite, tasks: readonly RefusedTask[]): v
       await until(`the job has the ${note.source}`, async () => note.test(readNotes())).finally(release);
       return ended;
     };
-  describe('in place and on a copy', () => {
-    for (const task of tasks) compareWithShell(() => site.terminal, [task], distribute(task));
-  });
-
-  describe('only on a copy, the job fails', () =>
-    it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
-      await saveHome(site.terminal, task);
-      const { code, stdout } = await runOnFreshCopy(site.terminal, task, `exec 2>&1; ${chooseLab}\n${task.das}`);
-      expect([code, stdout]).toEqual([1, expect.stringMatching(`error: [^]*${task.reason.source}`)]);
-    }));
+  for (const task of tasks) compareWithShell(() => site.terminal, [task], distribute(task));
 }

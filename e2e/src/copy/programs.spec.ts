@@ -2,17 +2,34 @@
 import { needs } from '@das/testing/run';
 import { compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
 import { programTasks } from '../workspace/tasks/programs.js';
+import { scriptTasks } from '../workspace/tasks/scripts.js';
 import { CopySite } from './site.js';
-import { compareOnCopies, onCopy } from './places.js';
+import { onBoth, onCopy } from './places.js';
 import { onceTasks } from './tasks/once.js';
+import { pathTasks } from './tasks/paths.js';
+import { importInHome, pythonTasks } from './tasks/python.js';
+import { writeTasks } from './tasks/writes.js';
 
 needs('ffmpeg', 'fonts', 'gcc', 'imagemagick', 'java', 'r', 'tesseract');
+needs('numpy', 'python-build', 'python-newest', 'venv');
 
 const site = new CopySite();
 
-describe('a command equals the serial loop', () => compareOnCopies(site, programTasks));
+describe('a job on a copy equals the shell', () => {
+  const tasks = [
+    ...programTasks,
+    ...scriptTasks,
+    importInHome,
+    ...pythonTasks,
+    ...onceTasks,
+    ...pathTasks,
+    ...writeTasks,
+  ];
+  compareWithShell(() => site.terminal, tasks, onCopy(site));
+});
 
-describe('a single command equals the shell', () => compareWithShell(() => site.terminal, onceTasks, onCopy(site)));
+describe('a job on both machines equals the shell', () =>
+  compareWithShell(() => site.terminal, writeTasks, onBoth(site)));
 
 it.each([
   ['while it runs', 'cd; cat notes/a', /an item reads ~\/notes\/a[^]*--include/],
@@ -23,4 +40,13 @@ it.each([
   const { code, stdout, tree } = await runOnFreshCopy(site.terminal, {}, line);
   expect([code, stdout]).toEqual([125, expect.stringMatching(reason)]);
   expect(Object.keys(tree)).not.toContain('project/made');
+});
+
+it('a retry keeps the grants of its items, and das job lists the other folders that a node has read', async () => {
+  const output =
+    await site.run(`mkdir -p ~/retry/{p,data,refs}; cd ~/retry/p; echo a > ../data/a; echo b > ../refs/b.bib
+das run --node lab-2 --include '../ref*' 'test -e go && cat {} && cd .. && cat refs/b.bib' ::: ../data/a
+touch go; das retry last; das job last`);
+  expect(output).toMatch(/^a\nb\n[^]*^has read +lab-2: .*\/retry\/refs/m);
+  expect(output).not.toMatch(/has read.*retry\/(data|p)/);
 });

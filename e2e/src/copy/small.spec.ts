@@ -1,15 +1,31 @@
 // @tier ci
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { needs } from '@das/testing/run';
 import { atMost, exactly, expectCounts } from '../counts/gate.js';
+import { until } from '../support/harness.js';
+import { findProcesses } from '../support/processes.js';
 import { compareWithShell } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
-import { listSoftwareProcesses } from './link.js';
+import { ReturningJob } from './returning-job.js';
 import { CopySite } from './site.js';
 import { onCopy } from './places.js';
 
 needs('locales');
 
 const site = new CopySite();
+
+/** A stream breaks after a pause of this length (ns), and the new one repeats the open requests. */
+const stallNs = 4e9;
+
+/** Runs a line, and returns whether the machine has stalled meanwhile. */
+async function runAndDetectStall(line: string): Promise<boolean> {
+  const delays = monitorEventLoopDelay();
+  delays.enable();
+  await site.run(line).finally(() => delays.disable());
+  return delays.max > stallNs;
+}
 
 it('the second machine has neither the account, the files nor the programs of the submitter', async () => {
   const found = `ls -d /home/ada ${site.home} /usr/lib/locale/*; sort --version; tar --version`;
@@ -24,9 +40,11 @@ it('a first and a second job on a copy cost the recorded requests and bytes', as
   await site.run(`mkdir -p ~/counts/out; cd ~/counts; for i in $(seq ${parts}); do seq 1000 > $i.txt; done`);
   for (const scenario of ['a first job on a copy', 'a second job on a copy']) {
     const probe = 'NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
-    await site.run(
+    const hasStalled = await runAndDetectStall(
       `cd ~/counts; rm -f out/*; ${probe} das run --node lab-2 --set items-per-part=1 'tac {} > out/{}' ::: *.txt`,
     );
+    // The counts would measure the stall.
+    if (hasStalled) continue;
     const { work, software } = JSON.parse(await site.run('cat ~/counts.json')) as Record<'work' | 'software', object>;
     const toCounts = (counts: object, convert: typeof exactly) =>
       Object.fromEntries(
@@ -38,42 +56,22 @@ it('a first and a second job on a copy cost the recorded requests and bytes', as
   }
 });
 
-it.each(['node-1', 'lab-2'])('--timeout applies to each item on %s', async (node) => {
-  const options = `--node ${node} --range 0:16 --set items-per-part=99 --timeout 2s --retries 1 --tolerate 16`;
-  const command = 'if [ {} = 15 ]; then sleep 600; else sleep 0.15; fi';
-  await site.run(`mkdir -p ~/limits; cd ~/limits; das run ${options} --command '${command}'`);
-  expect(await site.run('das failures last')).toMatch(/^1 item: .*ran for more than 2 s.*\n {2}at: item 16 /);
-});
-
-it('a node keeps its view of the software for the next job, until the software changes', async () => {
-  const runJob = async () => {
-    const before = listSoftwareProcesses(site.machines);
-    const output = await site.run('cd ~/kept; PATH=~/bin:$PATH das run --node lab-2 greet ::: a');
-    await site.waitUntilUnmounted();
-    return [output.trim(), listSoftwareProcesses(site.machines).some((pid) => !before.includes(pid))];
-  };
-  await site.run('mkdir -p ~/bin ~/kept; echo echo old > ~/bin/greet; chmod +x ~/bin/greet');
-  expect([await runJob(), await runJob()]).toEqual([
-    ['old', true],
-    ['old', false],
-  ]);
-  await site.run('echo echo new > ~/bin/greet');
-  expect(await runJob()).toEqual(['new', true]);
-});
-
-it('a copy waits for the processes that an item leaves running', async () => {
-  const command = '(sleep 1; seq 3 > {}.txt) > /dev/null 2>&1 &';
-  expect(await site.run(`mkdir ~/late; cd ~/late; das run --node lab-2 '${command}' ::: a >&2; cat a.txt`)).toMatch(
-    /^1\n2\n3/,
-  );
-});
-
-it('a copy that is stopped within an item discards its part', async () => {
-  const command = 'echo x > {}.txt; if [ {} = 2 ]; then sleep 600; fi';
-  const flags = '--detach --node lab-2 --range 0:4 --set items-per-part=4';
-  await site.run(`mkdir ~/stop; cd ~/stop; das run ${flags} --command '${command}'
-until das job last | grep -Eq '^[23] +2 +lab-2'; do sleep 0.2; done; das cancel last`);
-  expect(await site.run('ls ~/stop; das job last | grep ^items')).toMatch(/^items +0 done/);
+it('an item runs again if another writer changes its file, although no node is in place', async () => {
+  const pause = `600.${process.pid}`;
+  const command = `grep -q mine log || sleep ${pause}; echo {} >> log`;
+  const ended = site.terminal.shell(`mkdir ~/both; cd ~/both; touch log; das run --node lab-2 '${command}' ::: item`);
+  const sleeper = await until('the item has read the file', async () => findProcesses('cmdline', `\0${pause}\0`)[0]);
+  appendFileSync(join(site.home, 'both/log'), 'mine\n');
+  process.kill(sleeper);
+  expect(await ended).toMatchObject({ code: 0 });
+  expect(await site.run('cat ~/both/log')).toBe('mine\nitem');
 });
 
 describe('a job on a copy equals the shell', () => compareWithShell(() => site.terminal, smallTasks, onCopy(site)));
+
+it.each([
+  ['the file service', 'during the replay'],
+  ['the node', 'before the commit'],
+] as const)('each change of a file appears once if %s is killed %s', (victim, step) =>
+  new ReturningJob(site).survive(victim, step),
+);

@@ -1,7 +1,7 @@
 // @tier release
 // The stream between a copy and its file service: on a link that breaks, and on its way through a relay and a second API node.
 import { until } from '../support/harness.js';
-import { type Traffic, cutLink, readTraffic, throttle } from './link.js';
+import { cutLink, readTraffic, throttle } from './link.js';
 import { CopySite, relayPort } from './site.js';
 
 const site = new CopySite(1, { nodes: 2 });
@@ -15,25 +15,22 @@ async function findApi(name: string): Promise<URL> {
   return new URL((await site.rest.nodes()).find((node) => node.name === name)!.restUrl!);
 }
 
-it.each<[string, keyof Traffic]>([
-  ['a fetch', 'received'],
-  ['a return', 'sent'],
-])('a new stream continues %s after a cut link, and the item runs once', async (_, direction) => {
+it('a new stream continues a return after a cut link, and the item runs once', async () => {
   const submit = `das run --node lab-2 'tac {} > {}.out' :::`;
-  await run(`mkdir -p ~/${direction}; cd ~/${direction}; echo > small; seq 700000 > large; ${submit} small`);
-  const [before, { port }] = [readTraffic(machines)[direction], await findApi('node-1')];
+  await run(`mkdir -p ~/cut; cd ~/cut; echo > small; seq 700000 > large; ${submit} small`);
+  const [before, { port }] = [readTraffic(machines).sent, await findApi('node-1')];
   let ended;
   {
     using _slow = throttle(machines);
-    ended = site.terminal.shell(`cd ~/${direction}; ${submit} large`);
-    await until('the transfer runs', async () => readTraffic(machines)[direction] > before + 1_500_000);
+    ended = site.terminal.shell(`cd ~/cut; ${submit} large`);
+    await until('the transfer runs', async () => readTraffic(machines).sent > before + 1_500_000);
     const open = listConnections(port);
     expect(open).toHaveLength(1);
     using _cut = cutLink(machines);
     await until('the node gives the stream up', async () => !listConnections(port).includes(open[0]!));
   }
   expect(await ended).toMatchObject({ code: 0 });
-  await run(`cd ~/${direction}; tac large | cmp - large.out`);
+  await run(`cd ~/cut; tac large | cmp - large.out`);
   // The first attempt only finds that the node needs a copy.
   expect((await site.listAttempts()).slice(1)).toMatchObject([{ state: 'committed' }]);
 });

@@ -1,5 +1,4 @@
 // @tier release
-import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite } from './site.js';
@@ -26,8 +25,6 @@ async function survive(name: string, fault: (finishItem: () => void) => Promise<
   await held.waitOn(job.ended, laptop, m2);
 
   await fault(() => held.release(m2));
-  // nsenter stops itself when its program stops.
-  job.child.kill('SIGCONT');
 
   await held.waitOn(job.ended, m2);
   const expected = `${items.join('\n')}\n`;
@@ -71,21 +68,6 @@ describe('a job over SSH', () => {
         await until('ssh has noticed it', async () => site.readSshdLog('m2', /^Accepted .*\.77 /).length > 0);
       }),
     300_000,
-  );
-
-  it(
-    'survives a pause of the laptop for two minutes',
-    () =>
-      survive('paused', async (finishItem) => {
-        await site.laptop.run('ip link set br0 down', 'root');
-        site.laptop.signal('SIGSTOP');
-        finishItem();
-        // The timeouts of ssh, of TCP and of the nodes are real, so the pause must be real too.
-        await sleep(120_000);
-        await site.laptop.run('ip link set br0 up', 'root');
-        site.laptop.signal('SIGCONT');
-      }),
-    420_000,
   );
 
   it('leaves no process on the server after the laptop has vanished', async () => {

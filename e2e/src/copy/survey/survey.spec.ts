@@ -1,5 +1,5 @@
 // @tier release
-// Ordinary programs on a copy, against a serial loop. CI runs a few cheap ones. `node tools/survey.mjs` runs all, and prints the table.
+// Ordinary programs on a copy, against a serial loop. The release tier runs a few cheap ones. `node tools/survey.mjs` runs all, and prints the table.
 import { appendFileSync, chmodSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { createTestFolder } from '@das/testing/folder';
@@ -49,7 +49,7 @@ async function findOutcome(program: Program) {
   const hint = /--include \S+/.exec(first.notes)?.[0];
   const second = hint === undefined ? first : await run(`--node lab-2 ${hint}`);
   if (second.result.code === 0) return { ...second, outcome: 'hint' as Outcome, remark: `\`${hint}\`` };
-  const remark = /(an item|several items) [^\n]*(?=, and no node)/.exec(second.notes)?.[0] ?? second.notes;
+  const remark = /(an item|several items) [^\n]*(?=, and your machine)/.exec(second.notes)?.[0] ?? second.notes;
   return { ...(await run('')), outcome: 'home' as Outcome, remark };
 }
 

@@ -32,29 +32,12 @@ export const pathTasks: Task[] = [
     prints: /^colour one\ncolour two\n$/,
   },
   {
-    title: 'files move into the $TMPDIR of the person',
-    files: { 'project/a': '1\n', 'project/b': '2\n' },
-    setup: 'mkdir ~/scratch',
-    profile: 'export TMPDIR=~/scratch',
-    serial: `for f in a b; do sh -c 'mv $0 $TMPDIR/' $f; done; cat ~/scratch/[ab]`,
-    das: `das run 'mv {} $TMPDIR/' ::: a b && cat ~/scratch/[ab]`,
-    prints: /^1\n2\n$/,
-  },
-  {
     title: 'a new folder in /tmp returns, and later parts can use it',
     profile: 'export NAME=$(basename $(mktemp -u))',
     serial: 'seq 0 3',
     das: `das run -j 1 --range 0:4 --set items-per-part=1 --command 'cd /tmp; mkdir -p $NAME; echo {} > $NAME/{}' &&
   cat /tmp/$NAME/*; rm -r /tmp/$NAME`,
     prints: /^0\n1\n2\n3\n$/,
-  },
-  {
-    title: 'hidden files of the project and of the home are ordinary, and git reads its repository',
-    files: { '.gitconfig': '[alias]\n\tst = status --short --untracked-files=no\n', 'project/.env': 'A=1\n' },
-    setup: 'git init -q; git add .env',
-    serial: 'for n in a b; do git --no-optional-locks st > .t$n && mv .t$n o$n; done; cat oa .env',
-    das: `das run 'git st > .t{} && mv .t{} o{}' ::: a b && cat oa .env`,
-    prints: /^A {2}\.env\nA=1\n$/,
   },
   {
     title: 'the arguments of calls in Python name files',

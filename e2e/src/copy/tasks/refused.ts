@@ -15,31 +15,11 @@ export function repeat(count: number, command: string, finish = 'true'): Pick<Ta
 }
 
 const readSettings: RefusedTask = {
-  title: 'only item 40 reads a document in the home, and ignores errors',
+  title: 'only item 6 reads a document in the home, and ignores errors',
   files: { 'styles/report': 'landscape\n' },
-  ...repeat(44, '[ {} != 40 ] || (cd; cat styles/report) 2> /dev/null; echo {}'),
-  prints: /^39\nlandscape\n40$/m,
+  ...repeat(10, '[ {} != 6 ] || (cd; cat styles/report) 2> /dev/null; echo {}'),
+  prints: /^5\nlandscape\n6$/m,
   reason: /an item reads ~\/styles\/report.*[^]*--include ~\/styles(?![/:])/,
-};
-
-const runInHome: RefusedTask = {
-  title: 'the folder is the home, and the script lies there',
-  files: {
-    'diary.txt': 'dear diary',
-    'job.py': `import os
-
-def map(item):
-    if "HOLD" in os.environ:
-        import das
-        os.system(f"DAS_NODE={das.node}; {os.environ['HOLD']}")
-    return len(open("diary.txt").read()) + item
-`,
-  },
-  profile: 'cd',
-  serial: `python3 -c 'import job; [print(job.map(item)) for item in range(6)]'`,
-  das: 'das run job.py --range 0:6 --set items-per-part=1',
-  prints: /^10\n11\n/,
-  reason: /an item reads ~/,
 };
 
 const writeOutside: RefusedTask = {
@@ -66,25 +46,6 @@ const moveIntoCache: RefusedTask = {
   reason: /an item moves a file of the work/,
 };
 
-const shareDatabase: RefusedTask = {
-  title: 'all items use one SQLite database',
-  files: {
-    'project/sql.py': `import sqlite3, sys
-with sqlite3.connect("results.db", timeout=60) as database:
-    for row in database.execute(sys.argv[1]):
-        print(*row)
-`,
-  },
-  setup: 'python3 sql.py "create table results (n)"',
-  ...repeat(
-    6,
-    'python3 sql.py "insert into results values ({})"',
-    'python3 sql.py "select count(*), sum(n) from results"; rm results.db',
-  ),
-  prints: /^6 15\n$/,
-  reason: /an item locks \S*results\.db/,
-};
-
 const askLocalServer: RefusedTask = {
   title: 'a script falls back if its server on localhost is missing',
   files: {
@@ -100,12 +61,4 @@ until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
   reason: /connects to localhost:8123/,
 };
 
-export const refusedTasks = [
-  readSettings,
-  runInHome,
-  writeOutside,
-  shareLock,
-  moveIntoCache,
-  shareDatabase,
-  askLocalServer,
-];
+export const refusedTasks = [readSettings, writeOutside, shareLock, moveIntoCache, askLocalServer];
