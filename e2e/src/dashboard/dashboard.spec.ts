@@ -4,7 +4,6 @@ import type { Page } from 'playwright-core';
 import { activate, browserForTests, checkState, findViolations, openPage, signIn } from '../support/browser.js';
 import { clusterForTests, script } from '../support/harness.js';
 import { replaceStream } from '../support/live-states.js';
-import { jobs } from '../support/page-pictures.mjs';
 
 const slow = 'import time\ndef map(n):\n    time.sleep(0.05)\n    print("item", n)\n    return {"n": n}\n';
 
@@ -12,7 +11,7 @@ const summary = /\/v1\/jobs\/summary/;
 
 describe('the web page', () => {
   const getBrowser = browserForTests();
-  const running = clusterForTests({ nodes: 3, slots: 4, detectors: 'real' });
+  const running = clusterForTests({ nodes: 3, slots: 1, detectors: 'real' });
   let page: Page;
   let job: string;
   beforeAll(async () => {
@@ -20,9 +19,13 @@ describe('the web page', () => {
     page = await openPage(getBrowser(), { bypassCSP: true });
     await page.goto(running.node(1).url);
     await signIn(page, running.cluster.token);
-    // The first job keeps all slots busy, however slow the tests are.
-    job = (await running.node(1).submit({ ...jobs[0], input: { range: [0, 4_000_000] } })).id;
-    for (const body of jobs.slice(1)) await running.node(1).submit(body);
+    // The first job keeps all slots busy, however slow the tests are. The second one waits for a retry.
+    job = (
+      await running.node(1).submit({ name: 'score-answers', code: script(slow), input: { range: [0, 4_000_000] } })
+    ).id;
+    await running
+      .node(1)
+      .submit({ code: script('def map(n): 1 / n'), input: { range: [0, 1] }, retryDelayMs: 600_000 });
   });
 
   it('signs in with the address that das open prints, even in a tab that already shows the page', async () => {
@@ -34,7 +37,7 @@ describe('the web page', () => {
     await tab.getByText('The link to this page has expired or was already used. Run das open again').waitFor();
     const { ticket } = await running.node(1).call(api.createTicket, {});
     await tab.goto(`${url}/#${new URLSearchParams({ ticket, to: '/jobs' }).toString()}`);
-    await tab.getByRole('heading', { name: `${jobs.length} jobs` }).waitFor();
+    await tab.getByRole('heading', { name: '2 jobs' }).waitFor();
     expect(tab.url()).toBe(`${url}/#/jobs`);
     await tab.close();
   });
@@ -66,7 +69,7 @@ describe('the web page', () => {
     await tab.getByText('is not a token of this cluster').waitFor();
     await tab.getByLabel('Your token').fill(running.cluster.token);
     await tab.keyboard.press('Enter');
-    await tab.getByRole('heading', { name: '3 nodes, all 12 slots busy' }).waitFor();
+    await tab.getByRole('heading', { name: '3 nodes, all 3 slots busy' }).waitFor();
     await tab.close();
   });
 

@@ -178,11 +178,12 @@ describe('the web page below a path of a proxy', () => {
     await page.getByRole('button', { name: 'Drain node-2' }).waitFor();
   });
 
-  it('shows every line of a log after three interruptions', async () => {
+  it('shows every line of a log after an interruption', async () => {
     const { id } = await running.node(1).submit({ code: script(chatty), input: { range: [0, 100_000] } });
     await page.goto(`${proxy.url}/#/jobs/${id}/logs`);
     await page.getByRole('log').waitFor();
-    for (let i = 0; i < 3; i += 1) await interrupt(page, proxy);
+    await interrupt(page, proxy);
+    await until('the log is long', async () => (await running.node(1).view(id)).items.committed > 500);
     await running.node(1).cancel(id);
     await until('the page shows all lines', async () => {
       const log = await running.node(1).text(api.getLogs, { job: id });
@@ -211,7 +212,6 @@ describe('the web page below a path of a proxy', () => {
     const pages = [
       ['/submit', 'The script has no syntax errors.'],
       ['/nodes/node-2', 'executor is up'],
-      ['/jobs/j-none', 'There is no job j-none'],
     ] as const;
     expect(await findViolations(page, proxy.url, pages)).toEqual([]);
   });

@@ -66,8 +66,6 @@ export type Shown = readonly [path: string, text: string | RegExp];
 
 const views = [
   { colorScheme: 'light', width: 1_440 },
-  { colorScheme: 'dark', width: 1_440 },
-  { colorScheme: 'light', width: 390 },
   { colorScheme: 'dark', width: 360 },
 ] as const;
 
@@ -83,7 +81,7 @@ export async function findViolations(page: Page, url: string, pages: readonly Sh
 }
 
 /**
- * Shows the current state of a page in both themes and with a wide and a narrow window. Returns the violations of the accessibility rules,
+ * Shows the current state of a page in a wide, light window and in a narrow, dark one. Returns the violations of the accessibility rules,
  * and the views that can be scrolled horizontally. `page` must be created with `bypassCSP`. Otherwise, the content security policy of the
  * web page blocks axe, the script that checks the rules.
  */

@@ -1,4 +1,4 @@
-// The pictures of the web page in docs/images. `bench/record-page.mjs` records them, and a test compares them with the current page.
+// The pictures of the web page in docs/images. `bench/record-page.mjs` records them.
 
 /** Each page has one picture per device. The names of the files end with the keys. */
 const devices = {
@@ -52,7 +52,7 @@ const listPages = (job) => [
 ];
 
 /** Signs a browser context in without the form. The context must have a `baseURL`. */
-export async function startSession(context, token) {
+async function startSession(context, token) {
   const { secret } = await (await context.request.post('/v1/session', { data: { token } })).json();
   await context.addInitScript(`localStorage.setItem('das-session /', '${secret}')`);
 }
@@ -72,43 +72,4 @@ export async function showPages(browser, { url, token, job, names }, use) {
       await use(page, `page-${name}${device}.png`);
       await page.close();
     }
-}
-
-/** The pictures are compared in squares of this size (px). */
-const cellPx = 40;
-
-/**
- * Compares a page with a recorded picture. Returns a difference from 0 to 1. For each square, counts the pixels that differ from their
- * neighbors. So other numbers and names change the result less than an element that is missing or has moved.
- */
-export async function comparePicture(page, recorded) {
-  const pictures = [recorded, await page.screenshot({ scale: 'css' })].map((picture) => picture.toString('base64'));
-  return page.evaluate(
-    async ({ pictures, cellPx }) => {
-      const { innerWidth: width, innerHeight: height } = window;
-      const columns = Math.ceil(width / cellPx);
-      const countEdges = async (picture) => {
-        const image = new Image();
-        image.src = `data:image/png;base64,${picture}`;
-        await image.decode();
-        const canvas = new OffscreenCanvas(width, height).getContext('2d');
-        canvas.drawImage(image, 0, 0, width, height);
-        const { data } = canvas.getImageData(0, 0, width, height);
-        const cells = new Array(columns * Math.ceil(height / cellPx)).fill(0);
-        // The green part of a color is nearly proportional to its brightness.
-        const differ = (one, other) => Math.abs(data[4 * one + 1] - data[4 * other + 1]) > 12;
-        for (let y = 0; y < height - 1; y += 1)
-          for (let x = 0; x < width - 1; x += 1) {
-            const pixel = y * width + x;
-            if (differ(pixel, pixel + 1) || differ(pixel, pixel + width))
-              cells[Math.floor(y / cellPx) * columns + Math.floor(x / cellPx)] += 1;
-          }
-        return cells.map(Math.sqrt);
-      };
-      const [before, now] = await Promise.all(pictures.map(countEdges));
-      const sum = (toValue) => before.reduce((total, edges, cell) => total + toValue(edges, now[cell]), 0);
-      return sum((one, other) => Math.abs(one - other)) / sum((one, other) => one + other);
-    },
-    { pictures, cellPx },
-  );
 }

@@ -1,4 +1,4 @@
-import type { Browser, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 
 export interface Proxy {
   readonly url: string;
@@ -10,4 +10,3 @@ export interface Proxy {
 export declare function startProxy(target: string, prefix?: string): Promise<Proxy>;
 export declare function interrupt(page: Page, proxy: Proxy): Promise<void>;
 export declare function readLog(page: Page): Promise<string[]>;
-export declare function findLongestTask(browser: Browser, page: Page, act: () => Promise<unknown>): Promise<number>;

@@ -1,4 +1,4 @@
-// Observes the web page in Chromium for tests and benchmarks: interrupted connections, the lines of a log, and the longest task.
+// Observes the web page in Chromium: interrupted connections, and the lines of a log.
 import { createServer, request } from 'node:http';
 
 /** Starts a reverse proxy that serves the node at `target` below the URL path `prefix`. */
@@ -46,17 +46,3 @@ export const readLog = (page) =>
     }
     return [...lines].sort(([one], [other]) => one - other).map(([, text]) => text);
   });
-
-/** Returns the CPU time of the longest task of a page while `act` runs (ms). */
-export async function findLongestTask(browser, page, act) {
-  await browser.startTracing(page, { categories: ['toplevel'] });
-  await act();
-  const { traceEvents } = JSON.parse(String(await browser.stopTracing()));
-  const threads = new Set(
-    traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(({ pid, tid }) => `${pid} ${tid}`),
-  );
-  // `tdur` is the CPU time (µs).
-  const tasks = traceEvents.filter(({ pid, tid, tdur = 0 }) => tdur > 0 && threads.has(`${pid} ${tid}`));
-  if (tasks.length < 10) throw new Error(`the trace contains only ${tasks.length} tasks`);
-  return tasks.reduce((longest, { tdur }) => Math.max(longest, tdur), 0) / 1_000;
-}
