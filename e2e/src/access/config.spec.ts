@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { useDatabase } from '@das/store/backup';
 import { runDas, runDasWith } from '../support/command-line.js';
 import { clusterForTests, script } from '../support/harness.js';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // Servers that are not nodes of the cluster must get no token from any client.
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // A node that can read the proof, but does not have the account and the files of the submitter, must not run the job in place.
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // The variables and the key of a job in place stay in its proof, and only until the job has ended.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

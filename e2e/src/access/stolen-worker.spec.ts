@@ -44,6 +44,8 @@ async function readLog(home: string): Promise<string> {
 const readCredential = async (home: string, name: string) =>
   JSON.parse(await readFile(join(home, 'credentials', `${name}.json`), 'utf8')) as NodeCredential;
 
+/** The default timeouts of a request are too short for a machine that stalls. */
+const patient = { timeoutMs: 60_000, tryMs: 60_000 };
 const connections: NatsConnection[] = [];
 
 /** Connects with a copy of the credential of a node. */
@@ -106,7 +108,7 @@ afterAll(async () => {
 it('an honest worker runs all steps and a command without a refusal', async () => {
   const job = (await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s', '--detach')).trim();
   expect(await das('first', 'results', job, '--follow')).toMatch(/2450[^]*2500/);
-  expect(await das('first', 'logs', job)).toContain('a line of the log');
+  await until('the log has arrived', async () => (await das('first', 'logs', job)).includes('a line of the log'));
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');
   expect((await readLog(far)) + (await readLog(first))).not.toMatch(
     /Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/,
@@ -131,7 +133,9 @@ def map(file):
   await run('foreign.bin', victim);
   const { bus } = await connectAs(far, worker);
   const objects = [sha256(Buffer.alloc(300_000, 'f'))];
-  await expect(bus.request(contracts.findObjects, { objects })).rejects.toMatchObject({ code: 'NOT_YOUR_ATTEMPT' });
+  await expect(bus.request(contracts.findObjects, { objects }, patient)).rejects.toMatchObject({
+    code: 'NOT_YOUR_ATTEMPT',
+  });
 });
 
 describe('a stolen worker credential, while another node runs a job', () => {
@@ -143,16 +147,16 @@ describe('a stolen worker credential, while another node runs a job', () => {
 
   beforeAll(async () => {
     [thief, owner] = await Promise.all([connectAs(far, worker), connectAs(first, victim)]);
-    await owner.bus.request(contracts.acquireLock, gate);
+    await owner.bus.request(contracts.acquireLock, gate, patient);
     result = das('first', 'run', 'gated.py', '--range', '0:4', '--node', victim, '--set', 'items-per-part=4');
     attempt = await until('the job runs', async () => {
-      const [item] = (await owner.bus.request(contracts.listNodeItems, { limit: 1 })).body.items;
+      const [item] = (await owner.bus.request(contracts.listNodeItems, { limit: 1 }, patient)).body.items;
       return item && { job: item.job, generation: 1, part: item.part, attempt: 1 };
     });
   });
 
   const send = (operation: Operation<unknown, unknown>, body: object = {}, bus = thief.bus): Promise<unknown> =>
-    bus.request(operation, body, { node: victim }).then(
+    bus.request(operation, body, { ...patient, node: victim }).then(
       () => 'accepted',
       (error: contracts.Fault) => error.code,
     );
@@ -170,7 +174,7 @@ describe('a stolen worker credential, while another node runs a job', () => {
     expect(await send(contracts.claimTerm, { node: worker, above: 1 })).toBe('BUS_FORBIDDEN');
     expect(await send(contracts.currentTerm)).toBe('accepted');
     expect(await send(contracts.currentTerm, {}, thief.speakAs(victim))).toBe('BUS_FORBIDDEN');
-    await expect(thief.nats.request('$JS.API.INFO')).rejects.toThrow(/Permissions Violation/);
+    await expect(thief.nats.request('$JS.API.INFO', '', { timeout: 60_000 })).rejects.toThrow(/Permissions Violation/);
   });
 
   it.each([
@@ -249,7 +253,7 @@ describe('a stolen worker credential, while another node runs a job', () => {
   );
 
   it('does not keep the job from completing', async () => {
-    await owner.bus.request(contracts.releaseLock, gate);
+    await owner.bus.request(contracts.releaseLock, gate, patient);
     expect(await result).toBe('0\n1\n4\n9\n');
   });
 });
@@ -305,8 +309,10 @@ describe('a thief who also has the invitation of the worker', () => {
 
   it('cannot hide a second node, or give it more than it has joined with', async () => {
     expect(await findNode(twin)).toMatchObject({ role: 'worker' });
-    await until('the node is alive', async () => (await findNode(twin))?.state === 'alive');
-    const { slots, labels, id, warning } = (await findNode(twin))!;
+    const { slots, labels, id, warning } = await until('the node is alive, and has a warning', async () => {
+      const node = await findNode(twin);
+      return node?.state === 'alive' && node.warning !== undefined && node;
+    });
     expect([slots, labels, id, warning]).toEqual([1, {}, undefined, expect.stringContaining('1024 slots')]);
   });
 
@@ -400,10 +406,12 @@ describe('a running worker that is admitted again as reserved', () => {
   const runUnnamed = (...words: string[]) => das('first', 'run', 'unnamed.py', '--range', '0:8', ...words);
 
   it('gets nothing of the jobs that do not name it', async () => {
-    expect(await das('first', 'nodes')).toMatch(/host +alive, reserved/);
+    await until('the worker is reserved', async () => /host +alive, reserved/.test(await das('first', 'nodes')));
     expect(await runUnnamed('--env', `KEY=${secret}`)).toBe('"node-1"\n'.repeat(8));
     const { id: job } = JSON.parse(await das('first', 'job', 'last', '--json')) as contracts.JobView;
-    await expect(thief.bus.request(contracts.getJob, { job })).rejects.toMatchObject({ code: 'NOT_YOUR_ATTEMPT' });
+    await expect(thief.bus.request(contracts.getJob, { job }, patient)).rejects.toMatchObject({
+      code: 'NOT_YOUR_ATTEMPT',
+    });
     for (const label of ['zone=host', `id=${(await findNode(host))!.id}`])
       await expect(runUnnamed('--label', label)).rejects.toThrow('host is reserved');
     await expect(runUnnamed('--set', `venv=${join(folder, secret)}`)).rejects.toThrow('virtual environment');

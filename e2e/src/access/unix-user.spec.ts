@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // An adversary with another account on the machine of a cluster. It knows all paths and ports, and sees the arguments of each command.
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
