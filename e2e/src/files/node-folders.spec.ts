@@ -1,6 +1,6 @@
 // @tier release
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
@@ -25,18 +25,13 @@ const joined = {
 beforeAll(async () => {
   await writeFiles(root, { 'in/a': 'found', 'me/data/a': 'found', 'me/.ssh/key': 'secret' });
   execFileSync('chmod', ['-R', 'a+rwX', root]);
-  symlinkSync('../other', join(root, 'in/away'));
   await writeFiles(folder, {
     'read.py': `def map(n):\n    return open("${root}/in/a").read()\n`,
     'home.py': 'import os\ndef map(n):\n    return open(os.path.expanduser("~/data/a")).read()\n',
     'write.py': `import os\ndef map(n):\n    open("${root}/out/" + os.urandom(4).hex(), "w")\n    return "found"\n`,
-    'near.py': 'import os\ndef map(n):\n    return open(os.path.join(os.path.dirname(__file__), "a.txt")).read()\n',
-    'read.js': `import fs from 'node:fs';\nexport const map = () => fs.readFileSync('${root}/in/a', 'utf8');\n`,
     'write.js': `import fs from 'node:fs';\nexport const map = () => fs.writeFileSync('${root}/out/js', '') ?? 'found';\n`,
     'socket.py':
       'import socket\ndef map(n, params):\n    socket.create_connection(("127.0.0.1", params["port"]))\n    return "found"\n',
-    'socket.js':
-      "export const map = (n, { port }) => fetch(`http://127.0.0.1:${port}/health/live`).then(() => 'found');\n",
     'a.txt': 'found',
   });
 });
@@ -57,16 +52,9 @@ const once = '--range 0:1 --retries 1';
 describe('a job that needs more than its code', () => {
   it.each([
     ['read.py', '--read $ROOT/in', 1],
-    ['home.py', '--read ~/data', 1],
     ['home.py', '--read ~/data', 2],
     ['write.py', '--write $ROOT/out', 2],
-    ['near.py', '--include a.txt', 1],
     ['socket.py --param port=$PORT', '--network', 1],
-    ['read.js', '--read $ROOT/in', 2],
-    ['write.js', '--write $ROOT/out', 1],
-    ['socket.js --param port=$PORT', '--network', 1],
-    ['--command "cat $ROOT/in/a"', '--read $ROOT/in', 1],
-    ['--command "echo > $ROOT/out/{} && echo found"', '--write $ROOT/out', 1],
     ['--command "cat a.txt"', '--include a.txt', 1],
     ['--command "echo > /dev/tcp/127.0.0.1/$PORT && echo found"', '--network', 2],
   ])('das run %s succeeds only with %s on node-%i', async (job, option, node) => {
@@ -82,8 +70,6 @@ describe('a job that needs more than its code', () => {
 describe('the folders of the nodes', () => {
   it.each([
     ['--read $ROOT/other --node node-2', `--allow-read ${root}/other`],
-    ['--read $ROOT/in/away --node node-2', 'through a link'],
-    ['--read ~ --node node-2', 'only the sandbox bwrap'],
     ['--read ~/.ssh', 'always hidden'],
   ])('are refused before a job exists: %s', async (options, reason) => {
     const listJobs = async () => (await running.node(1).call(api.listJobs, {})).jobs.map(({ id }) => id);

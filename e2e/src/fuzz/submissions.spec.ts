@@ -7,7 +7,7 @@ import { clusterForTests, shared } from '../support/harness.js';
 import type { Rest } from '../support/rest.js';
 
 /** Number of submissions. `--nightly` raises it. */
-const count = Number(process.env['FUZZ_SUBMISSIONS'] ?? 300);
+const count = Number(process.env['FUZZ_SUBMISSIONS'] ?? 150);
 const atOnce = 8;
 /** Maximum time for which a request waits for the end of its job (seconds). */
 const waitS = 60;

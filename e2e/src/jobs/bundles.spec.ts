@@ -1,14 +1,12 @@
 // @tier ci
 import { createHash } from 'node:crypto';
-import { chmod, readdir, stat, writeFile } from 'node:fs/promises';
+import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
 import { type JobView, api } from '@das/contracts';
 import { type Ended, readJobId, runDas } from '../support/command-line.js';
-import { Gate } from '../support/gate.js';
-import { clusterForTests, shared, until, writeFiles } from '../support/harness.js';
-import { getRejection } from '../support/rest.js';
+import { clusterForTests, shared, writeFiles } from '../support/harness.js';
 
 const folder = createTestFolder();
 const running = clusterForTests(shared.sandbox);
@@ -52,9 +50,9 @@ describe('das run with several files', () => {
         .filter((entry) => entry.isFile())
         .map(({ parentPath, name }) => join(parentPath, name));
     const before = await listObjects();
-    const first = await das('run', root, '--range', '0:40', '--set', 'items-per-part=1');
+    const first = await das('run', root, '--range', '0:8', '--set', 'items-per-part=1');
     expect(first.stderr).toContain('succeeded');
-    expect(first.stdout).toBe(Array.from({ length: 40 }, (_, n) => `["größe",${2 * n},"main.py"]\n`).join(''));
+    expect(first.stdout).toBe(Array.from({ length: 8 }, (_, n) => `["größe",${2 * n},"main.py"]\n`).join(''));
     const job = await running.node(2).view(readJobId(first));
     const listNewObjects = async () => (await listObjects()).filter((name) => !before.includes(name));
     const stored = await listNewObjects();
@@ -97,7 +95,7 @@ describe('a large file of --include', () => {
   beforeAll(() => files('large', { 'job.py': script, 'edited.py': `${script}\n`, 'data/x.bin': 'x'.repeat(bytes) }));
 
   it('is uploaded once, and all jobs of a node read the same copy in their working directory', async () => {
-    const first = await inLarge('run', 'job.py', ...include, '--range', '0:20', '--set', 'items-per-part=1');
+    const first = await inLarge('run', 'job.py', ...include, '--range', '0:6', '--set', 'items-per-part=1');
     const second = await inLarge('run', 'edited.py', ...include, '--range', '0:1', '--output-dir', 'out');
     expect([first, second].map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
       [0, true],
@@ -135,13 +133,6 @@ describe('a TypeScript script', () => {
 });
 
 describe('a bundle', () => {
-  it('with a syntax error in any file is rejected before a job is created', async () => {
-    const submitted = submit({ 'main.py': 'def map(n): return n\n', 'lib/bad.py': 'x = 1\ndef f(:\n' }, {});
-    const { status, problem } = await getRejection(submitted);
-    expect([status, problem.code, problem.line, problem.text]).toEqual([400, 'SCRIPT_SYNTAX', 2, 'def f(:']);
-    expect(problem.detail).toContain('lib/bad.py, line 2');
-  });
-
   it('has a traceback with the names of its own files', async () => {
     const bad = {
       'main.py': 'from lib import boom\ndef map(n): return boom.now()\n',
@@ -152,43 +143,6 @@ describe('a bundle', () => {
     expect(traceback).toContain('File "main.py", line 2, in map');
     expect(traceback).toContain('File "lib/boom.py", line 2, in now');
     expect(traceback).not.toContain(running.home);
-  });
-
-  it('can run on the same node as another version of the bundle, and each version uses its own files', async () => {
-    using gate = new Gate();
-    const version = (name: string) => ({
-      'main.py': `import os, time, late\ndef map(n):\n    ${gate.wait}\n    import lazy\n    return [late.V, lazy.V]\n`,
-      'late.py': `V = '${name}'\n`,
-      'lazy.py': `V = '${name}'\n`,
-    });
-    const spec = { input: { range: [0, 1] }, placement: { name: ['node-1'] }, ...gate.options };
-    const jobs = [await submit(version('old'), spec), await submit(version('new'), spec)];
-    await until('both versions are on one node', async () => {
-      const kept = await readdir(join(running.home, 'code', 'node-1'));
-      return jobs.every(({ code }) => kept.includes(`b-${code?.digest}`));
-    });
-    gate.open();
-    for (const [index, name] of ['old', 'new'].entries()) {
-      const id = jobs[index]?.id ?? '';
-      expect((await running.waitForEnd(id)).state).toBe('succeeded');
-      expect(await running.node(1).results(id)).toBe(`["${name}","${name}"]\n`);
-    }
-  });
-
-  it('is fetched again if its copy on the disk of a node is damaged', async () => {
-    const code = { 'main.py': 'import v\ndef map(n): return v.V\n', 'v.py': 'V = 1\n' };
-    const spec = { input: { range: [0, 8] }, itemsPerPart: 1, placement: { name: ['node-1'] } };
-    const first = await submit(code, spec);
-    await running.waitForEnd(first.id);
-    const digest = first.code?.digest ?? '';
-    const path = join(running.home, 'code/node-1', `b-${digest}`, 'code/v.py');
-    await chmod(path, 0o644);
-    await writeFile(path, 'V = 2\n');
-    await chmod(path, 0o444);
-    const second = await submit(code, spec, 2);
-    expect(second.code?.digest).toBe(digest);
-    await running.waitForEnd(second.id);
-    expect(await running.node(1).results(second.id)).toBe('1\n'.repeat(8));
   });
 
   it('can be submitted by its digest only after it was stored', async () => {

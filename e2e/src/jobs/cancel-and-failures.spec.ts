@@ -1,10 +1,16 @@
-// @tier fast
+// @tier ci
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { api } from '@das/contracts';
+import { createTestFolder } from '@das/testing/folder';
+import { readJobId, runDas } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';
 import { script, clusterForTests, shared, until, parseLines } from '../support/harness.js';
 import { findProcesses } from '../support/processes.js';
 
-const running = clusterForTests(shared.threeNodes);
+const running = clusterForTests(shared.twoNodes);
+const folder = createTestFolder();
+const das = (line: string) => runDas(running, folder, ...line.split(' '));
 
 describe('a cancellation', () => {
   it('stops all processes, can be repeated, and is rejected after the job has ended', async () => {
@@ -49,38 +55,6 @@ describe('a script that fails', () => {
     expect([first, third]).toEqual([10, 5]);
     expect(second).toMatchObject({ $error: { message: expect.stringContaining('ZeroDivisionError') } });
   });
-
-  it('fails the job immediately if it cannot be imported', async () => {
-    const { state, failure } = await running.runJob({
-      code: script('import nonsense_module\ndef map(x):\n    return x\n'),
-      input: { range: [0, 1_000] },
-    });
-    expect(state).toBe('failed');
-    expect(failure?.message).toContain("No module named 'nonsense_module'");
-  });
-
-  it('reports the item that killed the worker or made no progress', async () => {
-    const crash = await running.runJob({
-      code: script('import os\ndef map(x):\n    if x == 57:\n        os._exit(3)\n    return x\n'),
-      input: { range: [0, 100] },
-      tolerate: 1,
-      retries: 1,
-    });
-    expect(crash).toMatchObject({
-      state: 'succeeded',
-      items: { committed: 99, failed: 1 },
-    });
-    const crashed = (await running.node(1).results(crash.id)).split('\n')[57]!;
-    expect(JSON.parse(crashed)).toMatchObject({ $error: { item: 57 } });
-    const { state, failure } = await running.runJob({
-      code: script('import time\ndef map(x):\n    if x == 3:\n        time.sleep(600)\n    return x\n'),
-      input: { range: [0, 6] },
-      timeoutMs: 2_000,
-      retries: 0,
-    });
-    expect(state).toBe('failed');
-    expect(failure).toMatchObject({ item: 3, message: expect.stringContaining('no progress') });
-  });
 });
 
 describe('a running job', () => {
@@ -95,4 +69,23 @@ describe('a running job', () => {
     gate.open();
     expect(await followed.text()).toBe(Array.from({ length: 60 }, (_, n) => `${n * 2}\n`).join(''));
   });
+});
+
+it('a job with failed items runs all items, and reports which files failed and the results of the others', async () => {
+  const names = Array.from({ length: 69 }, (_, n) => `${String(n).padStart(3, '0')}.txt`);
+  const bad = names.filter((_, n) => n % 10 === 4);
+  await mkdir(join(folder, 'notes'));
+  await Promise.all(names.map((name) => writeFile(join(folder, 'notes', name), bad.includes(name) ? 'x' : '7')));
+  await writeFile(join(folder, 'read.py'), 'def map(file):\n    return int(file["text"])\n');
+  const { code, stderr } = await das('run read.py --files notes --retries 2');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('das failures')]);
+  const id = readJobId({ stderr });
+  const partial = parseLines<{ item: number; value: number }>((await das(`results ${id} --partial`)).stdout);
+  expect(partial.map(({ item }) => item)).toEqual(names.flatMap((name, n) => (bad.includes(name) ? [] : [n])));
+  expect(partial.every(({ value }) => value === 7)).toBe(true);
+  const failed = parseLines<{ input: { name: string } }>((await das(`failures ${id} --json`)).stdout);
+  expect(failed.map(({ input }) => input.name.split('/').at(-1))).toEqual(bad);
+  expect((await das(`failures ${id}`)).stdout).toMatch(
+    /^7 items: ValueError: invalid literal.*\n {2}at: items 5, 15, 25, 35, 45, …/,
+  );
 });

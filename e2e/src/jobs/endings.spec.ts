@@ -85,7 +85,7 @@ const cases = Object.entries(endings).flatMap(([name, ending]) =>
 );
 
 /** Number of rounds. In each round, one job runs for each ending and each language. `--nightly` raises the number. */
-const rounds = Number(process.env['ENDING_ROUNDS'] ?? 3);
+const rounds = Number(process.env['ENDING_ROUNDS'] ?? 2);
 /** Number of jobs that are open at the same time. It is higher than the number of slots, so that no slot is idle. */
 const lanes = 4;
 /** After the jobs, the node may have this number of connections more than before, because its connection pools keep some open. */

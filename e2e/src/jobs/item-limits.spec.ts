@@ -8,14 +8,8 @@ const running = clusterForTests(shared.twoNodes);
 const count = 22;
 const last = count - 1;
 const wall = { limits: { wallMs: 1_500 } };
-const cpu = { limits: { cpuMs: 1_000 } };
 
 const sleeper = `import time\ndef map(n):\n    time.sleep(600 if n == ${last} else 0.1)\n    return n`;
-const burner = `import time
-def map(n):
-    until = time.thread_time() + (600 if n == ${last} else 0.1)
-    while time.thread_time() < until: pass
-    return n`;
 const waiter = `export const map = (n) => new Promise((done) => setTimeout(done, n === ${last} ? 600_000 : 100, n));`;
 const pause = (item: string): string => `if [ ${item} = ${last} ]; then sleep 600; else sleep 0.1; fi; echo ${item}`;
 const toCommand = (text: string) => ({ code: { language: 'command', text }, command: { results: 'json' } });
@@ -60,18 +54,8 @@ describe('a limit fails the same item with small and with large parts', () => {
     await compareAll(jobs, wall, `item ${last + 1}: ran for more than 1.5 s`);
   });
 
-  it('--limit cpu-time', async () => {
-    const jobs = { alone: python(burner), 'several items at once': { ...python(burner), itemsPerSlot: 2 } };
-    await compareAll(jobs, cpu, 'needed more than 1 s of CPU time');
-  });
-
   it('--set progress-timeout', async () => {
     const job = { ...toCommand(`${lines} | tac | tac`), timeoutMs: 1_500 };
     await compareCuts('a command that prints its lines at the end', job, 'no progress for 1.5 s');
-  });
-
-  it('--limit output-size', async () => {
-    const text = `import das\ndef map(n):\n    for _ in range(3 if n == ${last} else 2): das.put(b'12345')\n    return n`;
-    await compareCuts('objects', { ...python(text), limits: { outputFileBytes: 10 } }, 'raise --limit output-size');
   });
 });

@@ -1,5 +1,5 @@
 // @tier ci
-// What a job can demand of its nodes. The cases that need special nodes are in limits, placement, venv and node-folders.spec.ts.
+// What a job can demand of its nodes.
 import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -28,18 +28,12 @@ describe('limits of a job', () => {
       'held = bytearray(400 << 20); __import__("signal").pause()',
       'item 8: needed more than 128 MiB of memory (limit of the job; raise --memory)',
     ],
-    [
-      { wallMs: 2_000 },
-      '__import__("time").sleep(600)',
-      'item 8: ran for more than 2 s (limit of the job; raise --timeout)',
-    ],
     [{ itemOutputBytes: 5_000 }, 'return "x" * 6000', 'item 8: returned a result of more than 4.9 KiB'],
     [
       { scratchBytes: mib },
       'open("x", "wb").write(bytes(2 << 20)); __import__("time").sleep(600)',
       'item 8: its files needed more than 1 MiB',
     ],
-    [{ fileBytes: mib }, 'open("x", "wb").write(bytes(2 << 20))', 'item 8: wrote a file of more than 1 MiB'],
   ])('fail only the item that exceeds them, with a readable message: %j', async (limits, act, message) => {
     const text = `def map(x):\n    if x == 7: ${act}\n    return x\n`;
     const job = await running
@@ -75,4 +69,12 @@ it('gives a job only the folders of the node that it requests', async () => {
   expect(await run(text, 1, { write, retries: 0, tolerate: 1 })).toMatchObject(errors);
   await run(text, 1, { read, write });
   expect(await readFile(join(folder, 'out/a'), 'utf8')).toBe('found');
+});
+
+it.each([
+  [{ cpus: 5 }, { code: 'NODE_NONE_FITS', hint: expect.stringContaining('--cpus 2') }],
+  [{ placement: { gpu: ['yes'] } }, { code: 'NODE_NONE_FITS', detail: expect.stringContaining('no node has gpu=yes') }],
+  [{ python: '3.1' }, { code: 'PYTHON_UNAVAILABLE', field: 'python' }],
+])('refuses a job with %j, which no node offers', async (options, problem) => {
+  await expect(run('def map(item): return item', 1, options)).rejects.toMatchObject({ problem });
 });

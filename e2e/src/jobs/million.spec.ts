@@ -1,4 +1,5 @@
 // @tier release
+import { api } from '@das/contracts';
 import { script, clusterForTests } from '../support/harness.js';
 import { listDescendants, readLines, readStatus } from '../support/processes.js';
 
@@ -21,7 +22,16 @@ function readPeaks(): Array<{ readonly pid: number; readonly bytes: number; read
     });
 }
 
-it('a job with a million items needs only a limited amount of memory', async () => {
+/** Returns the counters of all nodes for ended attempts and for reads of whole jobs, apart from the first read and from second attempts. */
+async function readLeaderCounters(): Promise<string[]> {
+  const texts = await Promise.all([1, 2].map((node) => running.node(node).text(api.getMetrics, {})));
+  expect(texts[0]).toContain('# TYPE das_leader_job_reads_total counter');
+  const counters = texts.join('').match(/^das_leader_(attempts_ended|job_reads)_total.*/gm) ?? [];
+  return counters.filter((line) => !/"(newState|newJob|gaveWay)"/.test(line));
+}
+
+it('a job with a million items needs only a limited amount of memory, and no repair by the leader', async () => {
+  const counters = await readLeaderCounters();
   const text = function* (): Generator<string> {
     for (let from = 0; from < million; from += 10_000) {
       let chunk = '';
@@ -40,6 +50,7 @@ it('a job with a million items needs only a limited amount of memory', async () 
   const result = (await running.node(2).results(job.id)).split('\n');
   expect(result).toHaveLength(million + 1);
   for (let i = 0; i < million; i += 1) if (result[i] !== String(i)) throw new Error(`line ${i} is ${result[i]}`);
+  expect(await readLeaderCounters()).toEqual(counters);
   const all = readPeaks();
   expect(all.length).toBeGreaterThan(6);
   expect(all.filter(({ bytes }) => bytes > rssBytesMax)).toEqual([]);

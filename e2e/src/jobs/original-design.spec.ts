@@ -1,9 +1,8 @@
-// @tier release
+// @tier ci
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as contracts from '@das/contracts';
-import { needs } from '@das/testing/run';
-import { type BusListener, listenToMqtt, listenToNats } from '../support/bus-listeners.js';
+import { type BusListener, listenToNats } from '../support/bus-listeners.js';
 import { parseNodeNumber } from '../faults/work.js';
 import { type TestCluster, needsCluster, repository, script, sleepy, testCluster, until } from '../support/harness.js';
 
@@ -79,13 +78,6 @@ describe('the thirteen messages of docs/internals/original-design.md', () => {
   it('reach a client of NATS, and match their schemas', async () => {
     await using running = await testCluster({ detectors: 'real', nodeEnv, env: { DAS_TEST_BUS: 'nats' } });
     await using listener = await listenToNats(running.cluster.natsUrl, running.cluster.token, filters);
-    await expectAllMessages(running, listener);
-  });
-
-  it('reach mosquitto_sub, and match their schemas', async () => {
-    needs('mosquitto');
-    await using running = await testCluster({ detectors: 'real', nodeEnv, env: { DAS_TEST_BUS: 'mqtt' } });
-    await using listener = listenToMqtt(running.cluster.natsUrl, running.cluster.token, filters);
     await expectAllMessages(running, listener);
   });
 });

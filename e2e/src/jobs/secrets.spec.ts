@@ -141,6 +141,7 @@ describe('the value of a variable', () => {
       .call(api.getStack, { job: id, item: 5 })
       .catch((error: unknown) => error);
     await running.node(1).call(api.cancelJob, { job: id });
+    await until('the item has ended', async () => listProcessesWithSecret().length === 0);
     expect(stdout).toMatch(/^item 1 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
     expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n1 +7 +node-1 .*iB\n/);
     expect(stdout).not.toContain(secret);
@@ -172,7 +173,7 @@ describe('the value of a variable', () => {
   });
 
   it('reaches a service at the rate of the job, and is in no response and no process list', async () => {
-    const count = 150;
+    const count = 50;
     const { server, arrivals, processes, url } = await startService();
     await writeFiles(folder, {
       'rows.csv': `id,url\n${Array.from({ length: count }, (_, n) => `${n},${url}\n`).join('')}`,

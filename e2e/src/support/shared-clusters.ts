@@ -39,9 +39,9 @@ export async function borrowCluster(options: TestClusterOptions): Promise<TestCl
 }
 
 /** Restores a borrowed cluster for the next file, or stops it if that fails. Happens by itself after each file. */
-export async function returnCluster(options: TestClusterOptions, withinMs = restoreWithinMs): Promise<void> {
+async function returnCluster(options: TestClusterOptions): Promise<void> {
   const running = pool.get(options);
-  if (running && borrowed.delete(options) && !(await tryToRestore(running, withinMs))) await discard(options);
+  if (running && borrowed.delete(options) && !(await tryToRestore(running, restoreWithinMs))) await discard(options);
 }
 
 async function discard(options: TestClusterOptions): Promise<void> {
