@@ -101,6 +101,8 @@ export const limits = {
   begunRangesMax: 256,
   /** Maximum length of the error that a part keeps from a failure on a copy. */
   suspicionChars: 1_000,
+  /** Without a node in place, a conflict fails an item from this attempt on. A file that always changes must not keep a job running. */
+  conflictAttemptsMax: 5,
   tracebackChars: 8_000,
   /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */
   itemsPerSlotMax: 200,

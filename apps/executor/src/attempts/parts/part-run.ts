@@ -7,7 +7,7 @@ import {
   type JobSpec,
   type OutputStream,
   appendBlock,
-  conflictAttemptsMax,
+  limits,
 } from '@das/contracts';
 import {
   type NodeIncompatibleError,
@@ -130,7 +130,7 @@ export class PartRun extends PartCommits implements WorkSink {
     if (isPermanent(error)) return this.toRefusalCommit(error);
     const { from, to, attempt } = this.part;
     // The other writer can be a node in place that has arrived since the assignment. A larger part is divided, and so runs again anyway.
-    if (error instanceof ConflictError && to - from === 1 && attempt < conflictAttemptsMax) return undefined;
+    if (error instanceof ConflictError && to - from === 1 && attempt < limits.conflictAttemptsMax) return undefined;
     return isRefusal(error) && this.part.copy === 'final' ? this.#toHomelessCommit(error) : undefined;
   }
 

@@ -6,9 +6,6 @@ import { limits } from '../limits.js';
 
 export const copyUseSchema = z.enum(['trial', 'final']);
 
-/** From this attempt on, a conflict with another writer fails the item of a `final` copy. A file that always changes must not keep a job running. */
-export const conflictAttemptsMax = 5;
-
 /** The exit code of a command that has failed. */
 export const exitCodeSchema = z.int().min(1).max(255);
 

@@ -5,7 +5,7 @@ import {
   type JobRecord,
   type JobSpec,
   type NodeAttempt,
-  conflictAttemptsMax,
+  limits,
 } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import {
@@ -189,7 +189,7 @@ describe('a node that needs a copy', () => {
 
   it('repeats a final part with a conflict at once, but only a few times', () => {
     start({ lab: 1 }, createRecord(1));
-    for (let attempt = 2; attempt < conflictAttemptsMax; attempt++)
+    for (let attempt = 2; attempt < limits.conflictAttemptsMax; attempt++)
       expect(listSent(giveBack('lab', sentHome))).toEqual(['lab map:0-1 final']);
     for (let returns = 0; returns < cluster.state.config.returnsMax; returns++) giveBack('lab', sentHome);
     expect(findFailure()).toMatchObject({ code: 'PART_RETURNED' });

@@ -5,7 +5,6 @@ import {
   type NodeFit,
   type OpenPart,
   type Pin,
-  conflictAttemptsMax,
   getMode,
   hasBegunItems,
   namesNodes,
@@ -126,7 +125,8 @@ export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: No
 export function ignoresCopyUse({ copy, ref }: LiveAttempt, { code }: Failure): boolean {
   if (code === 'COPY_NEEDED') return copy !== undefined;
   return (
-    copy === 'final' && (code === 'COPY_FAILED' || (code === 'COPY_REFUSED' && ref.attempt >= conflictAttemptsMax))
+    copy === 'final' &&
+    (code === 'COPY_FAILED' || (code === 'COPY_REFUSED' && ref.attempt >= limits.conflictAttemptsMax))
   );
 }
 
