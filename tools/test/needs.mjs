@@ -124,7 +124,6 @@ export const table = {
     paths: toModules('ipykernel', 'jupyter_client', 'nbclient'),
     apt: ['python3-ipykernel', 'python3-jupyter-client', 'python3-nbclient'],
   },
-  'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_asyncio'], apt: ['libpython3.11-testsuite'] },
   'python-build': {
     paths: toModules('build', 'pip', 'setuptools', 'wheel'),
     apt: ['python3-build', 'python3-pip', 'python3-setuptools', 'python3-wheel'],

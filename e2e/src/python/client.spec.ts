@@ -1,10 +1,16 @@
 // @tier ci
+// `newest.spec.ts` also runs the topics that wait for leases and time limits.
 import { needs } from '@das/testing/run';
-import { pythonClusterForTests, pythons, withoutInPlace } from './pytest.js';
+import { compareCorpus } from './corpus/compare.js';
+import { listTests, pythonClusterForTests, pythons } from './pytest.js';
 
 needs('pytest', 'cloudpickle', 'numpy', 'tqdm');
 
 describe('das_node on the debian Python', () => {
-  const { runPytest } = pythonClusterForTests(pythons.debian, { slots: 3 });
-  it('passes its tests', () => runPytest(['tests', ...withoutInPlace]));
+  const { getEnv, runPytest } = pythonClusterForTests(pythons.debian, { slots: 3 });
+
+  it('passes its tests', () =>
+    runPytest(listTests('connection', 'durable', 'failures', 'map', 'modules', 'values', 'visible')));
+
+  it('gives the answers of a local pool, with a subprocess as its worker', () => compareCorpus(getEnv(), 'subprocess'));
 });

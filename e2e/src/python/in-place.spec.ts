@@ -1,16 +1,23 @@
 // @tier release
 import { needs } from '@das/testing/run';
-import { pythonClusterForTests, pythons, withoutInPlace } from './pytest.js';
+import { compareCorpus, slots } from './corpus/compare.js';
+import { listTests, pythonClusterForTests, pythons } from './pytest.js';
 
-needs('pytest', 'cloudpickle', 'numpy', 'tqdm');
+needs('pytest', 'cloudpickle', 'numpy');
 
 describe('das_node in place', () => {
   // One test expects that a node without the proof refuses the job. Under Landlock, it runs no copy.
-  const { runPytest } = pythonClusterForTests(pythons.debian, { slots: 3, env: { DAS_SANDBOX: 'landlock' } });
-  it('gives the same results as local pools', () => runPytest(['tests/test_in_place.py']));
+  const { getEnv, runPytest } = pythonClusterForTests(pythons.debian, {
+    nodes: 1,
+    slots,
+    env: { DAS_SANDBOX: 'landlock' },
+  });
+  it('gives the same results as local pools', () => runPytest(listTests('in_place')));
+  it('runs the corpus', () => compareCorpus(getEnv(), '{}'));
 });
 
 describe('das_node in a sandbox', () => {
-  const { runPytest } = pythonClusterForTests(pythons.debian, { slots: 3, sandbox: true });
-  it('passes its other tests', () => runPytest(['tests', ...withoutInPlace]));
+  const { getEnv, runPytest } = pythonClusterForTests(pythons.debian, { nodes: 1, slots, sandbox: true });
+  it('sends values and keeps named maps', () => runPytest(listTests('values', 'durable')));
+  it('runs the programs with own modules', () => compareCorpus(getEnv(), '{"sandbox": true}', 'modules.txt'));
 });

@@ -1,15 +1,6 @@
 // @tier release
 import { needs } from '@das/testing/run';
-import {
-  pyproject,
-  pythonClusterForTests,
-  pythons,
-  readVersion,
-  runChecked,
-  runUnitTests,
-  sdk,
-  withoutInPlace,
-} from './pytest.js';
+import { pyproject, pythonClusterForTests, pythons, readVersion, runChecked, runUnitTests, sdk } from './pytest.js';
 
 needs('python-newest');
 
@@ -17,7 +8,8 @@ describe('das_node on the newest Python', () => {
   const { runPytest } = pythonClusterForTests(pythons.newest, { slots: 3 });
   it('is the newest version that the package declares', async () =>
     expect(await readVersion(pythons.newest)).toBe(pyproject.match(/(?<=Python :: )3\.\d+/g)?.at(-1)));
-  it('passes its tests', () => runPytest(['tests', ...withoutInPlace]));
+  it('passes its tests', () => runPytest(['tests', '--ignore=tests/test_in_place.py']));
+  it('works with the newest joblib', () => runPytest([`${__dirname}/test_joblib.py`]));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.newest));
 });
 

@@ -1,6 +1,6 @@
 // @tier release
 import { needs } from '@das/testing/run';
-import { pyproject, pythonClusterForTests, pythons, readVersion, runUnitTests, withoutInPlace } from './pytest.js';
+import { listTests, pyproject, pythonClusterForTests, pythons, readVersion, runUnitTests } from './pytest.js';
 
 needs('python-oldest');
 
@@ -9,6 +9,11 @@ describe('das_node on the oldest Python', () => {
   it('is the oldest version that the package accepts', async () =>
     expect(pyproject).toContain(`requires-python = ">=${await readVersion(pythons.oldest)}"`));
   // This interpreter has no optional module, so it also shows that the client works without them.
-  it('passes its tests', () => runPytest(['tests', ...withoutInPlace, '-k', 'not array and not progress_bar']));
+  it('passes its tests', () =>
+    runPytest([
+      ...listTests('durable', 'failures', 'map', 'values', 'visible'),
+      '-k',
+      'not array and not progress_bar',
+    ]));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.oldest));
 });

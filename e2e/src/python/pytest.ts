@@ -1,9 +1,16 @@
 // Runs Python programs that use the package das_node against a cluster. A pickle contains bytecode, so the nodes get the same interpreter.
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../support/command-line.js';
 import { addDasToPath } from '../support/das-on-path.js';
-import { type TestCluster, type TestClusterOptions, clusterForTests, repository } from '../support/harness.js';
+import {
+  type TestCluster,
+  type TestClusterOptions,
+  clusterForTests,
+  repository,
+  userHome,
+} from '../support/harness.js';
 
 /** The folder of the package. */
 export const sdk = join(repository, 'sdk/python');
@@ -17,11 +24,8 @@ export const pythons = {
   newest: process.env['DAS_TEST_PYTHON_NEWEST'] ?? '$DAS_TEST_PYTHON_NEWEST',
 } as const;
 
-/** The options of pytest that make `das` the default backend of joblib. */
-export const dasPlugin = ['-p', 'das_plugin', '-p', 'no:warnings'];
-
-/** The option of pytest that omits the tests that `in-place.spec.ts` runs. */
-export const withoutInPlace = ['--ignore=tests/test_in_place.py'];
+/** Returns the files in `sdk/python/tests` with these topics. */
+export const listTests = (...topics: readonly string[]): string[] => topics.map((topic) => `tests/test_${topic}.py`);
 
 /** Time after which a program is interrupted (s). It is shorter than the timeout of a test, so that the test can show the output. */
 const programSeconds = 570;
@@ -53,7 +57,7 @@ interface PythonCluster {
   /** Returns the variables with which a program finds the cluster and the package. */
   readonly getEnv: () => NodeJS.ProcessEnv;
   /** Runs pytest. Rejects with its report if a test fails or lacks a module, or if it finds no test. */
-  readonly runPytest: (words: readonly string[], env?: NodeJS.ProcessEnv) => Promise<void>;
+  readonly runPytest: (words: readonly string[]) => Promise<void>;
 }
 
 /** Starts a cluster before the tests of a `describe`, and stops it after them. */
@@ -61,7 +65,14 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
   const running = clusterForTests({
     nodes: 2,
     ...options,
-    env: { DAS_PYTHON: python, DAS_MEMORY_MB: '8192', ...options.env },
+    // A named map leaves a note in the home, also if it runs in a sandbox.
+    env: { ...userHome, DAS_PYTHON: python, DAS_MEMORY_MB: '8192', ...options.env },
+  });
+  // The tests write no bytecode into the clone. Without this copy, each of their programs would compile the package.
+  const compiled = createTestFolder();
+  beforeAll(() => {
+    cpSync(join(sdk, 'src'), compiled, { recursive: true });
+    return runChecked([python, '-m', 'compileall', '-q', '.'], compiled);
   });
   const getEnv = (): NodeJS.ProcessEnv => ({
     ...process.env,
@@ -69,13 +80,13 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
     HOME: running.userFolder,
     DAS_URL: running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(','),
     DAS_TOKEN: running.cluster.token,
-    PYTHONPATH: `${join(sdk, 'src')}:${__dirname}`,
+    PYTHONPATH: `${compiled}:${__dirname}`,
     PYTHONDONTWRITEBYTECODE: '1',
   });
-  const runPytest: PythonCluster['runPytest'] = async (words, env) => {
+  const runPytest: PythonCluster['runPytest'] = async (words) => {
     const flags = ['-q', '-rfEs', '--tb=short', '-p', 'no:cacheprovider', '-o', 'faulthandler_timeout=120'];
     const pytest = [python, '-m', 'pytest', ...flags, `--basetemp=${join(running.home, 'pytest')}`, ...words];
-    const report = await runChecked(pytest, sdk, { ...getEnv(), ...env });
+    const report = await runChecked(pytest, sdk, getEnv());
     expect(report).not.toMatch(/^SKIPPED .*(could not import|No module named|not installed)/m);
     process.stdout.write(`${expect.getState().currentTestName}: ${report.trimEnd().split('\n').at(-1)}\n`);
   };

@@ -6,6 +6,8 @@ import uuid
 from das_node import worker
 
 TIMEOUT = 60
+# A limit that a test lets expire (s). A stall of the machine must not use it up.
+SHORT_LIMIT = 10
 
 
 def create_name():

@@ -6,7 +6,7 @@ from concurrent import futures
 from pathlib import Path
 
 import pytest
-from helpers import TIMEOUT, create_name, is_held, wait_until
+from helpers import SHORT_LIMIT, TIMEOUT, create_name, is_held, wait_until
 
 from das_node import Executor, worker
 from das_node._client.pools import launcher, session
@@ -31,7 +31,7 @@ cluster, name = Cluster(), {name!r}
         ('list(cluster.map(hold, [name]))', signal.SIGINT, 3_600_000),
         ('cluster.submit(hold, name).result()', signal.SIGINT, 3_600_000),
         ('concurrent.futures.wait([cluster.submit(hold, name)])', signal.SIGINT, 3_600_000),
-        ('cluster.submit(hold, name).result()', signal.SIGKILL, 3_000),
+        ('cluster.submit(hold, name).result()', signal.SIGKILL, SHORT_LIMIT * 1000),
     ],
 )
 def test_the_work_stops_with_its_client(start_python, wait, stop, lease):
@@ -77,7 +77,7 @@ def test_a_forked_child_has_its_own_session(run_python):
 
 def test_an_idle_session_is_replaced(cluster, monkeypatch):
     # This time also runs between the creation of a session and its first call.
-    monkeypatch.setattr(launcher, 'IDLE_MS', 5_000)
+    monkeypatch.setattr(launcher, 'IDLE_MS', SHORT_LIMIT * 1000)
     with Executor(cluster=cluster) as executor:
         first = executor.submit(lambda: worker.job).result(TIMEOUT)
         assert cluster.job(first).wait(TIMEOUT).state == 'succeeded'

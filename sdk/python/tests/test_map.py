@@ -50,13 +50,6 @@ def test_errors_take_the_place_of_results(cluster):
     assert '<th>remaining</th><td>0</td>' in results._repr_html_()
 
 
-def test_an_error_of_the_input_follows_the_earlier_results(cluster):
-    results = cluster.map(abs, (1 // x for x in [1, 0]))
-    assert next(results) == 1
-    with pytest.raises(ZeroDivisionError):
-        next(results)
-
-
 def test_stop_iteration_of_a_call_does_not_end_the_results_silently(cluster):
     with pytest.raises(RuntimeError, match='StopIteration'):
         list(cluster.map(next, [iter([])]))

@@ -5,7 +5,7 @@ import time
 from functools import partial
 
 import pytest
-from helpers import TIMEOUT
+from helpers import SHORT_LIMIT, TIMEOUT
 
 from das_node import CallTimeout, Executor, Refused, worker
 
@@ -39,7 +39,9 @@ def test_the_cluster_retries_an_exception_unless_it_is_final(cluster):
 
 
 def test_only_the_slow_call_exceeds_its_time_limit(cluster):
-    slow, quick = cluster.map(time.sleep, [3600, 0], call_timeout=5, retries=0, errors='return', timeout=TIMEOUT)
+    slow, quick = cluster.map(
+        time.sleep, [3600, 0], call_timeout=SHORT_LIMIT, retries=0, errors='return', timeout=TIMEOUT
+    )
     assert (type(slow), quick) == (CallTimeout, None)
 
 

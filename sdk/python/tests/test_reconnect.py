@@ -10,7 +10,7 @@ from socketserver import BaseRequestHandler, ThreadingTCPServer
 from urllib.parse import urlsplit
 
 import pytest
-from helpers import TIMEOUT, create_name, hold, is_held, wait_until
+from helpers import SHORT_LIMIT, TIMEOUT, create_name, hold, is_held, wait_until
 
 from das_node import Cluster, DasWarning, worker
 from das_node._client.api import connection
@@ -51,7 +51,7 @@ def copy(source, target):
 
 @pytest.fixture
 def link(cluster, monkeypatch):
-    monkeypatch.setattr(launcher, 'LEASE_MS', 3_000)
+    monkeypatch.setattr(launcher, 'LEASE_MS', SHORT_LIMIT * 1000)
     monkeypatch.setattr(connection, 'PATIENCE', 0)
     monkeypatch.setattr(connection, 'WARN_AFTER', 0)
     monkeypatch.setattr(connection, 'select_addresses', lambda *args, **kwargs: [])
@@ -90,7 +90,7 @@ def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(clu
 @pytest.mark.filterwarnings('ignore:no node responds')
 def test_a_timeout_ends_the_wait_during_a_break(link):
     name = create_name()
-    results = link.cluster.map(hold, [name], timeout=3)
+    results = link.cluster.map(hold, [name], timeout=SHORT_LIMIT)
     wait_until(lambda: is_held(name))
     link.cut()
     with pytest.raises(futures.TimeoutError):

@@ -106,29 +106,6 @@ def test_values_are_stored_again_if_the_cluster_has_deleted_them(cluster, monkey
             assert list(executor.map(lambda given: given + captured, read_later())) == [value + captured]
 
 
-def test_classes_and_changed_globals_of_a_script(run_python):
-    assert run_python("""
-        import dataclasses, das_node
-
-        @dataclasses.dataclass
-        class Point:
-            x: int
-
-        def move(point):
-            return Point(point.x + step)
-
-        def load(value):
-            global step
-            step = value
-
-        cluster = das_node.Cluster()
-        for step in (1, 2):
-            print(cluster.submit(move, Point(0)).result() == Point(step))
-        with das_node.Executor(initializer=load, initargs=(7,), cluster=cluster) as executor:
-            print(*executor.map(move, [Point(0)]))
-    """) == ['True', 'True', 'Point(x=7)']
-
-
 def test_a_failed_initializer_fails_the_calls(cluster):
     with Executor(initializer=int, initargs=('x',), cluster=cluster) as executor:
         with pytest.raises(WorkerCrashed, match=r'the initializer failed .*ValueError'):

@@ -8,6 +8,7 @@ import pytest
 from helpers import TIMEOUT, create_name, wait_until
 
 from das_node import Cluster, DasWarning, Executor, WorkerCrashed, worker
+from das_node._client.pools import session
 
 PRINTING = """
     import logging, os, sys
@@ -86,6 +87,8 @@ def test_omitted_output_is_counted(cluster, capsys):
 def test_warnings_are_those_of_a_loop(cluster, action):
     def observe(run):
         with warnings.catch_warnings(record=True) as caught:
+            # On a busy machine, the cluster notes that the job waits.
+            warnings.simplefilter('ignore', DasWarning)
             warnings.filterwarnings(action, category=Custom, module=__name__)
             results = list(run(warn, ['a', 'a', 'b', 'a']))
         return results, sorted((str(one.message), one.category.__name__, one.filename, one.lineno) for one in caught)
@@ -115,7 +118,8 @@ def test_a_traceback_names_the_item_and_the_job_counts_it(cluster):
     wait_until(lambda: read_counts() == (2, 1))
 
 
-def test_discarded_files_are_a_warning(cluster):
+def test_discarded_files_are_a_warning(cluster, monkeypatch):
+    monkeypatch.setattr(session, 'CLOSE_PATIENCE', TIMEOUT)
     with pytest.warns(DasWarning, match='left.txt. is not returned'), Cluster(sandbox=True) as own:
         own.submit(lambda: open('left.txt', 'w').close()).result(TIMEOUT)
 

@@ -1,12 +1,13 @@
 """Runs the programs of `*.txt` with a local pool and with das_node, and prints where their outputs differ.
 
-Usage: compare.py FOLDER KEYWORDS [FILES [PATTERN]]. KEYWORDS is JSON for `Cluster`. FILES is a glob for other
-files with programs, and PATTERN selects titles.
+Usage: compare.py FOLDER KEYWORDS [FILES [PATTERN]]. KEYWORDS is JSON for `Cluster`, or `subprocess` for a pool
+without a cluster. FILES is a glob for other files with programs, and PATTERN selects titles.
 
 A program begins with `## title`, and a further file with `#: path`. It finds `Pool` and an instance `pool` among the
 built-ins. After `[serial]` in the title, the truth is a serial loop, because the standard pool differs from it or
 fails. `[warns: pattern]` marks an accepted difference. `[not in a sandbox]` marks a program that needs its files.
 `[goes home: pattern]` marks one that a copy must return. If `labels` leave no other node, it fails with that reason.
+`[needs a cluster]` marks one whose subject is the queue of a pool, or the replacement of its workers.
 """
 import builtins
 import concurrent.futures.process
@@ -22,6 +23,7 @@ import warnings
 from pathlib import Path
 
 from das_node import Cluster, DasWarning, Executor
+from subprocess_pool import SubprocessPool
 
 SIDE_BY_SIDE = 4
 PROGRAM_SECONDS = 120
@@ -100,15 +102,21 @@ def explain(title, local, das, codes, is_copy):
 
 def main(root, keywords, files='*.txt', pattern=''):
     multiprocessing.set_start_method('fork')
-    root, keywords = Path(root).absolute(), json.loads(keywords)
+    has_cluster = keywords != 'subprocess'
+    root, keywords = Path(root).absolute(), json.loads(keywords) if has_cluster else {}
     programs = read_programs(files, pattern)
     titles = [title for title in programs if not (keywords.get('sandbox') and '[not in a sandbox]' in title)]
+    titles = [title for title in titles if has_cluster or '[needs a cluster]' not in title]
+
+    def create_pool():
+        return functools.partial(Executor, cluster=Cluster(**keywords)) if has_cluster else SubprocessPool
+
     folders = {title: (root / f'local-{index}', root / f'das-{index}') for index, title in enumerate(titles)}
     runs = []
     for title, (local, das) in folders.items():
         truth = Serial if '[serial]' in title else concurrent.futures.ProcessPoolExecutor
         runs.append((local, programs[title], lambda truth=truth: truth))
-        runs.append((das, programs[title], lambda: functools.partial(Executor, cluster=Cluster(**keywords))))
+        runs.append((das, programs[title], create_pool))
     codes = run_all(runs)
     problems = [problem for title in titles if (problem := explain(title, *folders[title], codes, 'labels' in keywords))]
     print(*problems, f'{len(titles) - len(problems)} of {len(titles)} programs agree', sep='\n')

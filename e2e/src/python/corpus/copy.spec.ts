@@ -8,8 +8,8 @@ import { allAgree, slots } from './compare.js';
 
 needs('numpy');
 
-// The programs run one after the other, which takes six minutes on an idle machine.
-jest.setTimeout(1_100_000);
+/** A copy differs in its files and processes, so the titles select the programs that use these. */
+const titles = 'file|folder|saved|imports a module|manager|process|large array';
 
 const site = new CopySite(slots);
 
@@ -17,6 +17,6 @@ it('on a copy, das_node gives the answers of a local pool', async () => {
   const names = readdirSync(__dirname).filter((name) => /\.(py|txt)$/.test(name));
   const files = names.map((name) => [`project/${name}`, readFileSync(join(__dirname, name), 'utf8')] as const);
   await saveHome(site.terminal, { files: Object.fromEntries(files) });
-  const report = await site.run(`cd ~/project; python3 compare.py . '{"labels": {"site": "lab"}}'`);
+  const report = await site.run(`cd ~/project; python3 compare.py . '{"labels": {"site": "lab"}}' '*.txt' '${titles}'`);
   expect(report).toMatch(allAgree);
 });
