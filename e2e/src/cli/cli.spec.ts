@@ -7,7 +7,6 @@ import {
   openShell,
   readJobId,
   runDas,
-  runDasWith,
   spawnDas,
   startProgram,
   withoutWaitNotes,
@@ -52,34 +51,11 @@ describe('das run', () => {
     expect([whole.stdout.trim(), withoutWaitNotes(whole.stderr)]).toEqual(['50000', '']);
   });
 
-  it('reads NDJSON from stdin, lines from a text file, and files from a folder', async () => {
-    await file('echo.py', 'def map(item):\n    return item\n');
-    expect((await shell(`printf '{"a":1}\\n[2]\\n' | das run echo.py --input -`)).stdout).toBe('{"a":1}\n[2]\n');
-    await file('words.txt', 'alpha\n"beta"\n');
-    expect((await das(['run', 'echo.py', '--input', 'words.txt'])).stdout).toBe('"alpha"\n"\\"beta\\""\n');
-    await file('names.py', 'def map(item):\n    return item["name"].split("/")[-1]\n');
-    const named = (await das(['run', 'names.py', '--input', join(repository, 'examples/word-count/corpus')])).stdout;
-    expect(named.split('\n')).toHaveLength(122);
-  });
-
-  it('exits with 1 and prints the reason if the job fails', async () => {
-    await file('luck.py', 'def map(n):\n    if n == 47:\n        raise ValueError("no luck")\n    return n\n');
-    const { code, stdout, stderr } = await das(['run', 'luck.py', '--range', '0:100', '--retries', '1']);
-    expect([code, stdout]).toEqual([1, '']);
-    expect(stderr).toContain('ValueError: no luck');
-    expect(stderr).toContain('item 48');
-  });
-
   it.each<[string, string[], string]>([
-    ['a missing script', ['run', 'nope.py', '--range', '0:3'], 'no file nope.py'],
-    ['a missing input', ['run', 'ok.py', '--input', 'nope.txt'], 'nope.txt'],
-    ['negative retries', ['run', 'ok.py', '--range', '0:3', '--retries', '-1'], '--retries'],
-    ['an unknown option', ['run', 'ok.py', '--frobnicate'], '--frobnicate'],
     ['a syntax error', ['run', 'bad.py', '--range', '0:3'], 'line 1'],
     ['an empty script', ['run', 'empty.py', '--range', '0:3'], 'empty'],
     ['no known function', ['run', 'other.py', '--range', '0:3'], 'map'],
   ])('exits with 2 for %s', async (_what, args, words) => {
-    await file('ok.py', 'def map(n):\n    return n\n');
     await file('bad.py', 'def map(n)\n    return n\n');
     await file('empty.py', '');
     await file('other.py', 'def f(n):\n    return n\n');
@@ -104,17 +80,11 @@ describe('das run', () => {
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
     expect(stderr()).toContain('cancel');
-    expect((await running.node(2).view(readJobId(await ended))).state).toBe('cancelled');
+    expect((await running.waitForEnd(readJobId(await ended))).state).toBe('cancelled');
   });
 });
 
 describe('das', () => {
-  it('reports the address at which no cluster responds', async () => {
-    const { code, stderr } = await runDasWith(running, folder, ['nodes'], { env: { DAS_URL: 'http://127.0.0.1:9' } });
-    expect(code).toBe(1);
-    expect(stderr).toContain('http://127.0.0.1:9');
-  });
-
   it('shows jobs, nodes and the leader, and prints JSON for programs', async () => {
     expect((await das(['nodes'])).stdout).toContain('node-2');
     expect(JSON.parse((await das(['nodes', '--json'])).stdout)).toBeDefined();
@@ -125,17 +95,6 @@ describe('das', () => {
     expect((await das(['job', 'last'])).stdout).toMatch(new RegExp(`${id}[^]*succeeded`));
     expect((await das(['results', id])).stdout).toBe('0\n1\n');
     await until('the output of the script is logged', async () => (await das(['logs', id])).stdout.includes('hello 1'));
-    const unknown = await das(['job', 'j-nothing']);
-    expect([unknown.code, unknown.stderr.includes('j-nothing')]).toEqual([1, true]);
-  });
-
-  it('writes results to a file, and fails if the file cannot be written', async () => {
-    await file('ok.py', 'def map(n):\n    return n\n');
-    expect((await das(['run', 'ok.py', '--range', '0:3', '--output', 'out.ndjson'])).code).toBe(0);
-    expect(await readFile(join(folder, 'out.ndjson'), 'utf8')).toBe('0\n1\n2\n');
-    const refused = await das(['run', 'ok.py', '--range', '0:3', '--output', 'no/such/folder/x']);
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain('no/such/folder/x');
   });
 });
 

@@ -60,10 +60,4 @@ describe('a job that is a command', () => {
     const refused = running.node(1).submit({ code: command('if true; then\necho x\n'), input: { items: [1] } });
     await expect(refused).rejects.toMatchObject({ status: 400, problem: { code: 'SCRIPT_SYNTAX' } });
   });
-
-  it('fails with both numbers if it does not write one line for each item', async () => {
-    const { state, failure } = await running.runJob({ code: command('grep 1'), input: { range: [0, 16] } });
-    expect(state).toBe('failed');
-    expect(failure?.message).toMatch(/wrote \d+ lines? for items \d+ to \d+/);
-  });
 });

@@ -3,13 +3,12 @@ import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { runDasWith } from '../support/command-line.js';
-import { clusterForTests, parseLines, repository } from '../support/harness.js';
+import { runDas } from '../support/command-line.js';
+import { clusterForTests, parseLines, repository, shared } from '../support/harness.js';
 
 const folder = createTestFolder();
-const env = { HOME: folder };
-const running = clusterForTests({ nodes: 2, env });
-const das = (args: readonly string[]) => runDasWith(running, folder, args, { env });
+const running = clusterForTests(shared.twoNodes);
+const das = (args: readonly string[]) => runDas(running, folder, ...args);
 
 describe('das run', () => {
   it('runs every example', async () => {

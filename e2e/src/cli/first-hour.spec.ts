@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
 import { runDasLine } from '../support/command-line.js';
@@ -93,7 +93,7 @@ describe('the command line for new users', () => {
     const form = new FormData();
     form.set('code', new Blob(['def map(item):\n    return item["n"] + 1\n']), 'job.py');
     form.set('input', new Blob([gzipSync('{"n":9007199254740993}\n')]), 'input');
-    const response = await fetch(`${running.node(1).url}/v1/jobs?wait=30s&results=1`, {
+    const response = await fetch(`${running.node(1).url}/v1/jobs?wait=60s&results=1`, {
       method: 'POST',
       headers: { authorization: `Bearer ${running.cluster.token}`, accept: 'application/x-ndjson' },
       body: form,

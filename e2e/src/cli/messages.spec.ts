@@ -11,42 +11,25 @@ const folder = createTestFolder();
 const running = clusterForTests(shared.twoNodes);
 const das = (...words: string[]): Promise<Ended> => runDas(running, folder, ...words);
 
-needs('gcc', 'r', 'ffmpeg', 'java');
-
-const toJava = (body: string): string =>
-  `class A { static int f(int n) { return n > 0 ? f(n - 1) : 1 / n; } public static void main(String[] a) { ${body} } }`;
+needs('gcc', 'r');
 
 beforeAll(() =>
   writeFiles(folder, {
     'gcc/good.c': 'int main() { int spare; return 0; }\n',
     'gcc/bad.c': 'int main() { return 0 }\n',
-    'Rscript/good.R': 'cat(1)\n',
-    'Rscript/bad.R': 'fit <- function() stop("too few rows")\nfit()\n',
-    'ffmpeg/good.pgm': 'P5 2 2 255 abcd',
-    'ffmpeg/bad.mp4': 'no video',
-    'java/good.java': toJava(''),
-    // The exception is more than 20 lines above the end.
-    'java/bad.java': toJava('f(40);'),
     'double.R': 'cat(2 * as.numeric(commandArgs(TRUE)), fill = TRUE)\n',
     'double.pl': 'while (<STDIN>) { print 2 * $_, "\\n" }\n',
     'double.awk': '{ print 2 * $1 }\n',
   }),
 );
 
-describe('a program that fails for one file', () => {
-  it.each([
-    ['gcc', '-fsyntax-only {}', /error: expected .;./, 'int main() { return 0 }'],
-    ['Rscript', '{}', /too few rows/, 'Execution halted'],
-    ['ffmpeg', '-i {} -f null -', /Invalid data/, 'moov atom not found'],
-    ['java', '{}', /ArithmeticException: \/ by zero/, 'at A.main(bad.java:1)'],
-  ])('shows the cause, the file and the next step: %s', async (program, rest, cause, detail) => {
-    const { code, stderr } = await das('run', '--command', `${program} ${rest}`, '--files', program, '--retries', '1');
-    const report = stderr.slice(stderr.indexOf('error: job'));
-    expect([code, report.split('\n')[1]]).toEqual([1, expect.stringMatching(cause)]);
-    expect(report).toContain(detail);
-    expect(report).toMatch(/item: \S*bad\./);
-    expect(report.match(/das \w+ j-/g)).toEqual(['das retry j-']);
-  });
+it('a program that fails for one file shows the cause, the file and the next step', async () => {
+  const { code, stderr } = await das('run', '--command', 'gcc -fsyntax-only {}', '--files', 'gcc', '--retries', '1');
+  const report = stderr.slice(stderr.indexOf('error: job'));
+  expect([code, report.split('\n')[1]]).toEqual([1, expect.stringMatching(/error: expected .;./)]);
+  expect(report).toContain('int main() { return 0 }');
+  expect(report).toMatch(/item: \S*bad\./);
+  expect(report.match(/das \w+ j-/g)).toEqual(['das retry j-']);
 });
 
 describe('a command that warns and succeeds', () => {

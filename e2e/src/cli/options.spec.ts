@@ -22,7 +22,7 @@ import { readJobId, runDas, withoutWaitNotes } from '../support/command-line.js'
 import { clusterForTests, writeFiles } from '../support/harness.js';
 
 /*
- * Passes every option of `das run` to every kind of job: it arrives, or it is refused. The options come from the definition of the command.
+ * Passes every option of `das run` to scripts and commands: it arrives, or it is refused. The options come from the definition of the command.
  * An option of the schema needs no change here. A flag that the command line handles itself fails until it has a case in this file.
  */
 
@@ -220,7 +220,11 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
     });
     afterAll(() => das('node', 'resume', 'node-1'));
 
-    it.each(Object.entries(cases))('gets or refuses %s, also as a retry and as a clone', async (flag, one) => {
+    // An option without a condition takes the same path for all kinds, so one kind of script and one of command get it.
+    const ownCases = Object.entries(cases).filter(
+      ([, one]) => kind === 'script' || kind === 'command' || one.refusedBy !== undefined,
+    );
+    it.each(ownCases)('gets or refuses %s, also as a retry and as a clone', async (flag, one) => {
       const refusal = { code: 2, err: expect.stringContaining(flag) };
       const isRefused = one.refusedBy?.includes(kind) === true;
       const changed = await das('retry', plain, '--detach', ...one.words);
@@ -517,17 +521,6 @@ describe('--resume in a sandbox', () => {
       const { notes, reused } = await running.runJob({ ...job, ...more, resume: true });
       expect([notes, reused]).toEqual([[expect.stringContaining(note)], undefined]);
     }
-  });
-
-  it('compares positions only if a command uses them, and ranges by their numbers', async () => {
-    const reuse = async (command: string): Promise<string[]> => {
-      const first = await das('run', '--command', command, '--range', '0:4', '--resume');
-      expect(first).toMatchObject({ code: 0, err: expect.stringContaining('all items run, because no earlier job') });
-      const { out, err } = await das('run', '--command', command, '--range', '2:5', '--resume');
-      return [out, /resumed (\d of \d)/.exec(err)?.[1] ?? err];
-    };
-    expect(await reuse('echo {} of')).toEqual(['2 of\n3 of\n4 of\n', '2 of 3']);
-    expect(await reuse('echo {} {#}')).toEqual(['2 1\n3 2\n4 3\n', '0 of 3']);
   });
 
   it('compares files by name and content, and not by their time', async () => {

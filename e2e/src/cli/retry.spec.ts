@@ -1,55 +1,65 @@
 // @tier ci
 import { type JobView, api } from '@das/contracts';
-import { script, clusterForTests, shared } from '../support/harness.js';
+import { createTestFolder } from '@das/testing/folder';
+import { readJobId, runDas } from '../support/command-line.js';
+import { clusterForTests, lines, parseLines, script, shared, writeFiles } from '../support/harness.js';
 
 const running = clusterForTests(shared.threeNodes);
 
 const retry = (id: string, body: object = {}): Promise<JobView> =>
   running.node(1).call(api.retryJob, { job: id }, { upload: body });
-const countCalls = async (id: string): Promise<number> =>
-  (await running.node(1).text(api.getLogs, { job: id })).split('\n').filter((line) => line.endsWith('called')).length;
-const isBad = 'if n % 100 in (7, 50, 93):\n        raise ValueError("no")\n    ';
-const square = (before = '', after = '') => script(`def map(n):\n    ${before}return n * n\n${after}`);
-const called = 'print("called")\n    ';
-const squares = (count: number): string => Array.from({ length: count }, (_, n) => `${n * n}\n`).join('');
+const readResults = async ({ id }: JobView): Promise<string> =>
+  running.node(1).results((await running.waitForEnd(id)).id);
 
+// Each correction also changes the results, so they show which version has run an item.
 describe('das retry', () => {
   it('calls map only for the failed items, and returns one complete result, also after a second retry', async () => {
-    const job = await running.runJob({ code: square(isBad), input: { range: [0, 10_000] }, retries: 0 });
-    expect(job).toMatchObject({ state: 'failed', items: { failed: 300 } });
-    const half = await retry(job.id, { code: square('if n >= 5000 and n % 100 == 7:\n        1 / 0\n    ') });
-    expect(half.retryOf).toBe(job.id);
-    expect(await running.waitForEnd(half.id)).toMatchObject({ state: 'failed', items: { failed: 50 } });
-    const fixed = await retry(half.id, { code: square(called) });
-    expect(await running.waitForEnd(fixed.id, 2)).toMatchObject({ state: 'succeeded', items: { committed: 10_000 } });
-    expect(await running.node(3).results(fixed.id)).toBe(squares(10_000));
-    expect(await countCalls(fixed.id)).toBe(50);
-    await expect(retry(fixed.id)).rejects.toMatchObject({ status: 409, problem: { code: 'RETRY_NOTHING' } });
+    const folder = createTestFolder();
+    await writeFiles(folder, {
+      'first.py': 'def map(n):\n    assert n % 50 != 7\n    return [n, 1]\n',
+      'second.py': 'def map(n):\n    assert n < 500\n    return [n, 2]\n',
+      'third.py': 'def map(n):\n    return [n, 3]\n',
+    });
+    const first = await runDas(running, folder, 'run', 'first.py', '--range', '0:1000');
+    const second = await runDas(running, folder, 'retry', readJobId(first), '--script', 'second.py');
+    const third = await runDas(running, folder, 'retry', readJobId(second), '--script', 'third.py');
+    expect([first.code, second.code, third.code]).toEqual([1, 1, 0]);
+    const findCorrection = (n: number): number => (n < 500 ? 2 : 3);
+    expect(third.stdout).toBe(lines(1_000, (n) => [n, n % 50 === 7 ? findCorrection(n) : 1]));
+    await expect(retry(readJobId(third))).rejects.toMatchObject({ status: 409, problem: { code: 'RETRY_NOTHING' } });
   });
 
   it('combines the pairs of both jobs if the script has reduce', async () => {
-    const text = (before: string) =>
-      `def map(n):\n    ${before}yield n % 3, n\ndef reduce(key, values):\n    return sum(values)\n`;
-    const job = await running.runJob({ code: script(text(isBad)), input: { range: [0, 999] }, retries: 0 });
-    await expect(retry(job.id, { code: square() })).rejects.toMatchObject({ status: 400, problem: { field: 'code' } });
+    const withReduce = (body: string) => script(`def map(n): ${body}\ndef reduce(key, values): return sum(values)\n`);
+    const job = await running.runJob({
+      code: withReduce('assert n != 7; yield "sum", 1'),
+      input: { range: [0, 100] },
+      retries: 0,
+    });
+    await expect(retry(job.id, { code: script('def map(n): return n') })).rejects.toMatchObject({
+      status: 400,
+      problem: { field: 'code' },
+    });
     await expect(retry(job.id, { buckets: 1 })).rejects.toMatchObject({ status: 400, problem: { field: 'buckets' } });
-    const fixed = await retry(job.id, { code: script(text(called)) });
-    await running.waitForEnd(fixed.id);
-    expect(await running.node(2).results(fixed.id)).toBe(
-      '{"key":0,"value":165834}\n{"key":1,"value":166167}\n{"key":2,"value":166500}\n',
-    );
-    expect(await countCalls(fixed.id)).toBe(30);
+    const fixed = await retry(job.id, { code: withReduce('yield "sum", 1000') });
+    expect([fixed.retryOf, await readResults(fixed)]).toEqual([job.id, '{"key":"sum","value":1099}\n']);
   });
 
   it('does not call map again if only gather failed', async () => {
-    const input = { input: { range: [0, 1_000] }, retries: 0 };
-    const job = await running.runJob({
-      code: square('', 'def gather(results):\n    raise ValueError("no")\n'),
-      ...input,
+    const code = script('def map(n): return 1\ndef gather(results): raise ValueError()\n');
+    const job = await running.runJob({ code, input: { range: [0, 100] }, retries: 0 });
+    const fixed = await retry(job.id, {
+      code: script('def map(n): return 2\ndef gather(results): return sum(results)\n'),
     });
-    expect(job.state).toBe('failed');
-    const fixed = await retry(job.id, { code: square(called, 'def gather(results):\n    return len(results)\n') });
-    await running.waitForEnd(fixed.id);
-    expect([await running.node(1).results(fixed.id), await countCalls(fixed.id)]).toEqual(['1000\n', 0]);
+    expect(await readResults(fixed)).toBe('100\n');
   });
+});
+
+it('--resume runs only the new items of a larger input', async () => {
+  const folder = createTestFolder();
+  await writeFiles(folder, { 'mark.py': 'import os\ndef map(n):\n    return [n, os.urandom(8).hex()]\n' });
+  const run = async (range: string) =>
+    parseLines((await runDas(running, folder, 'run', 'mark.py', '--resume', '--range', range)).stdout);
+  const kept = await run('1:4');
+  expect(await run('0:5')).toEqual([[0, expect.any(String)], ...kept, [4, expect.any(String)]]);
 });

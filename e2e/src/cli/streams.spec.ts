@@ -14,7 +14,7 @@ const reduceText = 'def map(item): yield item, 1\ndef reduce(key, values): retur
 beforeAll(() => writeFiles(folder, { 'job.py': text, 'count.py': reduceText }));
 
 const startRun = (words: readonly string[]) => startPipedRun(running, folder, words);
-const readOutcome = async (ended: Ended) => [ended.code, (await running.node(1).view(readJobId(ended))).state];
+const readOutcome = async (ended: Ended) => [ended.code, (await running.waitForEnd(readJobId(ended))).state];
 
 it('unordered results are complete and unique, and continue from a cursor on another node and over NATS', async () => {
   const items = ['a', 'bad', 'x'.repeat(900_000), 'b', 'c'];

@@ -35,16 +35,17 @@ describe('das run --watch', () => {
       await waitForOutput('the second result', () => stdout() === '1\n2\n');
       await writeFiles(folder, { 'v.py': 'V = (\n' });
       await waitForOutput('the syntax error', () => stderr().includes('v.py, line 1'));
-      await writeFiles(folder, { 'v.py': 'V = 3\n', 'main.py': endless });
+      // The syntax error is repaired last, so that no job can start between the two writes.
+      await writeFiles(folder, { 'main.py': endless, 'v.py': 'V = 3\n' });
       const job = await until('the endless job', findRunningJob);
       await writeFiles(folder, { 'main.py': 'def map(n): return 4\n' });
       await waitForOutput('the third result', () => stdout() === '1\n2\n4\n');
-      expect((await running.node(1).view(job)).state).toBe('cancelled');
+      expect((await running.waitForEnd(job)).state).toBe('cancelled');
       await writeFiles(folder, { 'main.py': endless });
       const last = await until('the last job', findRunningJob);
       child.kill('SIGINT');
       expect((await ended).code).toBe(130);
-      expect((await running.node(1).view(last)).state).toBe('cancelled');
+      expect((await running.waitForEnd(last)).state).toBe('cancelled');
     } finally {
       child.kill('SIGKILL');
       await ended;

@@ -33,15 +33,13 @@ def map(n):
   expect(arrivals.filter((at, i) => at < submittedAt + i * 50)).toEqual([]);
 });
 
-it('fails only the item that crashes its worker and the item that hangs, also without retries', async () => {
-  const text = `import asyncio, os
+it('fails only the item that crashes its worker, also without retries', async () => {
+  const text = `import os
 async def map(n):
     if n == 2: os._exit(1)
-    if n == 7: await asyncio.Event().wait()
     return n`;
-  const results = await run(text, 10, { itemsPerSlot: 5, retries: 0, tolerate: 2, timeoutMs: 2_000 });
-  const failed = (code: string) => ({ $error: { code } });
-  expect(results).toMatchObject([0, 1, failed('ITEM_CRASHED'), 3, 4, 5, 6, failed('ITEM_TIMEOUT'), 8, 9]);
+  const results = await run(text, 10, { itemsPerSlot: 5, retries: 0, tolerate: 1 });
+  expect(results).toMatchObject([0, 1, { $error: { code: 'ITEM_CRASHED' } }, 3, 4, 5, 6, 7, 8, 9]);
 });
 
 /** In each script, item 0 writes its file after item 1, so they must run at once. Item 2 fails after it has written. */

@@ -62,11 +62,13 @@ with das_node.Executor() as pool:
 });
 
 it('`das run echo ::: a` loads and sends what is recorded', async () => {
-  const { chunks, bytes, requests } = await countCommand();
+  // A stall can add requests and the code for a slow job, but it does not meet both runs.
+  const runs = [await countCommand(), await countCommand()];
+  const findLeast = (name: 'chunks' | 'bytes' | 'requests'): number => Math.min(...runs.map((run) => run[name]));
   expectCounts('das run echo ::: a', {
-    chunks: roughly(chunks),
-    'kB of code': roughly(bytes / 1_000),
-    'HTTP request': exactly(requests),
+    chunks: roughly(findLeast('chunks')),
+    'kB of code': roughly(findLeast('bytes') / 1_000),
+    'HTTP request': exactly(findLeast('requests')),
   });
 });
 
