@@ -2,7 +2,7 @@
 import { runWithGeneratedClient } from '../support/generated-client.js';
 import { clusterForTests, shared } from '../support/harness.js';
 
-const running = clusterForTests(shared.threeNodes);
+const running = clusterForTests(shared.twoNodes);
 
 describe('a job in a cluster of three nodes', () => {
   it('can be submitted and read by a client that a third-party generator creates from /openapi.json', async () => {

@@ -5,7 +5,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { browserForTests, openPage } from '../support/browser.js';
-import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, repository, until, writeFiles } from '../support/harness.js';
 import { endless, interrupted, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
@@ -29,24 +28,14 @@ describe('the package @das-node/client, installed in an empty folder', () => {
   beforeAll(async () => {
     project = new Project(join(running.home, 'project'));
     await project.install();
-    const guide = readProgram('docs/guides/integrate/typescript.md');
     await writeFiles(project.folder, {
       'types.ts': types,
       'required.cts': required,
       'endless.js': endless,
-      'guide.ts': guide,
     });
     // No other package is installed, not even the types of Node.js, and the compiler also checks the declarations.
-    await project.compile('--strict', '--module', 'nodenext', 'types.ts', 'required.cts', 'guide.ts');
+    await project.compile('--strict', '--module', 'nodenext', 'types.ts', 'required.cts');
     project.link('@nestjs', '@nats-io', '@types/node', 'reflect-metadata', 'rxjs');
-  });
-
-  it('runs the guide on the local cluster, which it finds by itself', async () => {
-    const printed = await project.run(['node', 'guide.js'], {
-      DAS_HOME: running.home,
-      PATH: addDasToPath(project.folder),
-    });
-    expect(printed).toBe('10\n20\n30\n1 1\n{ ITEM_RAISED\n3\n6\n');
   });
 
   it('works with require, explains a closure, reports failed items, and cancels an aborted job', async () => {

@@ -16,4 +16,11 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
     await shell('ln -s $CLONE/examples $CLONE/node_modules .');
     await followSteps(listSteps(text), folder, shell);
   });
+
+  it('the pages of the tutorial for one machine', async () => {
+    const { folder, shell } = openTerminal();
+    await shell('cp -r $CLONE/examples/word-count/corpus messages');
+    for (const name of ['first-job', 'real-files'])
+      await followSteps(listSteps(readPage(`docs/tutorial/${name}.md`)), folder, shell);
+  });
 });

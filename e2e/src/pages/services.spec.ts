@@ -6,7 +6,8 @@ import { followSteps, listSteps, readPage } from './page.js';
 
 needs('python');
 
-const openTerminal = machineForTests('true');
+// The guide kills services, and patient detectors would need a minute to notice that.
+const openTerminal = machineForTests('true', { detectors: {} });
 
 it('a reader runs, restarts, scales and replaces a service', async () => {
   const { folder, shell } = openTerminal();
