@@ -17,11 +17,13 @@ const files = {
 export const listLines = (text: string): string[] => text.trim().split('\n');
 
 /** Starts a machine for the tests of a file. In a line, `RUN` stands for the program. */
-export function prepareComparison() {
+export function prepareComparison(moreFiles: Readonly<Record<string, string>> = {}) {
   needs('parallel');
   const openTerminal = machineForTests();
   let terminal: Terminal;
-  beforeAll(() => saveHome((terminal = openTerminal()), { files, setup: 'chmod +x tool.*' }));
+  beforeAll(() =>
+    saveHome((terminal = openTerminal()), { files: { ...files, ...moreFiles }, setup: 'chmod +x tool.*' }),
+  );
 
   async function run(line: string) {
     const { code, ...rest } = await runOnFreshCopy(terminal, {}, line);
@@ -38,5 +40,5 @@ export function prepareComparison() {
     expect(await run(line.replaceAll('RUN', 'das run'))).toEqual(expected);
   }
 
-  return { run, runParallel, compare, shell: (line: string) => terminal.shell(line) };
+  return { run, compare };
 }

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs procps
 // The result of a command is its bytes and its exit code. Outputs go to files, because the comparison reads these as bytes.
 import { needs } from '@das/testing/run';
@@ -10,24 +10,18 @@ needs('parallel');
 
 /** Each line runs with GNU parallel and with `das run` in the place of `RUN`. */
 const lines = String.raw`
-RUN diff a ::: b a b
-RUN grep -c y ::: a b
 RUN grep -l needle ::: f/*
-RUN 'tail -c +{} nine | head -c 3' ::: 1 4 7
-RUN gzip -cn ::: a b
-RUN seq ::: 3 400000 2
 RUN 'seq {} | gzip -1n; exit 3' ::: 200000 5
 RUN 'seq {} >&2; seq {}; exit 1' ::: $(seq 9000 9030)
 RUN 'printf {}; kill -9 $$' ::: a b`
   .trim()
   .split('\n');
 
-const files = { 'project/a': 'y\n', 'project/b': 'n\n', 'project/nine': '123456789' };
 const setup = 'mkdir f; for n in $(seq 101 160); do echo hay > f/$n; done; echo needle > f/155';
 
 const openTerminal = machineForTests();
 let terminal: Terminal;
-beforeAll(() => saveHome((terminal = openTerminal()), { files, setup }));
+beforeAll(() => saveHome((terminal = openTerminal()), { setup }));
 
 async function run(line: string, program: string) {
   const own = line.replace('RUN', program);

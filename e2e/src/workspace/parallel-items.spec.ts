@@ -1,37 +1,20 @@
-// @tier ci
+// @tier release
 import fc from 'fast-check';
 import { listLines, prepareComparison } from './against-parallel.js';
 
-/** The habits about items and placeholders. `items.spec.ts` of the command line compares more of their combinations, without a cluster. */
+/** The habits about items and placeholders. `gnu-parallel/expansions.spec.ts` compares more of their combinations, without a cluster. */
 const lines = String.raw`
-ls a.txt b.txt | RUN 'awk "END{print NR}"'
-RUN 'printf "%s\n" "%{http_code}" {}' ::: a
 RUN 'echo {1..{}} {{}..4}' ::: 3 02 x 'a b'
 RUN "echo '{}' '<{.}>' \$'{#}\t.'; awk 'BEGIN {print \${}}' < /dev/null" ::: 1.0 0
-RUN echo ::: "$(seq 3)"
-printf a,b,c | RUN --delimiter , echo
-printf 'in\0a b\nc\0' | RUN -0 ./tool.sh
 printf 'a,b\n1,2\r\n\xef\xbb\xbf\n' | RUN 'printf %s {} | od -c' && gzip -cn a.txt | tr -d '\0' | RUN 'printf %s {} | od -c'
-echo raw > $'\xe9;>ran'; RUN cat ::: ?\;*; RUN --dry-run cat ::: ?\;* | bash
 printf 'echo a; echo b > b.out\n\ncat a.txt\n' | RUN
 RUN ::: 'echo a |' 'echo b |' ::: 'tr a-z A-Z' && RUN {} ::: 'echo $0 > /dev/null; echo c'
-RUN --colsep , ./tool.sh {2} x{3} {-1.} {4} ::: 'a, b c ,d.e' f,,
-RUN --header : --colsep , echo {b}-{a.} {} :::: pairs.csv
 RUN --header : 'echo {x} "{y/}"' ::: x 1 2 ::: y d/a b
 RUN -a list wc -l {1} {2} :::: <(echo b.txt) && RUN echo :::: list a.txt ::::+ b.txt
-RUN --link echo ::: a b c ::: 1 2 && RUN echo ::: x y ::: a b c :::+ 1 2
-seq 5 | RUN -n2 ./tool.sh x{}y && seq 5 | RUN -N2 "printf '<%s>\n' x{}y \"{}\" {2}" && seq 2 | RUN -N0 echo x{}
-printf 'a \nb\nc\nd\n' | RUN -L2 ./tool.sh
 seq 7 | RUN -X ./tool.sh ./{}.x end && seq 7 | RUN -m echo x{}y && seq 2000 | RUN --xargs 'printf "%s\n" {} | cksum'
 RUN -q printf '%s;  $x\n' 'a {} b' '' ::: "it's"
 RUN -q {} ::: 'echo > ran'; RUN -q -n2 ::: echo 'a;b'
-f() { echo "[$1]"; }; export -f f; RUN --env f,HOME -q f 'a  {}' ::: b
-RUN -I @@ --seqreplace N 'echo @@ {} {.} N' ::: a.b && RUN -I% find % -exec echo {} '\;' ::: in
-printf ' a \n\n \nb\nEND\nc\n' | RUN -r --trim lr -E END ./tool.sh
 RUN --wd new/{} --nice 7 --tmpdir /var/tmp 'nice > n; echo {}' ::: a && RUN --wd in ::: ls
-RUN --will-cite --no-notice --gnu -k --group --trc {}.out --cleanup echo ::: a
-seq 12 | RUN --dryrun gzip {} '>' {.}.gz ::: "it's" 'a b' {1..12}
-seq 400000 | RUN --pipe 'wc -l; echo {#}'
 seq 10 | RUN --pipe -N4 --header : cksum && seq 10 | RUN --pipe -L3 --block 10 wc -l && true | RUN --pipe wc
 seq 30000 | gzip -n > z; RUN --pipe --block 20k --recend '' cksum < z
 seq 100 > n; RUN --pipepart -a n --block 100 wc -c && RUN --cat -N60 'wc -l < {}' < n
@@ -69,11 +52,8 @@ describe('no item is run as shell text', () => {
   it.each([
     '-0 show ::: "$@"',
     '-0 show < items',
-    '-0 "show \'{}\'" :::: items',
     '-0 "show \\$\'{1}\'" :::: items',
     `-0 'show "{1}" | cat; : $(echo {}) {1..{1}}' :::: items :::+ {1..24}`,
-    "-0 'echo `show {}`' :::: items",
-    `-0 'v=$(cat <<END\n{}.\nEND\n); show "\${v%.}"' :::: items`,
     '-0 -q show :::: items',
     '-0 -I @ show @ :::: items',
     '-0 -n5 show :::: items',

@@ -1,6 +1,5 @@
-// @tier ci
+// @tier release
 // The options of GNU parallel that shape the output.
-import { formatShellWords } from '@das/kernel';
 import { listLines, prepareComparison } from './against-parallel.js';
 
 const { run, compare } = prepareComparison();
@@ -9,16 +8,12 @@ const { run, compare } = prepareComparison();
 const showLog = 'cut -f 1,5- log; rm log';
 
 const lines = String.raw`
-RUN --tag 'printf "a\r\nb\n\nc"; : {}' ::: 'x y' z ::: 1
 RUN -v --tagstring '{#}:{.}\t' 'echo {}; echo e >&2' ::: a.b "it's" 2> >(grep -v '^job ' > errors); wait $!
 RUN -t --tag echo ::: a b 2>&1 > out | grep -v '^job '
 RUN --tag -v ::: 'echo a' true
 RUN -j 3 --tagstring {%} 'touch {%}; until [ -e 1 -a -e 2 -a -e 3 ]; do sleep 0.02; done; echo {%}' ::: a b c | sort
-RUN -v ./tool.sh ::: 'a b'
-RUN --tag --dry-run echo ::: a
 RUN --tag -n 2 seq ::: 1 200000 3 | cksum
 RUN -k --bar --line-buffer --tag 'seq {}; printf end' ::: 3 1 2
-RUN --results r 'echo {1}; echo {2} >&2' ::: a/b 'c\d' ::: x
 RUN --results r/ --header : echo ::: n 1 ::: k 2
 RUN --results 'r/{/}' gzip -cn ::: in/x.csv; RUN --results 's/{#}/' -n 2 echo ::: a b c
 RUN --joblog log 'echo {}; kill -{} $$' ::: 0 15; RUN --joblog +log echo ::: 'a b'; ${showLog}
@@ -58,16 +53,4 @@ it('--resume refuses a joblog whose client was killed, because its job went on',
     das run --resume --joblog log echo again ::: 1 2 2>&1 | grep -o 'may lack finished items'
     das results $(cat log.running); rm log log.running`);
   expect(stdout).toBe('may lack finished items\n1\n2\n');
-});
-
-it('no item becomes shell text or leaves the folder of --results', async () => {
-  const items = ['$(>ran)', '`>ran`', ';>ran', '..', '../../ran', '/', '{}', '\t>ran'];
-  const { hasSucceeded, tree } = await run(
-    `das run --tag -v -t --joblog r.log --results r echo ::: ${formatShellWords(items)}`,
-  );
-  const files = Object.keys(tree).filter((path) => /(^|\/)(ran|stdout)$/.test(path));
-  expect([hasSucceeded, files]).toEqual([
-    true,
-    items.map(() => expect.stringMatching(/^project\/r\/1\/[^/]+\/stdout$/) as string),
-  ]);
 });

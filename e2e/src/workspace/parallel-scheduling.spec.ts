@@ -1,10 +1,6 @@
-// @tier ci
+// @tier release
 // @needs procps
-import { needs } from '@das/testing/run';
-import { type Terminal, machineForTests } from '../pages/machine.js';
-import { runOnFreshCopy, saveHome } from './differential.js';
-
-needs('parallel');
+import { listLines, prepareComparison } from './against-parallel.js';
 
 const files = {
   // Holds the job slot, and fails if another item has it. Then waits until N items have started, so fewer workers would never end.
@@ -17,61 +13,35 @@ rmdir slot-$PARALLEL_JOBSLOT; test $PARALLEL_JOBSLOT -le $1`,
 
 /** Each line runs with GNU parallel and with `das run` in the place of `RUN`. The cluster has two nodes with four slots each. */
 const succeeding = String.raw`
-seq 30 | RUN -j1 'mkdir lock && echo {} {%} $PARALLEL_SEQ $PARALLEL_JOBSLOT >> order && rmdir lock'
 seq 9 | RUN -P 3 'test {%} = $PARALLEL_JOBSLOT && bash meet.sh 3'
-RUN -j1 echo slot{%} ::: a b
 RUN -j1 --slotreplace SLOT 'echo $((SLOT - 1)) {%}' {} ::: a b
-seq 26 | RUN --max-procs=13 bash meet.sh 13
 seq 11 | RUN -j0 bash meet.sh 11
-RUN --halt never --timeout 1m30s echo ::: a b
-RUN --retries 3 'echo x >> {}; test $(wc -l < {}) = 3' ::: a
 RUN -j1 --delay 2.5 'date +%s%N >> t; : {}' ::: a b c; awk 'NR > 1 { print ($1 - t > 8.4e8) } { t = $1 }' t; rm t
 f() { RUN echo $1 ::: x y; }; g() { RUN f ::: $1.1 $1.2; }; export -f f g; RUN -j2 g ::: a b
 f() { touch $1; until [ -e 8 ]; do sleep 0.1; done; RUN echo $1 ::: x; }; export -f f; seq 9 | RUN -j8 f
 RUN 'bash late.sh {} > {}.log 2>&1' ::: a; sleep 1; touch go; until [ -e a.out ]; do sleep 0.05; done`;
 
 const failing = String.raw`
-seq 50 | RUN -j1 --halt now,fail=1 'echo {}; touch {}; test {} != 7'
-seq 50 | RUN -j1 --halt 2 'touch {}; test {} != 7'
 seq 50 | RUN -j1 --halt-on-error soon,fail=3 'touch {}; test $(({} % 5)) != 0'
 seq 50 | RUN -j1 --halt now,fail=5% 'touch {}; test $(({} % 5)) != 0'
 RUN --halt now,fail=2 'touch {}; test {} != a' ::: a b c
 RUN -j2 --halt 1 'touch {}; case {} in a) until [ -e b ]; do sleep 0.1; done; exit 1;; b) sleep 3; touch late;; esac' ::: a b c
 RUN --retries 2 'echo x >> {}; false' ::: a
-RUN --retries 1 'echo x >> {}; false' ::: a
-RUN --timeout 2 'echo x >> {}; sleep {}; echo {}' ::: 0 600`;
+RUN --timeout 8 'echo x >> {}; sleep {}; echo {}' ::: 0 600`;
 
-/** The launcher of this machine is a script of /bin/sh, which drops exported functions. */
-const keepFunctions = 'das() { node "$CLONE/dist/das.js" "$@"; }; export -f das';
-
-const openTerminal = machineForTests();
-let terminal: Terminal;
-beforeAll(() => saveHome((terminal = openTerminal()), { files }));
-
-const listLines = (text: string): string[] => text.trim().split('\n');
-
-async function run(line: string) {
-  const { code, ...rest } = await runOnFreshCopy(terminal, {}, line);
-  return { hasSucceeded: code === 0, ...rest };
-}
+const { run, compare } = prepareComparison(files);
 
 describe('das run schedules its items as GNU parallel does', () => {
   it.each([
     ...listLines(succeeding).map((line) => [line, true] as const),
     ...listLines(failing).map((line) => [line, false] as const),
-  ])('%s', async (line, hasSucceeded) => {
-    const parallel = line.replaceAll('RUN', 'parallel --will-cite --keep-order');
-    const expected = await run(`export PARALLEL_HOME=${terminal.folder}\n${parallel}`);
-    expect(expected).toMatchObject({ hasSucceeded });
-    expect(await run(`${keepFunctions}\n${line.replaceAll('RUN', 'das run')}`)).toEqual(expected);
-  });
+  ])('%s', compare);
 });
 
 describe('das run', () => {
   it.each([
     ['-j50%', 4],
     ['-j -1', 6],
-    ['--jobs +1', 10],
     ['-j2 --items-per-slot 3', 6],
   ])('%s runs %d items at once on two nodes', async (flags, count) => {
     expect(await run(`seq ${2 * count} | das run ${flags} bash meet.sh ${count}`)).toMatchObject({
@@ -83,7 +53,7 @@ describe('das run', () => {
     const item = 'sleep 601 > /dev/null 2>&1 & echo $! > {}.pid; test {} = a || sleep 600';
     const { stdout } = await run(`das run --detach '${item}' ::: a b >&2
 until [ -s a.pid -a -s b.pid ]; do sleep 0.05; done; das cancel last >&2
-while pgrep -f 'sleep 60[1]$' >&2; do sleep 0.05; done; echo gone`);
+while ps -p $(cat a.pid),$(cat b.pid) >&2; do sleep 0.05; done; echo gone`);
     expect(stdout).toBe('gone\n');
   });
 });

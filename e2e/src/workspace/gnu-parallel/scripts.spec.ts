@@ -1,4 +1,4 @@
 // @tier release
 import { compareWithParallel, readCases } from './compare.js';
 
-compareWithParallel(readCases('public.txt'));
+compareWithParallel(['manual.txt', 'public.txt'].flatMap(readCases));

@@ -1,4 +1,0 @@
-// @tier release
-import { compareWithParallel, readCases } from './compare.js';
-
-compareWithParallel(readCases('manual.txt'));
