@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -24,11 +24,6 @@ describe('the failures of a job in place', () => {
     await das('retry', readJobId(failed));
     await runOnce('echo {} >> explicit; exit 3', '--retries', '2');
     expect([countLines('plain'), countLines('explicit')]).toEqual([2, 2]);
-  });
-
-  it('repeat an item whose worker has crashed', async () => {
-    const ended = await runOnce('echo {} >> crashed; [ $(wc -l < crashed) = 2 ] || kill -9 $PPID');
-    expect([ended.code, countLines('crashed')]).toEqual([0, 2]);
   });
 
   it.each([

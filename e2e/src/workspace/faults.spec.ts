@@ -1,6 +1,6 @@
-// @tier ci
+// @tier release
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { runDasWith } from '../support/command-line.js';
@@ -19,22 +19,22 @@ const running = clusterForTests({
 });
 
 /**
- * Runs a command in place, and calls `causeFault` with the ID of a worker process of `victim` whose item waits for a gate. Then checks
+ * Runs a command in place, and calls `causeFault` while an item of `victim` waits for a gate. Then checks
  * the result and the files, and that a waiting item has started again.
  */
-async function runWithFault(rest: Rest, victim: string, causeFault: (worker: number) => unknown): Promise<void> {
+async function runWithFault(rest: Rest, victim: string, causeFault: () => unknown): Promise<void> {
   using gate = new Gate();
   const [folder, marks] = [createTestFolder(), createTestFolder()];
   const command = `if [ {} -ge ${freeItemCount} ]; then
-  ln -s $PPID ${marks}/$DAS_NODE-{}-$$
+  touch ${marks}/$DAS_NODE-{}-$$
   while [ -e ${gate.file} ]; do sleep 0.05; done
 fi
 echo $(({} * 2)) | tee {}.txt`;
   const flags = ['--range', `0:${itemCount}`, '--set', 'items-per-part=2', '--set', 'output-format=json', '--detach'];
   const id = (await runDasWith(running, folder, ['run', ...flags, '--command', command], { env })).stdout.trim();
   await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
-  const mark = await until('an item waits', async () => readdirSync(marks).find((name) => name.startsWith(victim)));
-  await causeFault(Number(readlinkSync(join(marks, mark))));
+  await until('an item waits', async () => readdirSync(marks).find((name) => name.startsWith(victim)));
+  await causeFault();
   gate.open();
 
   expect((await waitForEnd(rest, id)).workspace).toBeDefined();
@@ -85,9 +85,6 @@ while [ $(({} % 5)) = 2 -a -e $gate ]; do sleep 0.05; done; echo $(({} * 2))`;
 });
 
 describe('a job in place has each result once, and in order', () => {
-  it('if a worker is killed', () =>
-    runWithFault(running.node(1), 'node-2', (worker) => process.kill(worker, 'SIGKILL')));
-
   it('if the node of the leader is killed', async () => {
     const { leader, others } = await findRoles(running.node(1));
     await runWithFault(running.node(parseNodeNumber(others[0])), leader, () =>

@@ -31,7 +31,7 @@ const files = {
   'own/functions.py': '#!/usr/bin/env python3\ndef map(item): return 1\ndef main(): pass\n',
 };
 
-const openTerminal = machineForTests();
+const openTerminal = machineForTests('das up --nodes 1 --detach');
 let terminal: Terminal;
 beforeAll(() => saveHome((terminal = openTerminal()), { files, setup: `chmod +x grep ${programs} ../own/*` }));
 

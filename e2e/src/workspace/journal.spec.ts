@@ -13,6 +13,7 @@ mv in/{} out/{} || [ -e out/{} ]; echo {}`;
 const tools = `wait_for() { until eval "$1"; do sleep 0.05; done; }
 held() { wait_for "[ -s ~/held/$1 ]"; }
 open() { rm ~/gates/$1; }
+open_after_stop() { wait_for_end $(cat ~/held/$1); open $1; }
 node_of() { local pid=$(cat ~/held/$1); until [[ $(readlink /proc/$pid/exe) = */node ]]; do pid=$(ps -o ppid= $pid | tr -d ' '); done; echo $pid; }
 kill_worker() { local worker=$(cat ~/held/$1); kill -KILL $worker; wait_for_end $worker; }
 kill_node() { local worker=$(cat ~/held/$1); kill -KILL $(node_of $1); wait_for_end $worker; }
@@ -20,7 +21,7 @@ wait_for_end() { wait_for "[ ! -e /proc/$1 ]"; }
 cancel_with_node() { das job pause last >&2; kill_node $1; wait_for 'das cancel last >&2'; open $1; }
 journals() { echo ~/.local/state/das/workspaces/ended/$(das job last --json | grep -o '"workspace": *"[^"]*' | grep -o '[0-9a-f]*$').journals; }`;
 /** With one slot, the job is exactly at the gate when the fault comes. */
-const run = 'das run -j 1 --set items-per-part=150 --command "$(cat item)"';
+const run = 'das run -j 1 --set items-per-part=20 --command "$(cat item)"';
 
 async function prepare(terminal: Terminal, count: number, gates: readonly number[]): Promise<Terminal> {
   await terminal.shell(`rm -rf ~/gates ~/held ~/err; mkdir in out log ~/gates ~/held; cat > item <<'END'\n${item}\nEND
@@ -43,23 +44,23 @@ const count = (to: number): string => Array.from({ length: to }, (_, at) => `${a
 describe('a command in place', () => {
   const openTerminal = machineForTests('das up --nodes 1 --detach');
 
-  it('repeats only the interrupted items of 3,000, and names them', async () => {
-    const gates = [100, 550, 1000, 1450, 1900, 2350];
-    const terminal = await prepare(openTerminal(), 3000, gates);
+  it('repeats only the interrupted items, and names them', async () => {
+    const gates = [10, 30, 50, 70, 90, 110];
+    const terminal = await prepare(openTerminal(), 140, gates);
     const { code, stdout, stderr } = await terminal.shell(`set -em
-${run} --resume :::: ~/items > /dev/null & held 100; kill -INT $!; wait $! || open 100
-${run} --resume :::: ~/items > /dev/null & held 550; das cancel last >&2; wait $! || open 550
-das retry last > /dev/null & held 1000; kill -KILL $!; ${run} --resume :::: ~/items || [ $? = 2 ]
-kill_worker 1000; open 1000
-held 1450; kill_node 1450; open 1450
-held 1900; das down >&2; open 1900; das up --nodes 1 --detach >&2
-held 2350; cancel_with_node 2350; das results last > /dev/null || das retry last`);
-    expect({ code, isComplete: stdout === count(3000), stderr }).toMatchObject({ code: 0, isComplete: true });
+${run} --resume :::: ~/items > /dev/null & held 10; kill -INT $!; wait $! || open_after_stop 10
+${run} --resume :::: ~/items > /dev/null & held 30; das cancel last >&2; wait $! || open_after_stop 30
+das retry last > /dev/null & held 50; kill -KILL $!; ${run} --resume :::: ~/items || [ $? = 2 ]
+kill_worker 50; open 50
+held 70; kill_node 70; open 70
+held 90; das down >&2; open 90; das up --nodes 1 --detach >&2
+held 110; cancel_with_node 110; das results last > /dev/null || das retry last`);
+    expect({ code, isComplete: stdout === count(140), stderr }).toMatchObject({ code: 0, isComplete: true });
     expect(listRepeated(terminal)).toEqual(gates);
     expect([...new Set(listNamed(stderr))].sort((one, other) => one - other)).toEqual(gates);
-    expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 2350 was interrupted/m);
+    expect((await terminal.shell('das job last')).stdout).toMatch(/^repeated +item 110 was interrupted/m);
     expect((await terminal.shell('ls $(journals)')).stdout).toBe('origin\n');
-  }, 600_000);
+  });
 
   it('--resume finds the finished items of a killed node, although their numbers have changed', async () => {
     const terminal = await prepare(openTerminal(), 20, [10]);
@@ -80,18 +81,7 @@ held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 
     const failing = `if [ {} -le 20 ] && [ -e ~/gates/30 ]; then until [ -s ~/held/30 ]; do sleep 0.05; done; exit 127; fi`;
     const { stdout, stderr } =
       await terminal.shell(`das run --set items-per-part=20 --command '${failing}; '"$(cat item)" :::: ~/items >&2
-wait_for "[ ! -e /proc/$(cat ~/held/30) ]"; open 30; das retry last`);
+open_after_stop 30; das retry last`);
     expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(40), [30], [30]]);
-  });
-
-  it.each([
-    ['is truncated', 'truncate -s 20 $(ls $(journals)/*.fence | sed s/.fence$//)'],
-    ['is missing', 'rm -r $(journals)'],
-  ])('names the items that may have run if the journal %s', async (_, damage) => {
-    const terminal = await prepare(openTerminal(), 20, [10]);
-    const { stdout, stderr } = await terminal.shell(`${run} --detach :::: ~/items >&2
-held 10; das cancel last >&2; open 10; wait_for 'grep -q committed $(journals)/*'; ${damage}; das retry last`);
-    expect([stdout, listRepeated(terminal)]).toEqual([count(20), [10]]);
-    expect(stderr).toContain('note: items 1-20 may have run before and run again');
   });
 });

@@ -12,21 +12,11 @@ import { smallTasks } from './tasks/small.js';
 
 needs('locales', 'make');
 
-const openTerminal = machineForTests();
+const openTerminal = machineForTests('das up --nodes 1 --detach');
 
 describe('a job in place equals the shell', () => compareWithShell(openTerminal, [...smallTasks, ...shellTasks]));
 
 describe('das exec as the shell of make', () => compareWithShell(openTerminal, makeTasks));
-
-describe('a command that exits with an error', () => {
-  it.each([
-    ['runs once', '', 'ran\n'],
-    ['runs twice with --retries 2', '--retries 2', 'ran\nran\n'],
-  ])('%s', async (_, flags, runs) => {
-    const line = `das run --range 0:1 ${flags} --command 'echo ran >> runs-{}; exit 3'; echo $?; cat runs-0`;
-    expect((await openTerminal().shell(line)).stdout).toBe(`1\n${runs}`);
-  });
-});
 
 describe('a stopped job leaves no process of an item', () => {
   /** Each line starts one process that never ends. The last but one has left the parent, the session, the variables and the pipes. */

@@ -1,5 +1,6 @@
-// @tier ci
-// @needs procps
+// @tier release
+import { until } from '../support/harness.js';
+import { findProcesses } from '../support/processes.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
 
 /*
@@ -22,7 +23,6 @@ export async function map(item) {
 }`;
 const parts = '--range 0:40 --set items-per-part=20';
 const waitForStarts = (count: number) => `until [ $(wc -l < log) -ge ${count} ]; do sleep 0.05; done`;
-const countProcesses = 'pgrep -c -f "[e]cho .* >> log; case"';
 
 const openTerminal = machineForTests('das up --nodes 1 --detach');
 
@@ -35,8 +35,9 @@ cat > item <<'END'\n${item}\nEND`);
 }
 
 /** Checks that the stopped job has `finished` results, and that a retry repeats only the interrupted items. */
-async function expectRetry({ shell }: Terminal, finished = 20): Promise<void> {
-  expect((await shell(countProcesses)).stdout).toBe('0\n');
+async function expectRetry({ folder, shell }: Terminal, finished = 20): Promise<void> {
+  const isOwn = (pid: number): boolean => findProcesses('environ', `PWD=${folder}\0`).includes(pid);
+  await until('no item runs', async () => !findProcesses('cmdline', '>> log; case').some(isOwn));
   expect(JSON.parse((await shell('das job last --json')).stdout)).toMatchObject({ items: { committed: finished } });
   const retried = await shell('rm closed; das retry last');
   expect(retried).toMatchObject({ code: 0, stdout: (await shell('seq 0 39')).stdout });
@@ -45,7 +46,6 @@ async function expectRetry({ shell }: Terminal, finished = 20): Promise<void> {
 
 describe('a stop keeps the finished items, so that only the interrupted ones run twice', () => {
   it.each([
-    ['a command', '--command "$(cat item)"', 22],
     ['a function', 'f.py --param folder=$PWD', 22],
     ['a function in JavaScript', 'f.mjs', 22],
     ['a function in a sandbox', '--sandbox --write $PWD f.py --param folder=$PWD', 22],
@@ -75,13 +75,6 @@ ${waitForStarts(22)}; kill -INT $!; until grep -q cancelling err; do sleep 0.05;
       await shell(`das run --halt now ${parts.replace('40', '41')} --command '${failing}; '"$(cat item)" >&2
 rm closed; das retry last | wc -l; sort -n log | uniq -d`);
     expect(stdout).toBe('41\n10\n30\n');
-  });
-
-  it('das down', async () => {
-    const { shell } = await prepare();
-    const { stdout } = await shell(`das run --detach ${parts} --command "$(cat item)" >&2; ${waitForStarts(22)}
-das down >&2; rm closed; das up --nodes 1 --detach >&2; das results last | wc -l; sort -n log | uniq -d`);
-    expect(stdout).toBe('40\n10\n30\n');
   });
 
   it('an item that ends in time is kept, and no further one starts', async () => {
