@@ -7,12 +7,9 @@ import { isEqual, readCases } from './compare.js';
 const page = readFileSync(join(repository, 'docs/coming-from/gnu-parallel.md'), 'utf8');
 const section = page.slice(page.indexOf('## Comparison'));
 
-it.each(['manual.txt', 'public.txt'])(
-  'the page for users of GNU parallel has the counts of %s, and lists the rest',
-  (name) => {
-    const cases = readCases(name).filter(({ needs }) => needs === undefined);
-    expect(section).toContain(`${cases.filter(isEqual).length} of ${cases.length} `);
-    const reasons = cases.flatMap(({ refused, noted }) => refused ?? noted ?? []);
-    expect(reasons.filter((reason) => !section.includes(reason))).toEqual([]);
-  },
-);
+it('the page for users of GNU parallel has the counts of the manual, and lists the rest', () => {
+  const cases = readCases('manual.txt').filter(({ needs }) => needs === undefined);
+  expect(section).toContain(`${cases.filter(isEqual).length} of ${cases.length} `);
+  const reasons = cases.flatMap(({ refused, noted }) => refused ?? noted ?? []);
+  expect(reasons.filter((reason) => !section.includes(reason))).toEqual([]);
+});

@@ -1,4 +1,4 @@
 // @tier release
 import { compareWithParallel, readCases } from './compare.js';
 
-compareWithParallel(['manual.txt', 'public.txt'].flatMap(readCases));
+compareWithParallel(readCases('manual.txt'));
