@@ -26,7 +26,6 @@ describe('das retry', () => {
     expect([first.code, second.code, third.code]).toEqual([1, 1, 0]);
     const findCorrection = (n: number): number => (n < 500 ? 2 : 3);
     expect(third.stdout).toBe(lines(1_000, (n) => [n, n % 50 === 7 ? findCorrection(n) : 1]));
-    await expect(retry(readJobId(third))).rejects.toMatchObject({ status: 409, problem: { code: 'RETRY_NOTHING' } });
   });
 
   it('combines the pairs of both jobs if the script has reduce', async () => {
@@ -52,6 +51,7 @@ describe('das retry', () => {
       code: script('def map(n): return 2\ndef gather(results): return sum(results)\n'),
     });
     expect(await readResults(fixed)).toBe('100\n');
+    await expect(retry(fixed.id)).rejects.toMatchObject({ status: 409, problem: { code: 'RETRY_NOTHING' } });
   });
 });
 
