@@ -5,6 +5,8 @@ import type { Launcher, NodeLimits } from './launcher.js';
 
 /** The folder /proc/PID/task has these links, and one more for each thread. */
 const ownLinks = 2;
+/** The other threads include those of hostile workers, which could otherwise raise the limit with each new worker. */
+const otherThreadsMax = 8_192;
 
 /** Returns the number of threads in the visible processes of a user. */
 function countThreads(uid: number): number {
@@ -19,5 +21,6 @@ function countThreads(uid: number): number {
  */
 export function allowForOtherThreads(limits: NodeLimits, { sharesUserNamespace }: Launcher): NodeLimits {
   const uid = process.getuid?.() ?? 0;
-  return uid !== 0 && sharesUserNamespace ? { ...limits, processes: limits.processes + countThreads(uid) } : limits;
+  if (uid === 0 || !sharesUserNamespace) return limits;
+  return { ...limits, processes: limits.processes + Math.min(countThreads(uid), otherThreadsMax) };
 }
