@@ -238,16 +238,19 @@ describe('TypedServiceBus: lost replies', () => {
     expect((await reply).body).toEqual({ n: 4 });
   });
 
-  it('tries again if its own process was stalled until the deadline', async () => {
+  it.each([
+    [5_000, 'no fault'],
+    [3_600_000, expect.any(Fault)],
+  ])('tries again after a stall of its own process, unless that was long: %d ms', async (stallMs, outcome) => {
     const { caller, responder, clock } = bench();
-    const reply = caller.request(double, { n: 4 });
+    const fault = getFault(caller.request(double, { n: 4 }));
     await flushPromises();
     const readTime = clock.monotonic.bind(clock);
-    clock.monotonic = () => toDurationMs(readTime() + 5_000);
+    clock.monotonic = () => toDurationMs(readTime() + stallMs);
     await clock.advanceAsync(100);
     await responder.handle(double, async ({ n }) => ({ n }));
     await clock.advanceAsync(500);
-    expect((await reply).body).toEqual({ n: 4 });
+    expect(await fault).toEqual(outcome);
   });
 
   it('throws the fault of the last attempt when the timeout expires', async () => {

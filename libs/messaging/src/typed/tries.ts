@@ -2,6 +2,9 @@ import type { Fault } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { BusMessage } from '../ports/message-bus.js';
 
+/** Maximum time by which stalls postpone a deadline (ms). After a longer one, a request may be outdated. */
+const lateMsMax = 30_000;
+
 /** Result of one try. `reply` is valid only if there is no fault. */
 export interface Outcome {
   readonly reply: BusMessage;
@@ -17,7 +20,8 @@ export class Tries {
   #count = 0;
   readonly #arrived: Outcome[] = [];
   #notify: Cancel = () => undefined;
-  #deadline: number;
+  readonly #deadline: number;
+  #lateMs = 0;
 
   constructor(
     private readonly clock: Clock,
@@ -28,7 +32,7 @@ export class Tries {
 
   /** The time until the deadline of the request. A late timer postpones it, because a stalled process cannot read a reply. */
   get leftMs(): number {
-    return this.#deadline - this.clock.monotonic();
+    return this.#deadline + Math.min(this.#lateMs, lateMsMax) - this.clock.monotonic();
   }
 
   /** Adds the next try. `outcome` must never reject. */
@@ -51,7 +55,7 @@ export class Tries {
         void until?.then(this.#notify);
       });
       this.#notify = () => undefined;
-      this.#deadline += Math.max(0, this.clock.monotonic() - due);
+      this.#lateMs += Math.max(0, this.clock.monotonic() - due);
     }
     return this.#arrived.shift();
   }
