@@ -1,3 +1,4 @@
+// @tier ci
 // Tests that lint rejects each kind of forbidden import or global, and accepts the allowed ones.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

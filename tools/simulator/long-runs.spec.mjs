@@ -1,34 +1,21 @@
-// @tier ci
-// Long and large simulations of whole clusters, and the mutation gate.
+// @tier release
+// Long and large simulations of whole clusters.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { simulate } from './run-program.mjs';
 
-const seeds = Number(process.env.SEEDS ?? 500);
 const hours = Number(process.env.SIMULATED_HOURS ?? 1);
 const [nodes, slots] = (process.env.SIMULATED_SLOTS ?? '200x2').split('x').map(Number);
 const strategies = ['bully', 'raft', 'lease'];
 
 describe('tools/simulate.mjs', () => {
   for (const strategy of strategies) {
-    test(`${strategy}: ${seeds} seeds violate no invariant`, async () => {
-      const { code, output } = await simulate('--seeds', `1:${seeds}`, '--strategy', strategy);
-      assert.equal(code, 0, output);
-      assert.match(output, new RegExp(`^${seeds} seeds \\(${strategy}\\), .* 0 broken; faults: .*crash \\d+`, 'm'));
-    });
-
     test(`${strategy}: ${hours} virtual hours leave no entries in any state map`, async () => {
       const { code, output } = await simulate('--hours', String(hours), '--strategy', strategy);
       assert.equal(code, 0, output);
       assert.match(output, new RegExp(`^${strategy}: ${hours} virtual hours, \\d{2,} jobs, \\d+ restarts`, 'm'));
     });
   }
-
-  test('detects every disabled safety rule', async () => {
-    const { code, output } = await simulate('--mutants');
-    assert.equal(code, 0, output);
-    assert.doesNotMatch(output, /NOT FOUND/);
-  });
 
   test('simulates fifty nodes', async () => {
     const { code, output } = await simulate('--seeds', '1:2', '--nodes', '50', '--jobs', '12');

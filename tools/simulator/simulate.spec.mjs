@@ -1,3 +1,4 @@
+// @tier ci
 // Runs simulations of whole clusters with tools/simulate.mjs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -6,7 +7,24 @@ import { describe, test } from 'node:test';
 import { mutants } from './dist/index.js';
 import { simulate } from './run-program.mjs';
 
+/** The number of runs for each strategy. */
+const seeds = Number(process.env.SEEDS ?? 50);
+
 describe('tools/simulate.mjs', () => {
+  for (const strategy of ['bully', 'raft', 'lease']) {
+    test(`${strategy}: ${seeds} seeds violate no invariant`, async () => {
+      const { code, output } = await simulate('--seeds', `1:${seeds}`, '--strategy', strategy);
+      assert.equal(code, 0, output);
+      assert.match(output, new RegExp(`^${seeds} seeds \\(${strategy}\\), .* 0 broken; faults: .*crash \\d+`, 'm'));
+    });
+  }
+
+  test('detects every disabled safety rule', async () => {
+    const { code, output } = await simulate('--mutants');
+    assert.equal(code, 0, output);
+    assert.doesNotMatch(output, /NOT FOUND/);
+  });
+
   test('prints the command that replays a violated invariant, and the replay prints all events', async () => {
     const broken = ['--without', 'heartbeats are not compared with the assignments'];
     const { code, output } = await simulate('--seeds', '1:8', ...broken);

@@ -8,7 +8,7 @@ import { checkCoverage } from './coverage.mjs';
 import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
 import { formatInstallCommands } from './install.mjs';
-import { findMissing, isRoot } from './needs.mjs';
+import { findMissing, table } from './needs.mjs';
 import { readOptions } from './options.mjs';
 import { runQueue } from './queue.mjs';
 import { startTimer, toResult } from './results.mjs';
@@ -36,6 +36,9 @@ const unknown = options.files.find((text) => matchSuites(inTiers, [text]).length
 if (unknown !== undefined) exitWith(`no test file in ${options.tiers.join(', ')} has "${unknown}" in its name`);
 
 const missing = findMissing(listNeeds(selected));
+const lacks = missing.flatMap((name) => table[name].ability ?? []);
+if (options.isStrict && options.files.length === 0 && lacks.length > 0)
+  exitWith(`this tier must run completely, and needs ${lacks.join(', ')}; the plain \`npm test\` runs without that`);
 await Promise.all([
   prepareBuild(),
   missing.length > 0 && execute(process.execPath, ['tools/test/install.mjs', ...missing]),
@@ -75,12 +78,12 @@ const runTests = (list) =>
     env: options.isCi || outcomeFile ? { DAS_TEST_COVERAGE: '1' } : {},
   });
 
-/** Runs the command of the README. Root becomes an ordinary user for it. */
+/** Runs the command of the README as an ordinary user. */
 async function runAsReader() {
   const home = mkdtempSync(join(scratch.folder, 'home-'));
   const file = join(home, 'outcome.json');
   const variables = ['DAS_TEST_SEED', 'DAS_TEST_RUN', 'TMPDIR'].map((name) => `${name}=${scratch.env[name]}`);
-  const user = isRoot ? ['unshare', '--mount', 'sh', 'tools/test/ordinary-user.sh', home] : [];
+  const user = ['unshare', '--mount', 'sh', 'tools/test/ordinary-user.sh', home];
   const problem = await scratch.run([...user, 'env', ...variables, `DAS_TEST_OUTCOME=${file}`, 'npm', 'test']);
   const { results = [], branches = [] } = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
   return { results: [...results, toCheckResult('npm test', problem)], branches };

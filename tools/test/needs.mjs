@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = join(import.meta.dirname, '../..');
-export const isRoot = process.getuid?.() === 0;
+const isRoot = process.getuid?.() === 0;
 /** The workers and servers of root run as other users, who may have no access to the clone. */
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
 const condaFolder = chooseFolder('programs');
@@ -32,14 +32,16 @@ const downloadFolders = Object.values(downloads).flatMap(([name, path]) =>
   name in pins && !existsSync(path) ? [join(installFolder, pins[name].id, 'bin')] : [],
 );
 
+/** A shim of pyenv starts five times as slowly as the Python of the system, and lacks the packages that the runner installs. */
+const isSlowShim = (folder) => folder.endsWith('pyenv/shims') && existsSync('/usr/bin/python3');
+const userFolders = (process.env.PATH ?? '').split(delimiter).filter((folder) => !isSlowShim(folder));
+
 /**
  * The variables through which the tests find the installed programs. Other versions of Python and NATS are not on PATH, so that the other
  * tests keep those of the system.
  */
 export const programEnv = {
-  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin'), ...downloadFolders])].join(
-    delimiter,
-  ),
+  PATH: [...new Set([...userFolders, join(condaFolder, 'bin'), ...downloadFolders])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),

@@ -56,6 +56,8 @@ const suites = selectSuites(argv.slice(0, wordCount));
 rmSync(resultsFile, { force: true });
 mkdirSync(reports, { recursive: true });
 Object.assign(process.env, programEnv, { DAS_TEST_RESULTS: resultsFile });
+// Further certificates triple the CPU time of each start of Node.js, and the tests talk only to their own servers.
+delete process.env.NODE_EXTRA_CA_CERTS;
 // The tests start the same program as `das up`.
 process.env.DAS_NODE_PROGRAM ??= join(root, 'dist/node.js');
 

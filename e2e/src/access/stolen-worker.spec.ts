@@ -44,8 +44,8 @@ async function readLog(home: string): Promise<string> {
 const readCredential = async (home: string, name: string) =>
   JSON.parse(await readFile(join(home, 'credentials', `${name}.json`), 'utf8')) as NodeCredential;
 
-/** The default timeouts of a request are too short for a machine that stalls. */
-const patient = { timeoutMs: 60_000, tryMs: 60_000 };
+/** The default timeout of a request is too short for a machine that stalls. */
+const patient = { timeoutMs: 60_000 };
 const connections: NatsConnection[] = [];
 
 /** Connects with a copy of the credential of a node. */

@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

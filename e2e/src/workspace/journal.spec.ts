@@ -1,4 +1,5 @@
 // @tier ci
+// @needs procps
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Terminal, machineForTests } from '../pages/machine.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import { memberPresence } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Memberlist } from '@das/memberlist';

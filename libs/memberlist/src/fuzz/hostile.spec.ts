@@ -1,3 +1,4 @@
+// @tier ci
 import { encodeCompound } from '../core/codec/compound.js';
 import { compress } from '../core/codec/compress.js';
 import { decodePacket } from '../core/codec/packet.js';

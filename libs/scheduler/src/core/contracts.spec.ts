@@ -1,3 +1,4 @@
+// @tier ci
 import { advanceJob, assignParts, formatPartId, jobEventSchema, limits, savePlan, stopAttempts } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import fc from 'fast-check';

@@ -1,3 +1,4 @@
+// @tier ci
 import { createHeartbeat, createJobRecord, openPart } from '../testing/assigner.scenario.js';
 import { stepMax } from './assigner/plan-limits.js';
 import { countSlots } from './assigner/state.js';

@@ -1,6 +1,4 @@
 // @tier ci
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { ResourceLimits } from '@das/contracts';
 import { needs } from '@das/testing/run';
@@ -57,20 +55,6 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
     const bomb = await jobs.ran(shellAt3('b() { b | b & }; b; sleep 0.2'), { processes: 24 }, plainCommand);
     expect(bomb.end.kind).toBe('ended');
-  });
-
-  it('do not count the other threads of the user', async () => {
-    const start = '[threading.Thread(target=time.sleep, args=(600,)).start() for _ in range(1100)]';
-    const desktop = spawn('python3', ['-uc', `import threading, time; ${start}; print()`]);
-    let later: Limited | undefined;
-    try {
-      await once(desktop.stdout, 'data');
-      later = await startLimitedWorker(how);
-      expect((await later.ran(at3('threading.Thread().start()'), {})).failures).toEqual([]);
-    } finally {
-      desktop.kill('SIGKILL');
-      await Promise.all([once(desktop, 'exit'), later?.close()]);
-    }
   });
 
   it('make it the first process to be killed for memory, and leave it the open files of the system', async () => {

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { execFile } from 'node:child_process';
 import { chmod, chown, mkdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';

@@ -1,3 +1,4 @@
+// @tier ci
 import process from 'node:process';
 import { needs } from '@das/testing/run';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { launchModes } from '../testing/worker-bench.js';
 import { testWorkerPool } from '../testing/contract/worker-pool.contract.js';
 

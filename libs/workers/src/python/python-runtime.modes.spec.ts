@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';

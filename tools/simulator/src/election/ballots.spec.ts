@@ -1,3 +1,4 @@
+// @tier ci
 import { mutants } from './mutants.js';
 import { SimCluster } from './sim-cluster.js';
 

@@ -1,3 +1,4 @@
+// @tier ci
 import type { StrategyName } from '@das/election';
 import { parseNodeId } from '@das/kernel';
 import type { ClusterOptions } from './cluster-options.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StrategyName } from '@das/election';

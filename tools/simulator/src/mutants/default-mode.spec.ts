@@ -1,3 +1,4 @@
+// @tier ci
 import { cutLink, leaderDiesAfterCopies, submitterPauses } from './directed-default-mode.js';
 
 /* The other scenarios of the default mode run with their mutants. */

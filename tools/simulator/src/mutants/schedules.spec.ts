@@ -1,3 +1,4 @@
+// @tier ci
 import { settle } from '../runs/simulate.js';
 import { Cluster } from '../cluster/cluster.js';
 import { createSpec } from './directed.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import { runEndurance } from './endurance.js';
 import { InvariantViolation } from '../cluster/invariant-checker.js';
 import { parseSimulationOptions } from '../cluster/options.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import type { StrategyName } from '@das/election';
 import type { Mutation } from '../cluster/mutation.js';
 import { simulate } from './simulate.js';

@@ -55,7 +55,7 @@ export async function tryEscapes(how: LaunchMode, gpus = 0, ways: readonly Way[]
     slots: 2,
     how,
     gpus: [{ id: '0', device: '/dev/tty', folders: [] }],
-    limits: { memoryBytes: 512 * 1024 * 1024, fileBytes: 8 * 1024 * 1024 },
+    limits: { memoryBytes: 512 * 1024 * 1024, fileBytes: 8 * 1024 * 1024, processes: 256 },
   });
   const { params, close } = await createTargets(createId());
   const found: Array<[Way, { gave: unknown; next: unknown }]> = [];

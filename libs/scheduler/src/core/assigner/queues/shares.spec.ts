@@ -1,3 +1,4 @@
+// @tier ci
 import type { JobId } from '@das/kernel';
 import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
 
