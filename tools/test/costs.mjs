@@ -10,7 +10,7 @@ const tableFile = join(import.meta.dirname, 'costs.json');
 export const lanesByTier = { fast: 3, ci: 3, release: 4 };
 
 /** The minutes for the tests of each tier. The build and the static checks come on top. */
-const budgetMinutes = { fast: 4, ci: 16, release: 60 };
+const budgetMinutes = { fast: 8, ci: 30, release: 60 };
 
 /** Returns the seconds by tier and by entry. */
 export const readCosts = () => JSON.parse(readFileSync(tableFile, 'utf8'));

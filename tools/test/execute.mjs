@@ -3,7 +3,7 @@ import { root } from './needs.mjs';
 
 /**
  * Runs a program in the root of the repository, and kills it after `options.timeout` (ms). Resolves with `problem`, which is undefined
- * after a success, and with the `output` if `options.stdio` captures it.
+ * after a success, and with the `output` if `options.stdio` captures it. `options.onStart` gets the ID of the process.
  */
 export function execute(file, args, options) {
   const child = spawn(file, args, {
@@ -12,6 +12,7 @@ export function execute(file, args, options) {
     killSignal: 'SIGKILL',
     ...options,
   });
+  options?.onStart?.(child.pid);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => (output += text));
   return new Promise((resolve) => {

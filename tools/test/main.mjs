@@ -17,7 +17,7 @@ import { listNeeds, listSuites, matchSuites } from './suites.mjs';
 import { listMissingPrograms, summarize } from './summary.mjs';
 
 const staticMsMax = 20 * 60_000;
-/** Ctrl-C also reaches the tests, which get this time to clean up (ms). */
+/** Interrupted tests get this time to clean up (ms). */
 const interruptGraceMs = 5_000;
 /** CI calls `npm test` with this variable, and reads the results and the coverage from that file. */
 const outcomeFile = process.env.DAS_TEST_OUTCOME;
@@ -55,10 +55,7 @@ function openScratch() {
 
 const scratch = openScratch();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-  process.on(
-    signal,
-    () => void scratch.close(signal === 'SIGINT' ? interruptGraceMs : 0).then(() => process.exit(130)),
-  );
+  process.on(signal, () => void scratch.close(interruptGraceMs).then(() => process.exit(130)));
 
 const toCheckResult = (name, problem) =>
   toResult(name, problem === undefined ? [] : [formatFailure(name, `${problem}; see the output above`)]);

@@ -16,9 +16,9 @@ const killRoundsMax = 25;
 /** Time for killed processes to exit (ms). */
 const exitMs = 200;
 
-function kill({ pid }) {
+function kill(pid, signal) {
   try {
-    process.kill(pid, 'SIGKILL');
+    process.kill(pid, signal);
   } catch {
     // The process has just exited.
   }
@@ -27,6 +27,8 @@ function kill({ pid }) {
 export class Scratch {
   #run;
   #closed;
+  /** The process groups of the running commands. */
+  #groups = new Map();
 
   /** @throws Error if the run cannot have stalls. Nothing was created then. */
   constructor({ env, hasStalls }) {
@@ -60,7 +62,11 @@ export class Scratch {
   /** Runs a command, and resolves with its problem. After {@link close}, it never resolves, so that no other command starts. */
   run = async (command, options) => {
     const [file, ...args] = this.stalls?.wrap(command) ?? command;
-    const { problem } = await execute(file, args, { ...options, env: { ...this.env, ...options?.env } });
+    const env = { ...this.env, ...options?.env };
+    const onStart = (pid) => this.#groups.set(command, pid);
+    // Linux shares the cores between sessions (sched(7), autogroup). In one session, all tasks together would get as much as each server.
+    const { problem } = await execute(file, args, { ...options, env, onStart, detached: true });
+    this.#groups.delete(command);
     return this.#closed ? new Promise(() => undefined) : problem;
   };
 
@@ -69,13 +75,14 @@ export class Scratch {
 
   async #cleanUp(graceMs) {
     this.stalls?.stop();
+    for (const pid of this.#groups.values()) kill(-pid, 'SIGINT');
     const running = await findLeftovers({ ...this.#run, graceMs });
     const files = readdirSync(this.#run.temp);
     // A server with a cleared environment is found only after its parent has died.
     for (let round = 0; round < killRoundsMax; round += 1) {
       const found = [...(await findLeftovers({ ...this.#run, graceMs: 0 })), ...(this.stalls?.listProcesses() ?? [])];
       if (found.length === 0) break;
-      found.forEach(kill);
+      for (const { pid } of found) kill(pid, 'SIGKILL');
       await pause(exitMs);
     }
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });

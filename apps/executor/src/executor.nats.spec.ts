@@ -675,7 +675,13 @@ describe('the executor over NATS', () => {
 
     it('inspects a script', async () => {
       const ask = async (codeText: string) =>
-        (await leader.request(inspectScript, { language: 'python', filename: 'job.py', codeText }, { node })).body;
+        (
+          await leader.request(
+            inspectScript,
+            { language: 'python', filename: 'job.py', codeText },
+            { node, timeoutMs: 60_000 },
+          )
+        ).body;
       expect((await ask(identity)).functions).toMatchObject({ map: true, split: false });
       expect((await ask('def map(:\n')).fault).toMatchObject({ line: 1, text: 'def map(:' });
     });

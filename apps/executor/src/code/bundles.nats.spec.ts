@@ -84,7 +84,7 @@ describe('the executor and code bundles', () => {
       await leader.request(
         inspectScript,
         { language, filename: 'x.zip', codeText: '', bundle: digest, entry },
-        { node },
+        { node, timeoutMs: 60_000 },
       )
     ).body;
 

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs system-python
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync } from 'node:fs';

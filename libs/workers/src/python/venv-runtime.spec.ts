@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs system-python
 import { needs } from '@das/testing/run';
 import { runtimeContract } from '../testing/contract/runtime.contract.js';
