@@ -6,8 +6,8 @@ import { tiers } from './suites.mjs';
 
 const tableFile = join(import.meta.dirname, 'costs.json');
 
-/** The number of tasks that run at once. Tests often wait, above all those of a release, so two tasks would leave two cores partly idle. */
-export const lanesByTier = { fast: 3, ci: 3, release: 4 };
+/** The number of tasks that run at once. Tests often wait, so two tasks would leave two cores partly idle. Four overload them. */
+export const lanes = 3;
 
 /** The minutes for the tests of each tier. The build and the static checks come on top. */
 const budgetMinutes = { fast: 8, ci: 30, release: 60 };
@@ -46,10 +46,7 @@ export function checkBudgets(suites, costs) {
   return tiers.flatMap((tier) => {
     const entries = groupByEntry(suites, tier).map(([entry]) => entry);
     const unknown = entries.filter((entry) => costs[tier][entry] === undefined);
-    const [used, budget] = [
-      sumOf(entries, (entry) => costs[tier][entry] ?? 0),
-      budgetMinutes[tier] * 60 * lanesByTier[tier],
-    ];
+    const [used, budget] = [sumOf(entries, (entry) => costs[tier][entry] ?? 0), budgetMinutes[tier] * 60 * lanes];
     const excess = `the tier ${tier} costs ${used} s, but its budget is ${budget} s; delete a test, or make one cheaper`;
     return [
       ...unknown.map((entry) => `${entry} has no recorded cost; run: npm test -- --record ${entry}`),

@@ -1,14 +1,12 @@
 // Runs suites as tasks in a few lanes. A task is one process of task.mjs, with a folder for its results, its output and its coverage.
 import { closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lanesByTier, readCosts, weigh } from './costs.mjs';
+import { lanes, readCosts, weigh } from './costs.mjs';
 import { readBranches } from './coverage.mjs';
 import { formatFailure } from './failures.mjs';
 import { groupBy, sumOf } from './lists.mjs';
 import { readResults, startTimer, toResult } from './results.mjs';
 import { getKind } from './suites.mjs';
-
-const countLanes = (suites) => Math.min(...suites.map(({ tier }) => lanesByTier[tier]));
 
 /**
  * Divides suites into tasks, the longest first, so that the lanes end at about the same time (Graham, 1969). The start of Jest costs more
@@ -20,7 +18,7 @@ export function planTasks(suites, costs) {
   const waiting = [...groups.values()].sort(byWeight);
   const tasks = [];
   while (waiting.length > 0) {
-    const secondsMax = weigh(waiting.flat(), costs) / countLanes(suites) / 2;
+    const secondsMax = weigh(waiting.flat(), costs) / lanes / 2;
     const task = waiting.shift();
     const fits = (group) => getKind(group[0]) === getKind(task[0]) && weigh([...task, ...group], costs) < secondsMax;
     while (waiting.some(fits)) task.push(...waiting.splice(waiting.findIndex(fits), 1)[0]);
@@ -63,7 +61,7 @@ export async function runQueue(selected, context) {
   const runLane = async () => {
     while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), { ...context, isAlone }));
   };
-  await Promise.all(Array.from({ length: countLanes(selected) }, runLane));
+  await Promise.all(Array.from({ length: lanes }, runLane));
   return {
     results: outcomes.flatMap(({ results }) => results),
     branches: outcomes.flatMap(({ branches }) => branches),

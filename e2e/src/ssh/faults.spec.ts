@@ -44,7 +44,11 @@ describe('a job over SSH', () => {
       'root',
     );
     const job = site.laptop.shell('mkdir cut; cd cut; das run -S 0/:,1/m2 echo ::: a');
-    await until('the upload hangs', async () => m2.listProcesses().some(({ command }) => command === 'sleep 6263'));
+    await until(
+      'the upload hangs',
+      async () => m2.listProcesses().some(({ command }) => command === 'sleep 6263'),
+      240_000,
+    );
 
     site.laptop.signal('SIGKILL', sshCommand);
     m2.signal('SIGKILL', /^(sh|sleep 6263)$/);
