@@ -9,8 +9,7 @@ needs('pytest', 'cloudpickle', 'numpy', 'tqdm');
 describe('das_node on the debian Python', () => {
   const { getEnv, runPytest } = pythonClusterForTests(pythons.debian, { slots: 3 });
 
-  it('passes its tests', () =>
-    runPytest(listTests('connection', 'durable', 'failures', 'map', 'modules', 'values', 'visible')));
+  it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
   it('gives the answers of a local pool, with a subprocess as its worker', () => compareCorpus(getEnv(), 'subprocess'));
 });

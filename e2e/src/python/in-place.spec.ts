@@ -18,6 +18,6 @@ describe('das_node in place', () => {
 
 describe('das_node in a sandbox', () => {
   const { getEnv, runPytest } = pythonClusterForTests(pythons.debian, { nodes: 1, slots, sandbox: true });
-  it('sends values and keeps named maps', () => runPytest(listTests('values', 'durable')));
+  it('sends values', () => runPytest(listTests('values')));
   it('runs the programs with own modules', () => compareCorpus(getEnv(), '{"sandbox": true}', 'modules.txt'));
 });

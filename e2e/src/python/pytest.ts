@@ -65,7 +65,7 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
   const running = clusterForTests({
     nodes: 2,
     ...options,
-    // A named map leaves a note in the home, also if it runs in a sandbox.
+    // The programs get a home and `das`, also on a cluster whose jobs run in a sandbox.
     env: { ...userHome, DAS_PYTHON: python, DAS_MEMORY_MB: '8192', ...options.env },
   });
   // The tests write no bytecode into the clone. Without this copy, each of their programs would compile the package.

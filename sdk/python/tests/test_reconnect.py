@@ -98,8 +98,7 @@ def test_a_timeout_ends_the_wait_during_a_break(link):
     link.cluster.close()
 
 
-@pytest.mark.parametrize('is_named', [False, True])
-def test_ctrl_c_ends_the_program_during_a_break(cluster, link, start_python, is_named):
+def test_ctrl_c_ends_the_program_during_a_break(cluster, link, start_python):
     name = create_name()
     program = start_python(f"""
         import signal, time
@@ -111,8 +110,8 @@ def test_ctrl_c_ends_the_program_during_a_break(cluster, link, start_python, is_
             with worker.lock(name):
                 time.sleep({TIMEOUT})
         with Cluster('http://127.0.0.1:{link.server_address[1]}') as cluster:
-            results = cluster.map(hold, [{name!r}], name={name if is_named else None!r})
-            print(results.{'jobs[0]' if is_named else 'job'}, flush=True)
+            results = cluster.map(hold, [{name!r}])
+            print(results.job, flush=True)
             next(results)
     """)
     job = cluster.job(program.stdout.readline().strip())

@@ -15,7 +15,6 @@ __all__ = [
     'Cluster',
     'DasError',
     'DasWarning',
-    'DurableResults',
     'Executor',
     'Job',
     'NoPython',
@@ -36,7 +35,6 @@ if TYPE_CHECKING:
     # The reference lists the classes in this order.
     # isort: off
     from .cluster import Cluster
-    from ._client.pools.durable_results import DurableResults
     from .errors import (
         CallTimeout,
         DasError,
@@ -59,7 +57,6 @@ else:
     # Every worker imports this package. Its names are loaded on first use, so that workers do not load the client.
     _MODULES = {
         'Cluster': 'cluster',
-        'DurableResults': '_client.pools.durable_results',
         'Executor': 'executor',
         'Job': '_client.jobs.scripts',
         'Options': '_client.jobs.keywords',

@@ -24,8 +24,6 @@ from ._client.jobs.options import check_keywords, count_slots
 from ._client.jobs.scripts import Job, run_script
 from ._client.jobs.submission import is_archive
 from ._client.lifetime import reset_now_and_after_fork, shut_down
-from ._client.pools.durable import DurableMap
-from ._client.pools.durable_results import DurableResults
 from ._client.pools.feeder import Feeder, count_calls
 from ._client.pools.launcher import Launcher
 from ._client.pools.pickling import encode
@@ -100,6 +98,7 @@ class Cluster:
         timeout: float | None = ...,
         progress: bool | None = ...,
         max_workers: int | None = ...,
+        name: str | None = ...,
         **options: Unpack[Options],
     ) -> Results[T]: ...
 
@@ -113,47 +112,32 @@ class Cluster:
         timeout: float | None = ...,
         progress: bool | None = ...,
         max_workers: int | None = ...,
+        name: str | None = ...,
         **options: Unpack[Options],
     ) -> Results[T | BaseException]: ...
 
-    @overload
     def map(
         self,
         fn: Callable[..., Any],
         *iterables: Iterable[Any],
-        name: str,
-        ordered: bool = ...,
-        errors: Literal['raise', 'return'] = ...,
-        timeout: float | None = ...,
-        progress: bool | None = ...,
-        max_workers: int | None = ...,
-        **options: Unpack[Options],
-    ) -> DurableResults[Any]: ...
-
-    def map(
-        self,
-        fn: Callable[..., Any],
-        *iterables: Iterable[Any],
-        name: str | None = None,
         ordered: bool = True,
         errors: Literal['raise', 'return'] = 'raise',
         timeout: float | None = None,
         progress: bool | None = None,
         max_workers: int | None = None,
+        name: str | None = None,
         **options: Unpack[Options],
-    ) -> Results[Any] | DurableResults[Any]:
+    ) -> Results[Any]:
         """Like the built-in `map`. Reads at most 10,000 items or 8 MiB ahead of the results, so the input may be endless.
 
         For a list or a range whose calls take less than 0.2 ms, the limit is 100,000 items.
 
         Args:
-            name: Makes the map durable. It reads all items at once, and continues without this process. A later map
-                with this name computes only the calls that are new, have raised, or whose function has changed.
             ordered: With False, results arrive as they complete.
             errors: With `'return'`, the exception of a call takes the place of its result.
             timeout: Seconds from now after which waiting for a result raises `TimeoutError`.
             progress: Whether to show a bar. By default, it appears in terminals and notebooks if tqdm is installed.
-            max_workers, options: Replace the keywords of the cluster for this map. See `Options`.
+            max_workers, name, options: Replace the keywords of the cluster for this map. See `Options`.
         """
         if not iterables:
             raise TypeError('map needs at least one iterable')
@@ -161,10 +145,6 @@ class Cluster:
             raise ValueError(f"errors must be 'raise' or 'return', not {errors!r}")
         keywords = check_keywords({**options, 'max_workers': max_workers, 'name': name})
         raises, deadline = errors == 'raise', None if timeout is None else time.monotonic() + timeout
-        if name is not None:
-            with retry_until(deadline):
-                calls = DurableMap(self._create_launcher(None, keywords), fn, iterables)
-                return DurableResults(calls, ordered=ordered, raises=raises, deadline=deadline, progress=progress)
         total = count_calls(iterables)
         tally = Tally(total, create_bar(progress, getattr(fn, '__name__', 'map'), total))
         with retry_until(deadline):
@@ -188,7 +168,7 @@ class Cluster:
 
         Do not change it: a worker passes it to all of its calls, and the `Ref` stores it again after a long pause.
         """
-        return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0), value)
+        return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0))
 
     def run(
         self,
@@ -259,18 +239,17 @@ class Cluster:
                     return pool
         return None
 
-    def _create_launcher(self, initializer: object, keywords: Mapping[str, Any]) -> Launcher:
-        """`initializer` is a function and its arguments. `keywords` replace those of the cluster."""
-        whole = {**self._given, **keywords}
-        mode = select_mode(self._connection, whole) if keywords else self._mode
-        return Launcher(self._connection, self._get_objects(mode), mode, whole, initializer)
-
     def _get_objects(self, mode: Mode) -> Objects:
         return self._objects[isinstance(mode, InPlace)]
 
     def _create_pool(self, initializer: object = None, keywords: Mapping[str, Any] = {}) -> Pool:
-        """Returns a pool that ends with this cluster at the latest."""
-        pool = Pool(self._create_launcher(initializer, keywords))
+        """Returns a pool that ends with this cluster at the latest.
+
+        `initializer` is a function and its arguments. `keywords` replace those of the cluster.
+        """
+        whole = {**self._given, **keywords}
+        mode = select_mode(self._connection, whole) if keywords else self._mode
+        pool = Pool(Launcher(self._connection, self._get_objects(mode), mode, whole, initializer))
         with self._lock:
             if self._is_closed:
                 raise RuntimeError('cannot schedule new futures after shutdown')

@@ -12,8 +12,7 @@ from support import ClientTest
 
 import das_node
 from das_node import DasWarning
-from das_node._client.pools import durable, outcomes
-from das_node._client.pools.durable_results import DurableResults
+from das_node._client.pools import outcomes
 from das_node._transfer import reports
 from das_node._worker import job
 
@@ -77,22 +76,6 @@ class SentStateTest(ClientTest):
         self.assertIn("the node's value of pkg.conf.flag", self.run_program(WORKER.format(is_in_place=False)))
 
 
-class DurableTest(unittest.TestCase):
-    def test_the_display_options_of_pandas_are_not_compared(self):
-        def read(settings):
-            with mock.patch.object(durable, 'read_settings', lambda: settings):
-                return durable._read_compared_settings()
-
-        self.assertEqual(read({'pandas': {'display.max_rows': 5}}), read({}))
-        self.assertNotEqual(read({'pandas': {'mode.copy_on_write': True}}), read({}))
-
-    def test_results_of_another_function_warn(self):
-        calls = mock.Mock(_digest='new', _find_own_jobs=lambda: [{'id': 'j1', 'state': 'cancelled'}])
-        calls.launcher.connection.call.return_value = {'params': {'durable': {'function': 'old', 'keys': ''}}}
-        with self.assertWarnsRegex(DasWarning, 'computes all calls again.* j1'):
-            self.assertEqual(durable.DurableMap._find_equal_jobs(calls), [])
-
-
 class RecordsTest(unittest.TestCase):
     def setUp(self):
         self.handler = mock.Mock(level=0)
@@ -109,9 +92,3 @@ class RecordsTest(unittest.TestCase):
         with mock.patch.object(reports, 'RECORDS_MAX', 2), self.assertWarnsRegex(DasWarning, '3 were dropped'):
             outcomes.decode_outcome(self.create_outcome(5), mock.Mock())
         self.assertEqual(self.handler.handle.call_count, 2)
-
-    def test_a_stored_outcome_delivers_no_records(self):
-        calls = mock.Mock(keys=[b''], start=lambda: ({0: {'value': self.create_outcome(1)}}, []))
-        with mock.patch('sys.stderr'):
-            results = DurableResults(calls, ordered=True, raises=True, deadline=None, progress=False)
-        self.assertEqual((list(results), self.handler.handle.call_count), ([1], 0))

@@ -127,19 +127,6 @@ def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]
                 yield Path(folder, name).relative_to(unit.parent).as_posix(), Path(folder, name)
 
 
-def list_imported_files(modules: Iterable[str]) -> dict[str, Path]:
-    """Returns the files of these modules and of their imports, unless they are installed. A package counts whole."""
-    files: dict[str, Path] = {}
-    seen, names = {'__main__', OWN_PACKAGE}, {module.partition('.')[0] for module in modules}
-    while names := names - seen - {''}:
-        seen |= names
-        units = [Path(path) for name in sorted(names) for path in _locate(name, sys.path) if not is_installed(path)]
-        found = dict(file for unit in units for file in list_files(unit))
-        files.update(found)
-        names = {name for file in found.values() for name in _read_imports(file)}
-    return files
-
-
 def list_included(paths: Sequence[Path], root: Path) -> dict[str, Path]:
     """Returns the files of `include=` by their paths relative to `root`. Raises `ValueError` for a path outside it."""
     for path in paths:

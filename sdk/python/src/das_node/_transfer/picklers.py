@@ -34,10 +34,8 @@ class Ref(Generic[T]):
 
     _is_shared_by_calls = True
 
-    def __init__(self, encoded: Encoded, value: T) -> None:
+    def __init__(self, encoded: Encoded) -> None:
         self._encoded = encoded
-        # A map with a name compares the value, because its text differs among processes.
-        self._value = value
 
     def __repr__(self) -> str:
         return f'<Ref {self._encoded.text[1:13]}, {self._encoded.stored_bytes:,} bytes>'

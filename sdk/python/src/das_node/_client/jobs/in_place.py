@@ -62,19 +62,13 @@ class InPlace:
         return self._project.get_bundle(code)
 
     def submit_session(
-        self,
-        spec: Mapping[str, Any],
-        bundle: Bundle,
-        surroundings: Surroundings | None,
-        trace: Mapping[str, str],
-        items: Sequence[Part] = (),
-        texts: Iterable[str] = (),
+        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
     ) -> Accepted:
         fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
         whole = {**merge_options(spec, self._options), 'code': code}
-        return self._submit(whole, [*parts, *items], fields, trace, texts, is_session=not items)
+        return self._submit(whole, parts, fields, trace, (), is_session=True)
 
     def submit_script(
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()

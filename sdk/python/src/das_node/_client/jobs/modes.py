@@ -51,15 +51,9 @@ class Mode(Protocol):
         """Returns the files of a session for calls with this code."""
 
     def submit_session(
-        self,
-        spec: Mapping[str, Any],
-        bundle: Bundle,
-        surroundings: Surroundings | None,
-        trace: Mapping[str, str],
-        items: Sequence[Part] = (),
-        texts: Iterable[str] = (),
+        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
     ) -> Accepted:
-        """Creates the job of a session. With `items`, it is an ordinary job, which outlives this process."""
+        """Creates the job of a session."""
 
     def submit_script(
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()

@@ -62,18 +62,12 @@ class Sandbox:
         return self._project.get_bundle(code, _describe_versions)
 
     def submit_session(
-        self,
-        spec: Mapping[str, Any],
-        bundle: Bundle,
-        surroundings: Surroundings | None,
-        trace: Mapping[str, str],
-        items: Sequence[Part] = (),
-        texts: Iterable[str] = (),
+        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
         whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
         try:
-            return Accepted(submit_job(self._connection, whole, [*parts, *items], trace))
+            return Accepted(submit_job(self._connection, whole, parts, trace))
         except Refused as error:
             if error.code != 'PYTHON_UNAVAILABLE':
                 raise

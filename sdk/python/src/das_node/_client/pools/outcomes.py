@@ -1,22 +1,18 @@
-"""Reads the outcomes of calls, and turns them into values and exceptions."""
+"""Turns the outcomes of calls into values and exceptions."""
 
 from __future__ import annotations
 
 import linecache
 import re
 import sys
-from collections.abc import Callable, Generator, Mapping
-from contextlib import suppress
+from collections.abc import Callable
 from typing import Any, NamedTuple
-from urllib.parse import quote
 
-from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lines
 from das_node._client.api.objects import Objects
 from das_node._client.jobs.output import Cell, warn_again
 from das_node._transfer import wire
 from das_node._transfer.logs import deliver_records
 from das_node._transfer.lost_state import read_news
-from das_node._transfer.wire import ERROR_MARK, REPORT_MARK
 from das_node.errors import RemoteError, RemoteTraceback
 
 # A frame that no source line follows. The frames of an exception group begin with bars.
@@ -31,16 +27,13 @@ class ChunkOutcome(NamedTuple):
     errors: dict[int, BaseException]
 
 
-def decode_outcome(
-    text: str, store: Objects, cell: Cell = None, *, logs: bool = True
-) -> tuple[Any, BaseException | None]:
+def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, BaseException | None]:
     """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
 
-    Raises the warnings of the call again. In a notebook, they appear under `cell`. With `logs`, its log records
-    reach the handlers.
+    Raises the warnings of the call again. In a notebook, they appear under `cell`. Its log records reach the handlers.
     """
     if text[0] == wire.REPORT_MARK:
-        return _decode_reported(text, store, cell, logs)
+        return _decode_reported(text, store, cell)
     try:
         if text[0] != wire.ERROR_MARK:
             return wire.decode(text, store.load), None
@@ -69,12 +62,12 @@ def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | N
     return ChunkOutcome(size, values, errors)
 
 
-def _decode_reported(text: str, store: Objects, cell: Cell, logs: bool) -> tuple[Any, BaseException | None]:
+def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseException | None]:
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:
         warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
-        if records and logs:
+        if records:
             deliver_records(records)
         read_news(news)
         for pickled, base, message, file, line, times, module, imported in warned:
@@ -102,26 +95,3 @@ def name_item(error: BaseException, index: int) -> None:
     """Adds the position of a call in its `map` to the traceback from the worker."""
     if isinstance(cause := error.__cause__, RemoteTraceback):
         cause.args = (f'Item {index} of the map:\n{cause.args[0]}',)
-
-
-def follow_outcomes(connection: Connection, job: str) -> Generator[dict[str, Any], None, None]:
-    """Yields the lines of a job up to its `end`, also across breaks. An outcome can arrive twice.
-
-    A line with a `cursor` arrives every second. Raises `Refused` or `NotReachable`.
-    """
-    after = ''
-    while True:
-        path = f'/v1/jobs/{job}/results?follow=1&unordered=1{after}'
-        with suppress(*NETWORK_ERRORS), connection.stream(path) as response:
-            for lines in read_lines(response):
-                for line in lines:
-                    if 'cursor' in line:
-                        after = f'&after={quote(line["cursor"], safe="")}'
-                    yield line
-                    if 'end' in line:
-                        return
-
-
-def is_result(line: Mapping[str, Any]) -> bool:
-    """Returns whether a line is the outcome of a call that has returned."""
-    return 'value' in line and not line['value'].rpartition(REPORT_MARK)[2].startswith(ERROR_MARK)
