@@ -143,7 +143,7 @@ describe('das', () => {
     [['run', 'job.py', '--range', '0:1', '--header', 'off'], /--header requires --input/],
     [['run', 'job.py', '--what'], /unknown option '--what'/],
     [['run'], /no script or command specified/],
-    [['job', 'set', 'last', 'rate=5'], /field: rate/],
+    [['job', 'set', 'j-1', 'rate=5'], /field: rate/],
     [['fly'], /unknown command/],
     [['up', '--nodes', '0'], /--nodes/],
     [['up', '--detach', '--nodes', '0'], /--nodes/],

@@ -1,10 +1,10 @@
 import { softwareVersion } from '@das/contracts';
 import { CommanderError } from 'commander';
 import { addImplicitCluster } from './commands/up/implicit-cluster.js';
-import { type GlobalOptions, createContext } from './context.js';
+import { type GlobalOptions, createContext, withOneClient } from './context.js';
 import { changeNames } from './core/changes.js';
 import { UsageError } from './core/parse.js';
-import { formatOverview, getPath } from './definitions/command-tree.js';
+import { formatOverview, getPath, takesJob } from './definitions/command-tree.js';
 import { exitCodes, toExitCode } from './errors.js';
 import { chooseForm } from './form.js';
 import type { ProcessIo } from './process-io.js';
@@ -39,7 +39,12 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
   const action = await load();
   const { context, release } = addImplicitCluster(createContext(io, options), path);
   try {
-    await action(context, command.args[0] ?? '', command.args);
+    const [first = '', ...rest] = command.args;
+    if (first !== 'last' || !takesJob(path)) return await action(context, first, command.args);
+    // All requests name the same job. A repeated request for `last` could delete a second job, or retry the retry.
+    const shared = withOneClient(context);
+    const job = await (await import('./commands/last-job.js')).resolveLast(shared, path);
+    await action(shared, job, [job, ...rest]);
   } finally {
     release();
   }

@@ -46,27 +46,6 @@ describe('das retry of a job that writes files', () => {
   });
 });
 
-describe('das retry last', () => {
-  const stub = StubCluster.forTests();
-  const listing = (...jobs: object[]): void => {
-    stub.routes['GET /v1/jobs?once=0&limit=1'] = (_, response) => response.end(JSON.stringify({ jobs }));
-    stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs']!;
-  };
-
-  it('continues the newest job that is no command of das exec', async () => {
-    listing(view('cancelled'));
-    expect(await stub.das(['retry', 'last'])).toMatchObject({ code: 0, out: '1\n2\n3\n' });
-  });
-
-  it('reports an error if there is no such job', async () => {
-    listing();
-    expect(await stub.das(['retry', 'last'])).toMatchObject({
-      code: 2,
-      err: expect.stringContaining('no job to retry'),
-    });
-  });
-});
-
 describe('das retry of a job that das run submitted', () => {
   const stub = StubCluster.forTests();
   const write = (name: string, text: string): void => writeFileSync(join(stub.cwd, name), text);

@@ -145,8 +145,8 @@ describe('without the key', () => {
 
     const planted = await admin.rest.submit({ ...toCommand(`touch ${victim.folder}/hacked`), retries: 0 });
     await waitForEnd(admin.rest, planted.id);
-    expect((await shell('das retry last --no-sandbox')).stderr).toContain('and so must its retry');
-    expect(await shell('das retry last')).toMatchObject({ code: 1 });
+    expect((await shell(`das retry ${planted.id} --no-sandbox`)).stderr).toContain('and so must its retry');
+    expect(await shell(`das retry ${planted.id}`)).toMatchObject({ code: 1 });
     await waitForEnd(admin.rest, (await admin.rest.submit(toCommand('echo {} >> count; cat count'))).id);
     expect((await shell(line)).stderr).not.toMatch(new RegExp(`resumed .* from job (?!${job})`));
   });

@@ -426,7 +426,8 @@ describe('a running worker that is admitted again as reserved', () => {
 
   it('runs a job that names it, and also the retry of this job', async () => {
     const code = { language: 'python', filename: 'named.py', text: 'import das\ndef map(n): return das.node\n' };
-    await post('/v1/jobs', { code, input: { items: [1] }, hosts: { [victim]: 0, [host]: null } }, 202);
+    const spec = { code, input: { items: [1] }, hosts: { [victim]: 0, [host]: null } };
+    await post('/v1/jobs', { ...spec, origin: { client: '', folder, sources: [] } }, 202);
     expect(await das('first', 'results', 'last', '--follow')).toBe('"host"\n');
     expect(await das('first', 'retry', 'last', '--all')).toBe('"host"\n');
     expect(await das('first', 'exec', '--node', host, '--', 'echo', 'hello')).toBe('hello\n');

@@ -60,8 +60,8 @@ export class CopySite {
       this.lab = (await this.addLab('lab-2', { slots: labSlots, detectors })).lab;
     });
     beforeEach(() => void (this.terminal = open()));
-    // The job of a failed test must not keep the only slot of a node.
-    afterEach(() => this.terminal.shell('das cancel last'));
+    // The job of a failed test must not keep the only slot of a node. In a folder without jobs, `last` is the newest of all.
+    afterEach(() => this.terminal.shell('cd /; das cancel last'));
   }
 
   /** The path at which the test finds the home of the submitter. */

@@ -12,8 +12,9 @@ const site = new SshSite({ servers: ['m2'] });
 const listOwnFiles = (): Promise<string> =>
   site.getServer('m2').run('find / /home /tmp /var/tmp /dev/shm -xdev -user bob | sort -u', 'root');
 
+/** In a folder without jobs, `last` is the newest of all. */
 async function listRunners(): Promise<string[]> {
-  const { nodes } = JSON.parse(await site.laptop.run('das job last --report --json')) as Report;
+  const { nodes } = JSON.parse(await site.laptop.run('cd /; das job last --report --json')) as Report;
   return nodes.flatMap(({ name, items }) => (items > 0 ? name : [])).sort();
 }
 

@@ -46,8 +46,8 @@ describe('"From one machine to two"', () => {
     await held.waitOn(job, ...labs);
     // An idle laptop could take the items of the hosts back.
     const listRunners = async (): Promise<string[]> =>
-      (JSON.parse(await laptop.run('das job last --report --json')) as Report).nodes.flatMap(({ name, items }) =>
-        items > 0 && name.startsWith('lab') ? name : [],
+      (JSON.parse(await laptop.run('cd shared; das job last --report --json')) as Report).nodes.flatMap(
+        ({ name, items }) => (items > 0 && name.startsWith('lab') ? name : []),
       );
     await until('both hosts have converted a video', async () => {
       for (const lab of labs) if (!(await listRunners()).includes(lab.name)) held.release(lab);

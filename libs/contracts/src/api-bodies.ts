@@ -130,6 +130,7 @@ export const jobViewSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
   owner: z.string().optional().describe('user who submitted the job'),
+  folder: z.string().optional().describe('folder of the client to which the job belongs; from `origin.folder`'),
   workspace: digestSchema
     .optional()
     .describe('ID of the workspace, if the job runs in the environment of its submitter; omitted for a sandbox job'),

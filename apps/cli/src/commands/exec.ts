@@ -11,7 +11,7 @@ import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { sendLargeFiles } from '../input/code.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
-import { createNestedOrigin } from '../input/origin.js';
+import { createBareOrigin } from '../input/origin.js';
 import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { chooseMode } from '../modes/choose-mode.js';
@@ -74,7 +74,7 @@ function createSpec({ options, io }: Context<ExecOptions>, words: readonly strin
   return {
     ...given,
     ...resolveFolders(options, io),
-    origin: createNestedOrigin(io),
+    origin: createBareOrigin(io),
     command: { run: 'words', words, once: true, ...(given['command'] as object | undefined) },
   };
 }

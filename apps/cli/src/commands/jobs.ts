@@ -120,9 +120,9 @@ export async function pauseJob(context: Context, id: string): Promise<void> {
 }
 
 /** `das job resume ID`. A paused job keeps its concurrency, and setting that value again ends the pause. */
-export async function resumeJob(context: Context, given: string): Promise<void> {
+export async function resumeJob(context: Context, id: string): Promise<void> {
   const client = await context.createClient();
-  const { id, options } = await client.call(api.getJob, { job: given });
+  const { options } = await client.call(api.getJob, { job: id });
   await changeJob(context, client, id, { concurrency: options?.concurrency ?? null });
 }
 
@@ -142,10 +142,9 @@ export async function cancel(context: Context, id: string): Promise<void> {
 }
 
 /** `das job delete ID`: deletes an ended job with its results and files. */
-export async function deleteJob(context: Context<ConfirmOptions>, given: string): Promise<void> {
+export async function deleteJob(context: Context<ConfirmOptions>, id: string): Promise<void> {
   const client = await context.createClient();
-  // A repeated request for `last` would delete a second job.
-  const { id, name, owner, state, items, outputFiles } = await client.call(api.getJob, { job: given });
+  const { name, owner, state, items, outputFiles } = await client.call(api.getJob, { job: id });
   if (!isJobEnded(state))
     throw new UsageError(`job ${id} has not ended`, { hint: `wait for its end, or run das cancel ${id} first` });
   const job = `job ${id} (${name}${owner === undefined ? '' : ` of ${owner}`})`;

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode } from '@das/contracts';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
@@ -31,7 +30,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const given = withOneClient(base);
   const changes = await createSpec(given);
   const reader = await given.createClient();
-  const job = await withWaitNotes({ client: reader }, findJob(reader, id));
+  const job = await withWaitNotes({ client: reader }, reader.call(api.getJob, { job: id }));
   await resumeService(given, reader, job);
   const old = await readSubmission(reader, job);
   const mode = await recallMode(given, reader, job);
@@ -74,19 +73,6 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
 /** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */
 const isFrozen = (role: Origin['sources'][number]['role'], job: JobView, old: Submission): boolean =>
   ({ script: old.command === undefined, input: job.inputFiles !== true, include: false })[role];
-
-/**
- * Returns the job to retry. `last` is the newest job that is no command of `das exec`, because people use such commands to examine a
- * failure. It is resolved before the submission, because a repeated submission would otherwise find the retry itself.
- */
-async function findJob(client: ClusterClient, given: string): Promise<JobView> {
-  if (given !== 'last') return client.call(api.getJob, { job: given });
-  const [newest] = (await client.call(api.listJobs, { once: false, limit: 1 })).jobs;
-  if (newest !== undefined) return newest;
-  throw new UsageError('there is no job to retry; `last` skips the commands of `das exec`', {
-    hint: 'start a job with das run SCRIPT',
-  });
-}
 
 /** @throws UsageError if a flag describes new code, but the retry has none. */
 function checkCodeFlags(options: RetryOptions, flags: readonly (keyof RetryOptions)[]): void {

@@ -103,13 +103,16 @@ function listFlags(command: Command): Flag[] {
   });
 }
 
+/** Returns whether the first argument of the command `path` is the ID of a job. */
+export const takesJob = (path: string): boolean => /^(retry|results|files|logs|failures|cancel|job \w+)$/.test(path);
+
 /** Returns a row for a command and for each visible command below it. */
 export function listCommands(command: Command, path = command.name()): CommandRow[] {
   const help = command.createHelp();
   const below = listSubcommands(command);
   const subcommands = below.map((one) => ({ name: one.name(), summary: summarize(help.subcommandDescription(one)) }));
   const [first] = command.registeredArguments;
-  const values = first?.name() === 'id' ? ['last'] : (first?.argChoices ?? findValues(first?.name() ?? ''));
+  const values = takesJob(getPath(command)) ? ['last'] : (first?.argChoices ?? findValues(first?.name() ?? ''));
   return [
     { path, subcommands, flags: listFlags(command), values },
     ...below.flatMap((one) => listCommands(one, `${path} ${one.name()}`)),

@@ -75,7 +75,7 @@ function addJobGroup(program: Command, bound: Bind): void {
   const load = () => import('../commands/jobs.js');
   const job = program
     .command('job')
-    .description('show, change, pause or delete one job; the ID `last` means the newest');
+    .description('show, change, pause or delete one job; the ID `last` means the newest of this folder');
   job
     .command('show <id>', { isDefault: true })
     .description('show a job; `das job ID` does the same')

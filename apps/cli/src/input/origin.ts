@@ -51,9 +51,8 @@ function findParent({ DAS_JOB: job, DAS_NODE: node }: Context['io']['env']): Ori
 }
 
 /** Returns the origin of a command that runs once, which has no local files. */
-export function createNestedOrigin({ env }: Context['io']): Origin | undefined {
-  const parent = findParent(env);
-  return parent && { client: getClient(), sources: [], parent };
+export function createBareOrigin({ cwd, env }: Context['io']): Origin {
+  return { client: getClient(), parent: findParent(env), folder: cwd, sources: [] };
 }
 
 /** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */
@@ -79,6 +78,7 @@ export function createOrigin(
     withItems: options.withItems,
     habits: describeHabits(options, cwd),
     parent: findParent(env),
+    folder: cwd,
     sources: sources.slice(0, limits.originSourcesMax),
   };
 }

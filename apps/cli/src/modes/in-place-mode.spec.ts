@@ -144,6 +144,16 @@ describe('the retry of a job in place', () => {
     expect(proofs[1]?.key).not.toBe(proofs[0]?.key);
   });
 
+  it('belongs to the folder of the old job, in which it runs', async () => {
+    await das('run', 'job.py', '--range', '0:3');
+    const folder = stub.cwd;
+    const env = getEnv();
+    Object.assign(stub, { cwd: join(folder, 'other') });
+    mkdirSync(stub.cwd);
+    await stub.das(['retry', 'j-1'], env);
+    expect(stub.uploads[1]).toContain(`"folder":${JSON.stringify(folder)},"sources"`);
+  });
+
   it('takes neither words nor the kind of its code from the cluster', async () => {
     writeFileSync(join(stub.cwd, 'job.py'), '#!/usr/bin/env python3\ndef map(item): return item\n');
     await das('run', 'job.py', '--range', '0:3');

@@ -69,7 +69,9 @@ export class InPlaceMode implements JobMode {
         hint: 'make this folder writable, or add --sandbox',
       });
     });
-    const spec = { ...draft.spec, reuse: resumed?.job, begunItems, isUntrusted: mayCopy ? undefined : true };
+    // A retry runs in the folder of the old job, so it belongs to that folder.
+    const origin = { ...(draft.spec as JobOptions).origin, folder: proof.folder };
+    const spec = { ...draft.spec, origin, reuse: resumed?.job, begunItems, isUntrusted: mayCopy ? undefined : true };
     this.#key = proof.key;
     let isSent = false;
     const { signal } = submission;

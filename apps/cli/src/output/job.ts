@@ -120,6 +120,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ['job', job.id],
     ['name', job.name],
     ['command', submission && formatCommand(submission)],
+    ['folder', job.folder],
     ['retry of', job.retryOf],
     ['kept', formatMixedResults(job)],
     ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],

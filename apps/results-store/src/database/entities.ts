@@ -33,6 +33,7 @@ export class JobEntity {
   @Column('json', { nullable: true }) command!: object | null;
   @Column('text') name!: string;
   @Column('text') owner!: string;
+  @Column('text', { nullable: true }) folder_digest!: string | null;
   /** The first start time that is not reserved, if the job has a rate (ms since 1970). */
   @Column('double precision') next_start_at!: number;
   /** Number of changes of the rate. */

@@ -2,7 +2,7 @@ import { type BlockHead, type JobSpec, getOwner, limits } from '@das/contracts';
 import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
-import { toColumnText } from '../tables/job-rows.js';
+import { toColumnText, toFolderDigest } from '../tables/job-rows.js';
 import { compress } from '../tables/compression.js';
 import type { StoreRequest } from './operation.js';
 
@@ -50,11 +50,12 @@ function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number):
   const open = getOpenFacts(spec);
   return sql`
     insert into jobs (id, name, code, spec, state, sealed, items, cut,
-      retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner)
+      retries, retry_delay_ms, reduces, gathers, command, is_sample, open_input, is_kept, owner, folder_digest)
     select ${job}, ${toColumnText(name)}, ${code}, ${JSON.stringify(spec)}, ${state}, ${sealed}, ${items}, ${cut},
       ${options.retries}, ${options.retryDelayMs ?? null}, ${functions.reduce}, ${functions.gather},
       ${command?.once === true ? '{}' : null}, ${options.sample !== undefined},
-      ${open ? JSON.stringify(open) : null}, ${options.keep !== false}, ${getOwner(spec)}`;
+      ${open ? JSON.stringify(open) : null}, ${options.keep !== false}, ${getOwner(spec)},
+      ${toFolderDigest(options.origin?.folder)}`;
 }
 
 const insertCode = (text: string): Sql => sql`code as (

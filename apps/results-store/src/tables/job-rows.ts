@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import {
   type CommandRun,
   type Failure,
@@ -22,6 +23,10 @@ import { toUnreadableRecord } from './unreadable-job.js';
 
 /** Replaces NUL, the only character that a text column cannot contain. */
 export const toColumnText = (text: string): string => text.replaceAll('\0', '\ufffd');
+
+/** Returns the column `folder_digest`. A path can be too long for an index. */
+export const toFolderDigest = (folder: string | undefined): string | null =>
+  folder === undefined ? null : createHash('sha256').update(folder).digest('base64');
 
 /** The columns of a job that the decision functions in `libs/store` need. */
 export interface FactsRow extends JobFacts {

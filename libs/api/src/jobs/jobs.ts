@@ -62,6 +62,7 @@ function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: 
 export interface JobsQuery {
   readonly state?: JobState | undefined;
   readonly once?: boolean | undefined;
+  readonly folder?: string | undefined;
   readonly sample?: boolean | undefined;
   readonly owner?: string | undefined;
   readonly limit: number;

@@ -21,6 +21,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     id: spec.job,
     name: spec.name,
     owner: spec.owner,
+    folder: spec.options.origin?.folder,
     ...(spec.workspace && { workspace: spec.workspace.id }),
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),

@@ -16,6 +16,7 @@ export const listJobs = defineApiOperation('jobs.list', {
   request: z.strictObject({
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
+    folder: text.max(4_096).optional().describe('only jobs that belong to this folder'),
     sample: z.boolean().optional().describe('only samples, which other lists omit'),
     owner: text
       .max(64)

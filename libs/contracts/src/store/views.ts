@@ -35,6 +35,7 @@ export const listJobs = defineOperation(
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
     owner: z.string().max(64).optional().describe('only jobs of this user'),
+    folder: z.string().max(4_096).optional().describe('only jobs that belong to this folder'),
     code: digestSchema.optional().describe('only jobs with this script or bundle'),
     sample: z.boolean().optional().describe('only samples, which other lists omit'),
     limit: z.int().min(1).max(1000).default(50),

@@ -4,10 +4,11 @@ import { limits } from './limits.js';
 
 const pathSchema = z.string().min(1).max(4_096);
 
-/** The local files of a job that `das run` submitted. `das retry` uses them on the same machine. The cluster reads only `parent`. */
+/** The folder and the local files of a job. `das retry` uses the files on the same machine. The cluster reads only `folder` and `parent`. */
 export const originSchema = z
   .strictObject({
     client: z.string().max(400).describe('user and machine that have these files'),
+    folder: pathSchema.optional().describe('absolute path of the folder to which the job belongs'),
     output: pathSchema.optional().describe('absolute path of --output'),
     outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
@@ -39,5 +40,5 @@ export const originSchema = z
       )
       .max(limits.originSourcesMax),
   })
-  .describe('local files of the client, for `das retry`');
+  .describe('folder and local files of the client, for `last` and `das retry`');
 export type Origin = z.infer<typeof originSchema>;

@@ -22,7 +22,8 @@ const up = [
     next_start_at double precision not null default 0, rate_revision integer not null default 0,
     is_sample boolean not null default false, is_paused boolean not null default false,
     open_input json, added_at bigint not null default ${now}, is_kept boolean not null default true,
-    owner text not null default 'admin', rejected bigint not null default 0, retry_delay_ms integer
+    owner text not null default 'admin', rejected bigint not null default 0, retry_delay_ms integer,
+    folder_digest text
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,
@@ -31,6 +32,7 @@ const up = [
   `create index jobs_open on jobs (created_at, id) where finished_at is null`,
   `create index jobs_finished on jobs (finished_at) where finished_at is not null`,
   `create index jobs_code on jobs (code)`,
+  `create index jobs_folder on jobs (folder_digest, created_at, id) where folder_digest is not null`,
   `create index jobs_retries on jobs (input_of) where input_of is not null`,
   // Without this index, each round of retention reads all jobs that ended more than an hour ago.
   `create index jobs_samples on jobs (finished_at) where is_sample`,

@@ -22,7 +22,7 @@ from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_keywords, count_slots
 from ._client.jobs.scripts import Job, run_script
-from ._client.jobs.submission import is_archive
+from ._client.jobs.submission import find_last_job, is_archive
 from ._client.lifetime import reset_now_and_after_fork, shut_down
 from ._client.pools.feeder import Feeder, count_calls
 from ._client.pools.launcher import Launcher
@@ -192,8 +192,13 @@ class Cluster:
         return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items)
 
     def job(self, id: str) -> Job:
-        """Returns the job with this ID, or the newest job for `'last'`. Raises `Refused` if there is none."""
-        return Job(self._connection, self._connection.call('GET', f'/v1/jobs/{quote(id, safe="")}'), is_own=False)
+        """Returns the job with this ID. Raises `Refused` if there is none.
+
+        `'last'` is the newest job of the current folder, or else the newest of all.
+        """
+        connection = self._connection
+        view = find_last_job(connection) if id == 'last' else connection.call('GET', f'/v1/jobs/{quote(id, safe="")}')
+        return Job(connection, view, is_own=False)
 
     def close(self) -> None:
         """Waits for the scheduled calls, also those of executors, and releases the workers."""

@@ -14,6 +14,7 @@ from hashlib import sha256
 from pathlib import Path
 from queue import SimpleQueue
 from unittest import mock
+from urllib.parse import parse_qs
 
 from support import ClientTest, Handler
 
@@ -38,7 +39,12 @@ class FakeCluster(Handler):
             return self.reply(json.dumps({'end': {'state': 'failed', 'error': error}}) + '\n')
         if path.endswith('/events'):
             return self.reply('id: 1\nevent: note\ndata: {"event":"note","message":"lab-2 cannot run this job"}\n\n')
+        if path == '/v1/jobs':
+            [folder] = parse_qs(self.path.partition('?')[2])['folder']
+            own = [test.view for _, _, body, _ in test.posts if f'"folder": {json.dumps(folder)}'.encode() in body]
+            return self.reply(json.dumps({'jobs': own}))
         replies = {
+            '/v1/jobs/last': {**test.view, 'id': 'j-9'},
             '/v1/nodes': {'nodes': [{'name': 'a', 'state': 'alive', 'slots': 1}]},
             '/v1/job-defaults': {'sandbox': test.policy, 'user': 'ann', 'cluster': 'the-cluster'},
             '/v1/jobs/j-1': {**test.view, **test.later_view},
@@ -90,6 +96,15 @@ class InPlace(ClientTest):
 
     def list_proofs(self):
         return [path for path in self.proofs.glob('*') if path.is_file()]
+
+    def test_last_is_the_newest_job_of_the_current_folder_or_else_of_all(self):
+        for sandbox in (False, True):
+            cluster, folder = Cluster(self.url, sandbox=sandbox), self.folder / f'ä & {sandbox}'
+            folder.mkdir()
+            os.chdir(folder)
+            self.assertEqual(cluster.job('last').id, 'j-9')
+            cluster.run(self.script)
+            self.assertEqual(cluster.job('last').id, 'j-1')
 
     def test_a_script_has_a_private_proof_before_it_is_submitted(self):
         self.addCleanup(os.umask, os.umask(0o027))

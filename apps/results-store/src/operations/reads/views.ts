@@ -40,6 +40,7 @@ import {
   sumsColumns,
   sumsJoin,
   toJobSums,
+  toFolderDigest,
 } from '../../tables/job-rows.js';
 import { hideIfTooNew } from '../../tables/unreadable-job.js';
 import { readJobNodes } from '../../tables/job-node-rows.js';
@@ -90,10 +91,11 @@ export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
 };
 
 function selectNewest(db: Database, request: StoreRequest<'listJobs'>) {
-  const { state, code, once, owner, sample = false, cursor } = request;
+  const { state, code, once, owner, folder, sample = false, cursor } = request;
   const jobs = db.createQueryBuilder().select('*').from(JobEntity, 'job').where({ is_sample: sample });
   if (state !== undefined) jobs.andWhere({ state });
   if (owner !== undefined) jobs.andWhere({ owner });
+  if (folder !== undefined) jobs.andWhere({ folder_digest: toFolderDigest(folder) });
   if (code !== undefined) jobs.andWhere({ code });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));

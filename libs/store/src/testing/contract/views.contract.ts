@@ -149,6 +149,16 @@ export function viewRules(given: NewScenario): void {
       expect([await list({ once: true }), await list({ once: false })]).toEqual([[once], [job]]);
     });
 
+    it('lists the jobs of one folder, whatever its path contains', async () => {
+      const odd = `/a/\0${Array.from({ length: 4_000 }, (_, at) => String.fromCodePoint(0x4e00 + at)).join('')}`;
+      const create = (folder: string) =>
+        s.create(createJobSpec({ options: { origin: { client: '', folder, sources: [] } } }));
+      const [own, other] = [await create('/a'), await create(odd), await s.create()];
+      const list = async (folder: string): Promise<JobId[]> =>
+        (await s.store.listJobs({ limit: 10, folder })).jobs.map(({ spec }) => spec.job);
+      expect([await list('/a'), await list(odd), await list('/')]).toEqual([[own], [other], []]);
+    });
+
     it('lists samples only on request', async () => {
       const [job, sample] = [await s.create(), await s.create(createJobSpec({ options: { sample: 10 } }))];
       const list = async (filter: object): Promise<JobId[]> =>

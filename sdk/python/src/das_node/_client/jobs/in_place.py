@@ -104,7 +104,7 @@ class InPlace:
         proof = Proof(connection.endpoint, content, is_session=is_session)
         try:
             proof.grant(texts)
-            view = submit_job(connection, spec, parts, {**trace, **proof.headers})
+            view = submit_job(connection, spec, fields['folder'], parts, {**trace, **proof.headers})
             proof.bind(view['id'])
         except BaseException as error:
             proof.remove()

@@ -48,6 +48,13 @@ class Sandbox:
     def _list_included(self) -> dict[str, Path]:
         return list_included(self._include, self._folder)
 
+    def _find_folder(self) -> str:
+        """Returns the folder of a new job. The job needs no folder, so the current one may be deleted."""
+        try:
+            return os.getcwd()
+        except FileNotFoundError:
+            return str(self._folder)
+
     def capture(self) -> None:
         return None
 
@@ -67,7 +74,7 @@ class Sandbox:
         code, parts = attach_bundle(self._connection, bundle)
         whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
         try:
-            return Accepted(submit_job(self._connection, whole, parts, trace))
+            return Accepted(submit_job(self._connection, whole, self._find_folder(), parts, trace))
         except Refused as error:
             if error.code != 'PYTHON_UNAVAILABLE':
                 raise
@@ -79,7 +86,9 @@ class Sandbox:
     ) -> Accepted:
         code, code_parts = self._attach_script(script, entry)
         whole = {**self._options, **spec, 'code': code}
-        return Accepted(submit_job(self._connection, whole, [*code_parts, *parts], get_trace_headers()))
+        return Accepted(
+            submit_job(self._connection, whole, self._find_folder(), [*code_parts, *parts], get_trace_headers())
+        )
 
     def _attach_script(self, script: Path, entry: str | None) -> tuple[dict[str, str], list[Part]]:
         if script.is_dir():

@@ -11,6 +11,7 @@ from importlib.util import decode_source
 from itertools import chain
 from pathlib import Path, PurePath
 from typing import Any, NamedTuple
+from urllib.parse import quote
 
 from das_node._client.api.connection import Connection
 from das_node._client.api.models import JobView
@@ -39,10 +40,11 @@ class Accepted(NamedTuple):
 
 
 def submit_job(
-    connection: Connection, spec: Mapping[str, Any], parts: Sequence[Part], headers: Mapping[str, str]
+    connection: Connection, spec: Mapping[str, Any], folder: str, parts: Sequence[Part], headers: Mapping[str, str]
 ) -> JobView:
-    """Submits a job, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
+    """Submits a job of a folder, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
     key = os.urandom(16).hex()
+    spec = {'origin': {'client': '', 'folder': _to_unicode(folder), 'sources': []}, **spec}
     body: list[bytes] = []
     for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
         escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})
@@ -51,6 +53,18 @@ def submit_job(
     headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
     view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
     return view
+
+
+def find_last_job(connection: Connection) -> JobView:
+    """Returns the newest job of the current folder, or else the newest of all. Raises `Refused` if there is none."""
+    jobs = connection.call('GET', f'/v1/jobs?limit=1&folder={quote(_to_unicode(os.getcwd()), safe="")}')['jobs']
+    view: JobView = jobs[0] if jobs else connection.call('GET', '/v1/jobs/last')
+    return view
+
+
+def _to_unicode(path: str) -> str:
+    """Replaces the bytes that are not UTF-8, as `das` does."""
+    return os.fsencode(path).decode(errors='replace')
 
 
 def attach_bundle(connection: Connection, bundle: Bundle) -> tuple[dict[str, str], list[Part]]:
