@@ -7,13 +7,13 @@ import { dasProgram, needsCluster, parseLines, repository, until } from '../supp
 import { ControlPlane, namespace, readOutput } from './control-plane.js';
 import { provideDatabase } from './database.js';
 import { listKind } from './objects.js';
-import { Pods, podHosts } from './pods.js';
+import { Pods, podHosts, podStartMsMax } from './pods.js';
 
 needsCluster();
 needs('mount', 'tun', 'iproute', 'kubernetes', 'helm', 'wget');
 
 const chart = `das ${join(repository, 'infra/helm/das-node')} --set image=das-node`;
-const longMs = 400_000;
+const longMs = 2 * podStartMsMax;
 const folder = createTestFolder();
 let network: Network;
 let plane: ControlPlane;

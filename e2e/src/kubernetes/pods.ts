@@ -22,6 +22,8 @@ type Pod = ApiObject<'Pod'>;
 export const podHosts = Array.from({ length: 9 }, (_, index) => `pod-${index}`);
 /** The place of the package in the image of infra/Dockerfile. */
 const installed = '/usr/local/lib/node_modules/das-node';
+/** The time that the startup probes of the chart give a pod. */
+export const podStartMsMax = 300_000;
 
 interface Running {
   readonly pod: Pod;
@@ -82,9 +84,8 @@ export class Pods {
   async waitFor(name: string, what: string, look: () => Promise<boolean>): Promise<void> {
     const { started } = this.#running.get(name)!;
     const hasExited = (): boolean => started.child.exitCode !== null;
-    const isTrue = await until(what, async () => hasExited() || (await look()) || sleep(1_000, false), 180_000).catch(
-      () => false,
-    );
+    const isOver = async () => hasExited() || (await look()) || sleep(1_000, false);
+    const isTrue = await until(what, isOver, podStartMsMax).catch(() => false);
     if (!isTrue || hasExited()) throw new Error(`${name} never ${what}:\n${started.stdout()}${started.stderr()}`);
   }
 
