@@ -80,7 +80,8 @@ export class State {
     return this.#controller.signal;
   }
 
+  /** Handles SIGTERM. Slurm also sends it, and the executor would then commit the outcome of an aborted item. */
   cancel() {
-    this.#controller.abort();
+    if (this.cancelled) this.#controller.abort();
   }
 }

@@ -174,7 +174,7 @@ def make_das(head: JsonObject, state: State) -> Any:
     das.part = None
     das.attempt = None
     das.traceparent = None
-    das.cancelled = lambda: state.cancelled
+    das.cancelled = lambda: state.are_results_discarded
     das.output_dir = lambda: find_output_dir(state.output)
 
     def progress(share: float | None = None) -> None:

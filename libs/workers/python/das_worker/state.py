@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
-# The stages of a stop: start no further item; also give up the items that run at once.
-FINISH, REPORT = 1, 2
+# The stages of a stop: start no further item; also give up the items that run at once; discard later results.
+FINISH, REPORT, CANCEL = 1, 2, 3
 # The item to which the running code belongs, while several items run at once.
 current: ContextVar[Started | None] = ContextVar('das_item', default=None)
 
@@ -59,6 +59,12 @@ class State:
     def is_part_ending(self) -> bool:
         """Whether the part must start no further item."""
         return self.view[2] >= FINISH or (self.journal is not None and self.journal.is_closed)
+
+    @property
+    def are_results_discarded(self) -> bool:
+        """The value of `das.cancelled()`. SIGTERM alone is not sufficient, because Slurm sends it to all processes. The
+        executor would then commit the result of an item that has returned early."""
+        return self._ours and self.view[2] >= CANCEL
 
     def advance(self) -> None:
         self.view[1] += 1

@@ -28,6 +28,7 @@ esac; done`,
   forks: 'sleep 1000 & cat',
   ignoresTerm: `trap '' TERM; while :; do sleep 0.01; done`,
   endsWhenCancelled: none,
+  getsTerm: none,
   floods: `while read item; do head -c 8100000 /dev/zero | tr '\\0' x >&2; echo "$item"; done`,
   reportsProgress: none,
 };
@@ -40,6 +41,7 @@ const cannot: UnsupportedRules = {
     'its input ends early only if the items are files, and then it runs once per item',
   'continues without standard output': 'its results are its standard output',
   'can exit by itself when it is cancelled': 'it cannot query das.cancelled: SIGTERM stops it and the worker',
+  'is not cancelled by a SIGTERM from another sender, such as Slurm': 'SIGTERM stops it and the worker',
   'can report progress': 'its progress is derived from its input and output',
 };
 

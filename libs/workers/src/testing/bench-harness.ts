@@ -19,8 +19,8 @@ export async function benchHarness(
         worker: worker.runtime,
         prints: () => prints,
         kill: () => worker.kill(),
-        cancel: async () => {
-          await worker.cancel();
+        cancel: async (graceMs) => {
+          await worker.cancel(graceMs);
           return worker.process.exited;
         },
       };

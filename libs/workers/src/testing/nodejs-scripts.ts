@@ -98,6 +98,13 @@ export function map() {
   process.reallyExit(7);
 }
 `,
+  getsTerm: `
+import das from 'das';
+export async function map() {
+  await new Promise((resolve) => process.once('SIGTERM', resolve).kill(process.pid));
+  return das.cancelled() || das.signal.aborted;
+}
+`,
   floods: `
 export function map(item) {
   for (let i = 0; i < 1000; i += 1) console.log('x'.repeat(8000));

@@ -89,6 +89,12 @@ def map(item):
         time.sleep(0.001)
     os._exit(7)
 `,
+  getsTerm: `
+import signal, das
+def map(item):
+    signal.raise_signal(signal.SIGTERM)
+    return das.cancelled()
+`,
   floods: `
 def map(item):
     for _ in range(1000): print("x" * 8000)

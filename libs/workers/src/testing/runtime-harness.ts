@@ -10,7 +10,7 @@ export interface WorkerHarness {
   /** Returns the output that the worker has printed so far. */
   prints(): string;
   /** Requests the worker to stop, and kills it after a timeout. Resolves when it has exited. */
-  cancel(): Promise<Exit>;
+  cancel(graceMs?: number): Promise<Exit>;
   kill(): void;
 }
 export interface RuntimeHarness {

@@ -32,6 +32,8 @@ export interface MapScripts extends FilterScripts {
   readonly ignoresTerm: string;
   /** Runs until `das.cancelled()` returns true, and then exits with code 7. */
   readonly endsWhenCancelled: string;
+  /** Sends SIGTERM to its own process, and then returns whether it is cancelled. */
+  readonly getsTerm: string;
   /** Prints about 8 MB at each item. */
   readonly floods: string;
   /** `map` never returns, and reports progress continuously. */

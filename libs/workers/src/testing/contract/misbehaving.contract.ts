@@ -47,8 +47,12 @@ export function misbehaviourRules({ it, load, mapped }: StartHarness, scripts: M
       const script = await load(scripts.endsWhenCancelled);
       const running = runPart(script.worker, mapRange(0, 1));
       while (script.worker.readPosition().counter === 0) await new Promise(setImmediate);
-      expect((await script.cancel()).code).toBe(7);
+      expect((await script.cancel(60_000)).code).toBe(7);
       await running;
+    });
+
+    it('is not cancelled by a SIGTERM from another sender, such as Slurm', async () => {
+      expect((await mapped(scripts.getsTerm, mapRange(0, 1))).lines).toEqual(['false']);
     });
 
     it('can report progress', async () => {
