@@ -45,11 +45,11 @@ const environment = {
 
 /** Matches the values that the code in `src/core` may import from `contracts`. The code gets all other values as arguments. */
 const coreValues =
-  '^(?:limits|timelineLimits|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|hasBegunItems|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
+  '^(?:limits|timelineLimits|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|endlessGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|describeInterrupted|describeUncertain|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasBegunItems|NodeClient|ProblemError)$';
+  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
 
 /** Returns the rule that permits only types and the values `names` from the packages that match `regex`. */
 const limitValues = (regex, names, message) => [

@@ -37,7 +37,10 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
   const [path, options] = [getPath(command), command.optsWithGlobals<GlobalOptions>()];
   checkUrlApplies(path, options);
   const action = await load();
-  const { context, release } = addImplicitCluster(createContext(io, options), path);
+  const { context: given, release } = addImplicitCluster(createContext(io, options), path);
+  const context = jobCommands.test(path)
+    ? (await import('./modes/series/waiting-jobs.js')).withoutAbandonedJobs(given)
+    : given;
   try {
     const [first = '', ...rest] = command.args;
     if (first !== 'last' || !takesJob(path)) return await action(context, first, command.args);
@@ -49,6 +52,9 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
     release();
   }
 }
+
+/** The commands that show or continue jobs. */
+const jobCommands = /^(jobs|job|results|retry|logs|failures|files|cancel|top)( |$)/;
 
 /** The commands and groups of commands that work on the files and processes of this machine. */
 const homeCommands = /^(up|down|alloc|service|node replace|cluster (restart|backup|restore|rotate-keys all))( |$)/;

@@ -2,6 +2,7 @@ import { closeSync, fstatSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { tryOr } from '@das/kernel';
+import { SystemClock } from '@das/platform/basics';
 import { toTerminalText } from './core/format.js';
 import { StatusLine } from './core/status-line.js';
 
@@ -17,6 +18,8 @@ export interface ProcessIo {
   /** The environment of the caller of the launcher `das`, in the format of /proc/PID/environ. Undefined if it is unknown. */
   readonly callerVariables?: Buffer | undefined;
   readonly cwd: string;
+  /** The time at which the person has started the command (ms since 1970). */
+  readonly startedAt?: number;
   /** The script of the command line, with which a command starts a cluster in the background. */
   readonly program?: string | undefined;
   /** True for the command of a clone, which downloads missing programs without a question. */
@@ -193,6 +196,7 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
     env,
     callerVariables: encoded ? Buffer.from(encoded, 'base64') : undefined,
     cwd: process.cwd(),
+    startedAt: new SystemClock().now() - process.uptime() * 1_000,
     isOutputTerminal: process.stdout.isTTY,
     program: process.argv[1],
     stdin: process.stdin,

@@ -12,7 +12,7 @@ import {
   withoutWaitNotes,
 } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';
-import { dasProgram, lines, repository, clusterForTests, shared, until } from '../support/harness.js';
+import { lines, repository, clusterForTests, shared, until } from '../support/harness.js';
 
 const folder = createTestFolder();
 const running = clusterForTests(shared.twoNodes);
@@ -72,15 +72,6 @@ describe('das run', () => {
     gate.open();
     const { code, stdout } = await ended;
     expect([code, stdout]).toEqual([0, lines(8, (item) => item * 2)]);
-  });
-
-  it('cancels the job after Ctrl-C and exits with 130', async () => {
-    using gate = new Gate();
-    const { child, ended, stderr } = await startHeldRun([process.execPath, dasProgram], gate);
-    child.kill('SIGINT');
-    expect((await ended).code).toBe(130);
-    expect(stderr()).toContain('cancel');
-    expect((await running.waitForEnd(readJobId(await ended))).state).toBe('cancelled');
   });
 });
 

@@ -1,135 +1,99 @@
 // @tier release
-import { readFile, rm } from 'node:fs/promises';
+// Which items a series counts as done. The folder `series` has the cases with faults.
 import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { createTestFolder } from '@das/testing/folder';
-import { readJobId, startLine } from '../support/command-line.js';
-import { clusterForTests, writeFiles } from '../support/harness.js';
+import { readJobId, runDasLine } from '../support/command-line.js';
+import { clusterForTests, shared, writeFiles } from '../support/harness.js';
+import { readLines } from '../support/processes.js';
 
-/* Each step changes two equal projects. `das run --resume` runs in one of them, and a serial loop over all inputs in the other one. */
+const running = clusterForTests(shared.twoNodes);
+let folder = '';
+beforeEach(() => void (folder = createTestFolder()));
 
-const convert = `#!/bin/sh
-echo "$1" >> "$HOME/ran"
-grep -q damaged "$1" && exit 1
-mkdir -p out
-{ echo "$PREFIX"; cat include/config.h "$1"; } | tee "out/$(basename "$1")" | cksum
-`;
-const files = { convert, 'include/config.h': 'one\n', 'in/a': 'a\n', 'in/b': 'damaged\n', 'in/c': 'c\n' };
-const run = "das run --command 'sh convert {}' --files in";
-const loop = 'code=0; for file in in/*; do sh convert $file || code=1; done; exit $code';
-const listTree = "find . -type f ! -name '*.log' | sort | xargs cksum";
+/** An item fails if a file with its name and `.bad` exists. */
+const command = `'echo {} >> ran; [ ! -e {}.bad ] && echo {}'`;
+const [run, resume] = [`das run ${command}`, `das run --resume ${command}`];
+
+/** Runs a line that ends in a call of `das`, and returns the items that have started. */
+async function trace(line: string) {
+  rmSync(join(folder, 'ran'), { force: true });
+  const ended = await runDasLine(running, folder, line);
+  return { ...ended, ran: readLines(join(folder, 'ran')).sort().join(' ') };
+}
+
+const toRefusal = (words: string) => ({ code: 2, ran: '', stderr: expect.stringContaining(words) });
 
 describe('--resume in place', () => {
-  const home = createTestFolder();
-  const running = clusterForTests({ nodes: 1, env: { HOME: home } });
-
-  const shell = (folder: string, line: string, env = {}) =>
-    startLine(running, join(home, folder), line, [], { env: { HOME: home, PREFIX: 'p', ...env } }).ended;
-  const change = (line: string) => Promise.all(['project', 'serial'].map((folder) => shell(folder, line)));
-
-  /** Runs a command line, and returns the inputs for which the program has started. */
-  async function trace(line: string, env = {}, folder = 'project') {
-    await rm(join(home, 'ran'), { force: true });
-    const ended = await shell(folder, line, env);
-    const ran = (await readFile(join(home, 'ran'), 'utf8').catch(() => '')).match(/\w+$/gm) ?? [];
-    return { ...ended, ran: ran.sort().join(' ') };
-  }
-
-  /** Resumes, and checks that the output, the exit code and the files are the same as for the serial loop. */
-  async function resume(ran: string, note: string, env = {}) {
-    const ended = await trace(`${run} --resume`, env);
-    expect(ended).toMatchObject({ ran, stderr: expect.stringContaining(note) });
-    const serial = await shell('serial', loop, env);
-    expect(ended.code).toBe(serial.code);
-    if (serial.code === 0) expect(ended.stdout).toBe(serial.stdout);
-    const [tree, serialTree] = await change(listTree);
-    expect(tree?.stdout).toBe(serialTree?.stdout);
-    return readJobId(ended);
-  }
-
-  beforeEach(async () => {
-    for (const folder of ['project', 'serial', '.local/state/das/workspaces/ended'])
-      await rm(join(home, folder), { recursive: true, force: true });
-    for (const folder of ['project', 'serial']) await writeFiles(join(home, folder), files);
-  });
-
-  it('equals a serial loop after a new or repaired input, a changed header or variable, and a deleted output', async () => {
-    await resume('a b c', 'all items run, because no earlier job');
-    await change('echo d > in/d');
-    await resume(
-      'b d',
-      'note: resumed 2 of 4 items. Files outside ~/project, and edits while that job ran, were not compared.\n',
-    );
-    await change('echo b > in/b');
-    await resume('b', 'resumed 3 of 4 items', { SHLVL: '7', TMUX_PANE: '%9' });
-    await change('echo two > include/config.h');
-    await resume('a b c d', 'note: all items run, because include/config.h has changed\n');
-    await resume('a b c d', 'the environment variables differ', { PREFIX: 'q' });
-    // The job with the old value is still known, but the newer job has replaced its files.
-    await resume('a b c d', 'out/a has changed');
-    await change('rm out/c');
-    const job = await resume('a b c d', 'out/c is missing');
-    await shell('project', `das job delete ${job} --yes`);
-    await resume('a b c d', 'all items run');
-  });
-
-  it('continues a retry, unless the retry has kept results from other files', async () => {
-    await trace(run);
-    expect((await trace('das retry last')).ran).toBe('b');
-    const job = await resume('b', 'resumed 2 of 3');
-    await change('echo two > include/config.h');
-    await trace(`das retry ${job}`);
-    const refused = await trace(`${run} --resume`);
-    expect(refused).toMatchObject({ code: 2, ran: '', stderr: expect.stringContaining('was not saved') });
-    const last = readJobId(await trace(run));
-    await change('touch notes');
-    await resume('a b c', `notes is new. To finish the earlier job instead, run das retry ${last}\n`);
-  });
-
-  it('runs a short command again that has succeeded without --resume', async () => {
-    await trace('das run sh convert ::: in/a');
-    const again = await trace('das run --resume sh convert ::: in/a');
-    expect(again).toMatchObject({ code: 0, ran: 'a', stderr: expect.stringContaining('all items run, because') });
-  });
-
-  it('ignores the list of items, .git and its own output, and runs an item again that {#} sees at another position', async () => {
-    const line = "das run --command 'sh convert {} && echo {#}' --input list --resume";
-    await trace(`mkdir .git; printf 'in/a\\nin/c\\n' > list; ${line} --output first.txt 2> first.log`);
-    await trace(`touch .git/index; printf 'in/a\\nin/a\\nin/c\\n' > list; ${line} > second.txt 2> second.log`);
-    expect((await shell('project', 'cat second.log')).stdout).toContain('resumed 1 of 3');
-    expect((await shell('project', "grep -x '.' second.txt")).stdout).toBe('1\n2\n3\n');
-  });
-
-  it('compares only the program in the home', async () => {
-    await writeFiles(home, files);
-    await trace(run, {}, '.');
-    const again = await trace(`touch other; ${run} --resume`, {}, '.');
-    expect(again).toMatchObject({
-      ran: 'b',
-      stderr: expect.stringContaining('Only the script or program was compared'),
+  it('runs the failed and the new items, counts equal ones, and prints the whole output', async () => {
+    await trace(`touch b.bad; ${run} ::: a b c`);
+    expect(await trace(`rm b.bad; ${resume} ::: d c b a a`)).toMatchObject({
+      code: 0,
+      ran: 'a b d',
+      stdout: 'd\nc\nb\na\na\n',
+      stderr: expect.stringContaining('resumed 2 of 5 items'),
     });
-    expect((await trace(`echo >> convert; ${run} --resume`, {}, '.')).stderr).toContain('~/convert has changed');
   });
 
-  it('compares the packages of a script, and refuses a script with reduce', async () => {
-    await writeFiles(join(home, 'project'), {
-      'job.py': 'import factor\ndef map(n): return n * factor.value\n',
+  it('does not fall back on an older result, and neither does a retry', async () => {
+    const first = await trace(`touch c.bad; ${run} ::: a b c`);
+    expect((await trace(`rm c.bad; touch a.bad; ${run} ::: a c`)).ran).toBe('a c');
+    expect((await trace(`${resume} ::: a b c`)).ran).toBe('a');
+    expect(await trace(`rm a.bad; das retry ${readJobId(first)}`)).toMatchObject({ ran: 'a', stdout: 'a\nb\nc\n' });
+  });
+
+  it('keeps what a retry with a corrected command has done', async () => {
+    await trace(`touch b.bad; ${run} ::: a b`);
+    await trace(`das retry last --command 'echo fixed {}'`);
+    expect(await trace(`${resume} ::: a b`)).toMatchObject({ ran: '', stdout: 'a\nfixed b\n' });
+  });
+
+  it('begins a new series for another value of a variable that the command names', async () => {
+    const line = `das run --resume 'echo {}$WORD >> ran' ::: a`;
+    const ran = [];
+    for (const WORD of ['1', '2', '1']) ran.push((await runDasLine(running, folder, line, { WORD })).code);
+    expect([ran, readLines(join(folder, 'ran'))]).toEqual([
+      [0, 0, 0],
+      ['a1', 'a2'],
+    ]);
+  });
+
+  it('compares the groups of -n line by line', async () => {
+    const line = `das run --resume -n 2 'printf "%s\\n" {} >> ran'`;
+    await trace(`${line} ::: a b c`);
+    expect(await trace(`${line} ::: new a b c d`)).toMatchObject({ code: 0, ran: 'd new' });
+  });
+
+  it('takes a changed file for a new item of a function, but not of a command', async () => {
+    await writeFiles(folder, {
+      'in/a': 'a',
+      'in/b': 'b',
+      'job.py': 'def map(file):\n    open("ran", "a").write(open(file).read() + "\\n")\n',
+    });
+    const lines = ['das run --resume job.py --files in', `das run --resume --command ${command} --files in`];
+    for (const line of lines) await trace(line);
+    await writeFiles(folder, { 'in/a': 'changed' });
+    expect([(await trace(lines[0]!)).ran, (await trace(lines[1]!)).ran]).toEqual(['changed', '']);
+  });
+
+  it('refuses if {#} would see an earlier item at another position', async () => {
+    const line = `das run --resume 'echo {#}{} >> ran'`;
+    await trace(`${line} ::: a b`);
+    expect((await trace(`${line} ::: a b c`)).ran).toBe('3c');
+    expect(await trace(`${line} ::: b c`)).toMatchObject(toRefusal('position'));
+  });
+
+  it('refuses if the newest job was deleted, until a run starts over', async () => {
+    await trace(`das job delete ${readJobId(await trace(`${run} ::: a`))} --yes`);
+    expect(await trace(`${resume} ::: a`)).toMatchObject(toRefusal('without this option'));
+    await trace(`${run} ::: a`);
+    expect(await trace(`${resume} ::: a`)).toMatchObject({ code: 0, ran: '' });
+  });
+
+  it('refuses a script with reduce', async () => {
+    await writeFiles(folder, {
       'sum.py': 'def map(n): return [("k", n)]\ndef reduce(key, values): return sum(values)\n',
     });
-    const site = '$(python3 -m site --user-site)';
-    const install = (value: number) => `mkdir -p ${site}; echo value = ${value} > ${site}/factor.py`;
-    const line = 'das run job.py --resume --range';
-    await shell('project', `${install(2)}; ${line} 1:3`);
-    expect(await shell('project', `${line} 1:4`)).toMatchObject({
-      stdout: '2\n4\n6\n',
-      stderr: expect.stringContaining('resumed 2 of 3'),
-    });
-    expect(await shell('project', `${install(10)}; ${line} 1:4`)).toMatchObject({
-      stdout: '10\n20\n30\n',
-      stderr: expect.stringContaining('site-packages/factor.py has changed'),
-    });
-    expect(await shell('project', 'das run sum.py --resume --range 0:2')).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('--resume: reduce merges'),
-    });
+    expect(await trace('das run sum.py --resume --range 0:2')).toMatchObject(toRefusal('--resume: reduce merges'));
   });
 });

@@ -72,9 +72,9 @@ const freeze =
     hold(suspend(await waitForVictims(victims, scene)), scene.rng);
 
 export const faults: Readonly<Record<string, Fault>> = {
-  'Ctrl-C, then das retry': ({ job }) => job.interrupt(),
+  'Ctrl-C, then das retry': ({ job }) => job.interrupt('SIGINT'),
   'das cancel, then das retry': ({ job }) => job.cancel(),
-  'kill the client, then das results': ({ job }) => job.replaceClient(),
+  'kill the client, then das retry': ({ job }) => job.interrupt('SIGKILL'),
   'pause the client': freeze(({ job }) => [job.client]),
   "pause the submitter's machine": freeze(({ site }) => listProcesses(site.machines.first)),
   'cut the link': ({ site, rng }) => hold(cutLink(site.machines), rng),

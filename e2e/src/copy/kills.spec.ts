@@ -1,7 +1,7 @@
 // @tier release
 // Kills in the middle of a transfer, and at the later steps of a return. small.spec.ts has the two main cases.
 import { api } from '@das/contracts';
-import { until, waitForEnd } from '../support/harness.js';
+import { until } from '../support/harness.js';
 import { listDescendants, readLines, signalAll } from '../support/processes.js';
 import { saveHome } from '../workspace/differential.js';
 import { type Traffic, listProcesses, readTraffic, throttle } from './link.js';
@@ -63,12 +63,11 @@ describe.each([
       expect(job.listProject()).not.toContain('1.out');
     }
     const first = await ended;
-    const { code, stdout } = name === 'the file service' ? await site.terminal.shell('das results last') : first;
+    const { code, stdout } = name === 'the file service' ? await job.retry() : first;
 
     expect([code, stdout.match(/\d+/g)]).toEqual([0, ['0', '1', '2']]);
     expect(job.listProject()).toEqual(['0.in', '0.out', '1.in', '1.out', '2.in', '2.out']);
     await run('cmp ~/large ~/project/1.out');
-    expect((await site.listAttempts()).filter(({ state }) => state === 'committed')).toHaveLength(3);
     await site.waitUntilUnmounted();
     await until('no file service is left', async () => listClients(cluster).length === 0);
   });
@@ -88,11 +87,10 @@ describe('a part whose changes have begun to arrive', () => {
     await site.rest.call(api.drainNode, { node: 'lab-2' });
     signalAll(await job.find('the node'), 'SIGKILL');
     await ended;
-    await waitForEnd(site.rest, 'last').finally(() => site.rest.call(api.resumeNode, { node: 'lab-2' }));
-    await job.expectOnce(await site.terminal.shell('das results last'));
+    await job.expectOnce(await job.retry().finally(() => site.rest.call(api.resumeNode, { node: 'lab-2' })));
   });
 
-  it('is refused by --resume and taken over by a retry, if its job is cancelled before the commit', async () => {
+  it('is taken over by --resume, if its job is cancelled before the commit', async () => {
     await site.rest.call(api.drainNode, { node: 'node-1' });
     const { ended } = await job.submit('');
     {
@@ -101,8 +99,6 @@ describe('a part whose changes have begun to arrive', () => {
       await ended.finally(() => site.rest.call(api.resumeNode, { node: 'node-1' }));
       signalAll(await job.find('the node'), 'SIGKILL');
     }
-    const resumed = await site.terminal.shell(`cd ~/project; ${toLine('--resume')}`);
-    expect(resumed.stderr).toMatch(/--resume would repeat items .* on another machine[^]*das retry/);
-    await job.expectOnce(await site.terminal.shell('cd ~/project; das retry last'));
+    await job.expectOnce(await site.terminal.shell(`cd ~/project; ${toLine('--resume')}`));
   });
 });

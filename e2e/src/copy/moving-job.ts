@@ -21,7 +21,6 @@ export class MovingJob {
   client = 0;
   #id = '';
   #ended!: Promise<Ended>;
-  #isOwner = false;
   readonly #folder: string;
   readonly #numbers: readonly number[];
 
@@ -40,11 +39,9 @@ export class MovingJob {
     await this.#startJob(`run '${createCommand(this.quickItems)}' ::: $(${list} | sed s,^,log/,)`);
   }
 
-  /** Presses Ctrl-C, and follows the advice to retry. */
-  async interrupt(): Promise<void> {
-    // Ctrl-C does not cancel a job that `das results` follows.
-    if (!this.#isOwner) return this.cancel();
-    signalAll([this.client], 'SIGINT');
+  /** Ends the client with a signal, and retries its job. */
+  async interrupt(signal: NodeJS.Signals): Promise<void> {
+    signalAll([this.client], signal);
     await this.#retry();
   }
 
@@ -54,14 +51,6 @@ export class MovingJob {
       async () => (await this.site.terminal.shell(`das cancel ${this.#id}`)).code === 0,
     );
     await this.#retry();
-  }
-
-  /** Kills the client, and follows the job with a new one. */
-  async replaceClient(): Promise<void> {
-    signalAll([this.client], 'SIGKILL');
-    await this.#ended;
-    await this.#startClient(`results ${this.#id}`);
-    this.#isOwner = false;
   }
 
   countWaiting(): number {
@@ -103,7 +92,6 @@ export class MovingJob {
     const before = this.readNotes().length;
     await this.#startClient(words);
     this.#id = await until('das names its job', async () => /^job (j-\w+)/m.exec(this.readNotes().slice(before))?.[1]);
-    this.#isOwner = true;
   }
 
   async #startClient(words: string): Promise<void> {

@@ -69,7 +69,6 @@ describe('a copy', () => {
 
   it('is served in the background after --detach', async () => {
     const job = await run(`echo in > ~/project/a; ${runOnLab} --detach --range 0:2 --command 'cp a {}.out'`);
-    // `das results` would start the file service by itself.
     await until('the job succeeds', async () => (await site.rest.view(job)).state === 'succeeded');
     expect(await run('cat ~/project/*.out')).toBe('in\nin');
   });

@@ -64,6 +64,11 @@ export class ReturningJob {
     await this.site.waitUntilUnmounted();
   }
 
+  /** The file service is a part of the client, so its end cancels the job. */
+  retry(): Promise<Ended> {
+    return this.site.terminal.shell('cd ~/project; das retry last');
+  }
+
   /** Runs the job on the copy, kills the victim at this step, and expects each change once. */
   async survive(victim: Victim, step: Step): Promise<void> {
     const { ended } = await this.submit('--node lab-2');
@@ -72,6 +77,6 @@ export class ReturningJob {
       signalAll(await this.find(victim), 'SIGKILL');
     }
     const first = await ended;
-    await this.expectOnce(victim === 'the file service' ? await this.site.terminal.shell('das results last') : first);
+    await this.expectOnce(victim === 'the file service' ? await this.retry() : first);
   }
 }

@@ -63,6 +63,23 @@ describe('a job over SSH', () => {
       finishItem();
     }));
 
+  it('ends with its killed client, although only the server has slots, and a retry runs the rest', async () => {
+    const [laptop, m2] = [site.laptop, site.getServer('m2')];
+    const held = new HeldItems([m2]);
+    const line = `das run -S 0/:,1/m2 '${hold} echo {} >> log' ::: 1 2 3`;
+    const job = laptop.shell(`mkdir client; cd client; ${line}`);
+    await held.waitOn(job, m2);
+    held.release();
+    await held.waitOn(job, m2);
+
+    laptop.signal('SIGKILL', /das\.js run /);
+
+    await until('the item on the server has ended', async () => held.list().length === 0);
+    await until('the job is cancelled', async () => /^j-.*cancelled/.test(await laptop.run('das jobs | sed -n 2p')));
+    expect(await held.releaseUntil(laptop.shell('cd client; das retry last'))).toMatchObject({ code: 0 });
+    expect(await laptop.run('sort client/log')).toBe('1\n2\n3');
+  });
+
   it(
     'survives a new address of the laptop',
     () =>

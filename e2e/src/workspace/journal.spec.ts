@@ -37,9 +37,7 @@ const listRepeated = ({ folder }: Terminal): number[] =>
     .sort((one, other) => one - other);
 
 const listNamed = (notes: string): number[] =>
-  [...notes.matchAll(/item (\d+)(?: of the earlier job)? was interrupted and runs again: \1$/gm)].map(([, number]) =>
-    Number(number),
-  );
+  [...notes.matchAll(/item \d+ was interrupted and runs again: (\d+)$/gm)].map(([, number]) => Number(number));
 const count = (to: number): string => Array.from({ length: to }, (_, at) => `${at + 1}\n`).join('');
 
 describe('a command in place', () => {
@@ -49,13 +47,13 @@ describe('a command in place', () => {
     const gates = [10, 30, 50, 70, 90, 110];
     const terminal = await prepare(openTerminal(), 140, gates);
     const { code, stdout, stderr } = await terminal.shell(`set -em
-${run} --resume :::: ~/items > /dev/null & held 10; kill -INT $!; wait $! || open_after_stop 10
+${run} --resume :::: ~/items > /dev/null & held 10; kill -TERM $!; wait $! || open_after_stop 10
 ${run} --resume :::: ~/items > /dev/null & held 30; das cancel last >&2; wait $! || open_after_stop 30
-das retry last > /dev/null & held 50; kill -KILL $!; ${run} --resume :::: ~/items || [ $? = 2 ]
+das retry last > /dev/null & held 50; ${run} --resume :::: ~/items && exit 1
 kill_worker 50; open 50
 held 70; kill_node 70; open 70
 held 90; das down >&2; open 90; das up --nodes 1 --detach >&2
-held 110; cancel_with_node 110; das results last > /dev/null || das retry last`);
+held 110; cancel_with_node 110; wait $! || das retry last`);
     expect({ code, isComplete: stdout === count(140), stderr }).toMatchObject({ code: 0, isComplete: true });
     expect(listRepeated(terminal)).toEqual(gates);
     expect([...new Set(listNamed(stderr))].sort((one, other) => one - other)).toEqual(gates);

@@ -45,12 +45,3 @@ it('a job that resumes from a joblog does not replace the file of -o by a part',
     cat out; rm log`);
   expect(stdout).toBe('without the skipped items\n0\n1\n');
 });
-
-it('--resume refuses a joblog whose client was killed, because its job went on', async () => {
-  const { stdout } = await run(`
-    das run -j1 --joblog log 'until [ {} = 1 -o -e killed ]; do sleep 0.02; done; echo {}' ::: 1 2 > /dev/null 2>&1 &
-    until [ -s log.running -a -s log ]; do sleep 0.02; done; kill -9 $!; wait $!; touch killed
-    das run --resume --joblog log echo again ::: 1 2 2>&1 | grep -o 'may lack finished items'
-    das results $(cat log.running); rm log log.running`);
-  expect(stdout).toBe('may lack finished items\n1\n2\n');
-});

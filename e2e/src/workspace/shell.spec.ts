@@ -1,5 +1,4 @@
 // @tier ci
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';
@@ -27,17 +26,19 @@ describe('a stopped job leaves no process of an item', () => {
     `(trap '' TERM INT HUP; setsid env -i tail -f "$0" > /dev/null 2>&1 &)`,
     'tail -f "$0"',
   ];
-  const interrupt = ({ folder }: Terminal) => process.kill(Number(readFileSync(join(folder, 'pid'), 'utf8')), 'SIGINT');
+  async function interrupt({ shell }: Terminal): Promise<void> {
+    await shell('kill -INT $(< pid); until grep -q Ctrl-C notes; do sleep 0.05; done; kill -INT $(< pid)');
+  }
 
   it.each([
-    ['after Ctrl-C', interrupt],
+    ['after a second Ctrl-C', interrupt],
     ['after das cancel', ({ shell }: Terminal) => shell('das cancel last')],
   ])('%s', async (_, stop) => {
     const terminal = openTerminal();
     const program = join(terminal.folder, 'spread.sh');
     const findLeft = () => findProcesses('cmdline', `tail\0-f\0${program}`);
     await terminal.shell(`cat > ${program} <<'END'\n${starts.join('\n')}\nEND`);
-    const ended = terminal.shell(`echo $$ > pid; exec das run --range 0:1 --command -- bash ${program} {}`);
+    const ended = terminal.shell(`echo $$ > pid; exec das run --range 0:1 --command -- bash ${program} {} 2> notes`);
     try {
       await until('all processes run', async () => findLeft().length === starts.length);
       await stop(terminal);

@@ -63,7 +63,7 @@ describe('a stop keeps the finished items, so that only the interrupted ones run
   it('Ctrl-C, twice', async () => {
     const terminal = await prepare();
     const { code } = await terminal.shell(`set -m; das run ${parts} --command "$(cat item)" 2> err &
-${waitForStarts(22)}; kill -INT $!; until grep -q cancelling err; do sleep 0.05; done; kill -INT $!; wait $!`);
+${waitForStarts(22)}; kill -INT $!; until grep -q Ctrl-C err; do sleep 0.05; done; kill -INT $!; wait $!`);
     expect(code).toBe(130);
     await expectRetry(terminal);
   });

@@ -12,14 +12,16 @@ it('results, standard error, the bar and Ctrl-C do not garble each other in a te
 show() { until t capture-pane -p | grep -q "$1"; do t has-session || exit; sleep 0.1; done; }
 echo "das run '${command}' ::: a b c; echo exit \\$?; sleep 600" > line
 t new-session -d -x 120 -y 30 "trap : INT; . ./line"
-show '^item 3.*errc'; show '2/3 items'; t send-keys C-c; show '^exit'; t capture-pane -p | grep .; t kill-server`);
+show '^item 3.*errc'; show '2/3 items'; t send-keys C-c; show Ctrl-C; t send-keys C-c; show '^exit'; t capture-pane -p | grep .; t kill-server`);
   const lines = stdout.trim().replaceAll(/j-\w+/g, 'ID').split('\n');
   const [own, ofItems] = [lines.filter((line) => line.includes('ID')), lines.filter((line) => !line.includes('ID'))];
   expect(ofItems.sort()).toEqual([
+    'ending the running items … (press Ctrl-C again to exit immediately)',
     'exit 130',
     'item 1 (a): erra',
     'item 2 (b): errb',
     'item 3 (c): errc',
+    'note: item 3 was interrupted: c',
     'open',
     'outa',
     'outb',

@@ -121,10 +121,13 @@ async function finish(reply: Promise<Reply>): Promise<void> {
   await (await reply).text().catch(() => undefined);
 }
 
-/** Tries for at most `withinMs` to cancel a job. Never fails, because the caller is already reporting why it stops. */
-export async function abandonJob(client: ClusterClient, job: string, withinMs: number): Promise<void> {
+/**
+ * Tries for at most `withinMs` to cancel a job. With `soon`, its running items end normally. Never fails, because the caller is already
+ * reporting why it stops.
+ */
+export async function abandonJob(client: ClusterClient, job: string, withinMs: number, soon?: true): Promise<void> {
   const late = new AbortController();
   const stopTimer = client.clock.callAfter(withinMs, () => late.abort());
-  await client.call(api.cancelJob, { job }, { signal: late.signal }).catch(() => undefined);
+  await client.call(api.cancelJob, { job, soon }, { signal: late.signal }).catch(() => undefined);
   stopTimer();
 }

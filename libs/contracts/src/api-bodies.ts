@@ -27,7 +27,8 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { begunItemsSchema, isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
+import { isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
+import { seriesSchema } from './access/series.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
 /* The bodies of requests and replies of the public API. The folder `api` declares the operations. */
@@ -111,7 +112,7 @@ export const submissionSchema = z
     params: z.record(z.string(), z.unknown()).default({}),
     ...jobOptionsSchema.shape,
     ownNodes: ownNodesSchema,
-    begunItems: begunItemsSchema,
+    series: seriesSchema.optional(),
     isUntrusted: isUntrustedSchema,
     requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),

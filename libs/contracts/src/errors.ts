@@ -27,6 +27,7 @@ export const errorCodes = {
   COPY_REFUSED: { status: 400, retryable: false, title: 'A copy cannot run a part exactly, so it runs in place' },
   COPY_FAILED: { status: 400, retryable: false, title: 'An item has failed on a copy, and runs again in place' },
   FILES_UNAVAILABLE: { status: 503, retryable: true, title: 'The file service of the submitter does not answer' },
+  CLIENT_ABSENT: { status: 503, retryable: true, title: 'The client of a job in place has ended or is cut off' },
   NODE_NONE_FITS: { status: 400, retryable: false, title: 'No node fits the placement of the job' },
   INPUT_MISSING: { status: 400, retryable: false, title: 'The job has no items' },
   INPUT_UNEXPECTED: { status: 400, retryable: false, title: 'The job does not accept input' },

@@ -33,6 +33,7 @@ export * from './values/origin.js';
 export * from './values/variables.js';
 export * from './access/file-requests.js';
 export * from './access/workspace.js';
+export * from './access/series.js';
 export * from './job-options.js';
 export * from './job.js';
 export * from './values/machine-load.js';

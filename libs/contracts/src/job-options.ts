@@ -110,7 +110,7 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--resume',
     unit: 'switch',
     group: 'results',
-    help: 'skip the items that have succeeded in your newest job with the same code, parameters and variables',
+    help: 'skip the items that have succeeded in your earlier jobs with the same folder, command and parameters',
     fallback: 'all items run',
     needs: 'items',
   }),

@@ -33,6 +33,8 @@ export const jobStateSchema = z.enum(Object.keys(jobTransitions) as [JobState, .
 
 /** Time in which the running items of a job or node that stops may end (ms). */
 export const stopGraceMs = 2_000;
+/** The time for running items that may end normally. No timer can wait longer (ms). */
+export const endlessGraceMs = 2 ** 31 - 1;
 
 export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main']);
 export type PartKind = z.infer<typeof partKindSchema>;

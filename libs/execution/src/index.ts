@@ -70,6 +70,7 @@ export { FolderSpool } from './folder-spool.js';
 export { decideRetirement } from './core/retirement.js';
 export {
   type Accepted,
+  type EndRecord,
   type Journal,
   type JournalRecord,
   formatJournal,
@@ -79,11 +80,12 @@ export {
 export {
   type Findings,
   type FoundJournal,
+  type Leftovers,
   type Recovery,
   concernsPart,
-  listBegunItems,
+  findLeftovers,
   planRecovery,
   subtractRanges,
 } from './core/journal/recovery.js';
-
-export { type Inheritance, type RecordedPart, findInheritance } from './core/journal/recorded-part.js';
+export { type RecordedPart, splitRecordedRows } from './core/journal/recorded-part.js';
+export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';

@@ -86,3 +86,5 @@ export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside 
 export * from './ports/admission.js';
 export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './ports/token-rules.js';
+export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isRival } from './core/series/series-jobs.js';
+export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';

@@ -11,8 +11,16 @@ export {
   selectNeighbours,
 } from './core/copies/batches.js';
 export { hasOwnZone } from './core/copies/zones.js';
-export { comparePlaces } from './core/places.js';
-export { type JobNote, type Proof, type ProvenCode, findForgery } from './core/proof.js';
+export { comparePlaces, isSameMachine } from './core/places.js';
+export {
+  type Ending,
+  type JobNote,
+  type LogStamp,
+  type Proof,
+  type SeriesPlace,
+  type ProvenCode,
+  findForgery,
+} from './core/proof.js';
 export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
 export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
@@ -20,16 +28,8 @@ export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
-export {
-  type Snapshot,
-  describeVariables,
-  findChange,
-  findEarlierJob,
-  isSameWork,
-  needsSnapshot,
-} from './core/resume.js';
-export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
-export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
+export { type Member, describeSeries, isOwnLog, selectMemory, selectRivals } from './core/series.js';
+export { ClientWatch } from './service/client-watch.js';
 export {
   type Extent,
   type Listing,
@@ -44,7 +44,6 @@ export { type ProofRequest, proofRequestSchema } from './proofs/schema.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
-export type { ListedRecord } from './proofs/part-record.js';
 export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';
 export { FileService, toRefusedReply } from './service/file-service.js';

@@ -14,7 +14,7 @@ export interface ItemEffects {
  * the run damages a journal, and because it could excuse a whole job.
  */
 export const listInterrupted = (notes: string): Set<number> =>
-  new Set([...notes.matchAll(/^note: item (\d+) was interrupted/gm)].map(([, item]) => Number(item)));
+  new Set([...notes.matchAll(/\bitem (\d+) was interrupted/gm)].map(([, item]) => Number(item)));
 
 /** Checks that each item has run once, unless `das` has named it as interrupted. Returns the violations. */
 export function checkEffects(effects: readonly ItemEffects[], interrupted: ReadonlySet<number>): string[] {

@@ -62,6 +62,23 @@ const escapeFilename = (name: string): string => name.replace(/[\r\n]/g, ' ').re
 /** Maximum size of piped input that stays in memory, so that the submission can be sent again (bytes). */
 export const keptBytesMax = 16 * 1024 * 1024;
 
+/** Reads the input up to {@link keptBytesMax} now. Returns parts with the same bytes, which can be opened once. @throws the errors of the input. */
+export async function readAhead(input: readonly InputPart[]): Promise<InputPart[]> {
+  const parts: InputPart[] = [];
+  let bytes = 0;
+  for (const { name, open } of input) {
+    const [chunks, rest] = [[] as Uint8Array[], open()[Symbol.asyncIterator]()];
+    for (let next; bytes <= keptBytesMax && (next = await rest.next()).done !== true; bytes += next.value.length)
+      chunks.push(Buffer.from(next.value));
+    async function* readAll(): AsyncGenerator<Uint8Array, void> {
+      yield* chunks.splice(0);
+      yield* { [Symbol.asyncIterator]: () => rest };
+    }
+    parts.push({ name, open: readAll });
+  }
+  return parts;
+}
+
 /** The parts of a submission that may be sent several times. Keeps a copy of input that can be read only once, unless it is too large. */
 export class RepeatableParts {
   readonly parts: SubmissionParts;

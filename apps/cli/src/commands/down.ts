@@ -9,6 +9,7 @@ import {
   waitUntil,
 } from '@das/supervisor';
 import type { Context } from '../context.js';
+import { listWaitingJobs } from '../modes/series/waiting-jobs.js';
 
 /**
  * Maximum time for stopping the cluster (ms). Hosts, nodes, NATS and Postgres stop one after the other, so this time is longer than the sum of
@@ -21,6 +22,12 @@ const downWithinMs = 105_000;
  * @throws HomeInUseError if nothing runs here, but the cluster of the home runs on another machine.
  */
 export async function stopCluster(context: Context): Promise<void> {
+  const waiting = await listWaitingJobs(context, true);
+  await stopHomes(context);
+  waiting.forEach(context.note);
+}
+
+async function stopHomes(context: Context): Promise<void> {
   const homes = resolveHomes(context.options, context.io);
   const hasLeft = homes.join !== homes.up && (await stopSupervisor(context, homes.join));
   // If this machine has only joined, the cluster of a shared home runs elsewhere and continues.

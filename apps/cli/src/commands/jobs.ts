@@ -1,6 +1,7 @@
 import { type ClusterClient, followJob, readPastEvents, splitLines } from '@das/api-client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
+import { ProofFolder } from '@das/workspace';
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -9,7 +10,8 @@ import { formatChangeable, parseChanges } from '../core/changes.js';
 import { formatCount, formatNumber, formatTable } from '../core/format.js';
 import { UsageError, parseInteger } from '../core/parse.js';
 import { countOtherSlots } from '../core/status/job-lines.js';
-import { resumeService } from '../modes/serving/background.js';
+import { listInterrupted } from '../modes/series/leftovers.js';
+import { continueOpenJob } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
 import { formatJob, hasItems, shortenDigest } from '../output/job.js';
@@ -82,7 +84,7 @@ export async function printJob(
   const client = await context.createClient();
   const found = await client.call(api.getJob, { job: id });
   const repeats = await readRepeatNotes(client, found);
-  const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readFolderReads(found, context.io)) };
+  const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readLocalFacts(found, context.io)) };
   const list = view.running && (await client.call(api.listRunning, { job: view.id }));
   const running = list !== undefined && list.items.length > 0 ? list : undefined;
   const value = running ? { ...view, running: running.items } : view;
@@ -95,11 +97,15 @@ export async function printJob(
   await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
 
-/** Returns the folders outside the work and the software that each copy has read. Only the submitter's machine knows them. */
-async function readFolderReads({ workspace }: JobView, { env }: Context['io']) {
-  if (workspace === undefined) return {};
-  const foldersRead = new (await import('@das/workspace')).ProofFolder(env).getGrants(workspace).listReads();
-  return Object.keys(foldersRead).length === 0 ? {} : { foldersRead };
+/** Returns the interrupted items, and the folders outside the work and the software that each copy has read. Only the submitter's machine knows them. */
+async function readLocalFacts(job: JobView, { env }: Context['io']) {
+  if (job.workspace === undefined) return {};
+  const proofs = new ProofFolder(env);
+  const [foldersRead, interrupted] = [proofs.getGrants(job.workspace).listReads(), await listInterrupted(proofs, job)];
+  return {
+    ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
+    ...(interrupted.length > 0 && { interrupted }),
+  };
 }
 
 /** `das job stack ID [ITEM]`: prints where a running item is now. */
@@ -119,15 +125,17 @@ export async function pauseJob(context: Context, id: string): Promise<void> {
   await changeJob(context, await context.createClient(), id, { concurrency: 0 });
 }
 
-/** `das job resume ID`. A paused job keeps its concurrency, and setting that value again ends the pause. */
-export async function resumeJob(context: Context, id: string): Promise<void> {
+/** `das job resume ID`: continues a job that is paused, or that waits after a reboot or `das down`. */
+export async function resumeJob(context: Context, job: string): Promise<void> {
   const client = await context.createClient();
-  const { options } = await client.call(api.getJob, { job: id });
-  await changeJob(context, client, id, { concurrency: options?.concurrency ?? null });
+  await printChanged(context, await continueOpenJob(context, client, await client.call(api.getJob, { job })));
 }
 
 async function changeJob(context: Context, client: ClusterClient, job: string, changes: JobChanges): Promise<void> {
-  const view = await client.call(api.setJobOptions, { job, ...changes });
+  await printChanged(context, await client.call(api.setJobOptions, { job, ...changes }));
+}
+
+async function printChanged(context: Context, view: JobView): Promise<void> {
   const pause = view.waiting?.code === 'paused' ? `\n${view.waiting.text} Its running work still finishes.` : '';
   await context.print(view, `job ${view.id}: ${formatChangeable(view) ?? view.state}${pause}`);
 }
@@ -161,7 +169,6 @@ export async function deleteJob(context: Context<ConfirmOptions>, id: string): P
 export async function printLogs(context: Context<FollowOptions>, id: string): Promise<void> {
   const client = await context.createClient();
   const [view] = await Promise.all([client.call(api.getJob, { job: id }), client.learn()]);
-  if (context.options.follow === true) await resumeService(context, client, view);
   await withWaitNotes({ client, job: view }, copyLogs(context, client, view));
 }
 
@@ -190,7 +197,6 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
   const client = await context.createClient();
   const view = await client.call(api.getJob, { job: id });
   await client.learn();
-  if (options.follow === true) await resumeService(context, client, view);
   const unread = new AbortController();
   let written = Promise.resolve();
   const printEvent = (event: JobEvent): void => {

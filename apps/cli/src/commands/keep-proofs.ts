@@ -1,6 +1,8 @@
 /* A program in another language writes no proof itself. It starts `das keep-proofs`, and sends one request per line (ADR 87). */
 import { createInterface } from 'node:readline';
-import { getErrorMessage, succeeds, tryOr } from '@das/kernel';
+import { abandonJob } from '@das/api-client';
+import { isJobEnded } from '@das/contracts';
+import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { resolveEndpoint } from '@das/supervisor';
 import {
@@ -16,31 +18,34 @@ import {
 } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import type { Context } from '../context.js';
-import { isPrivateCluster } from '../modes/serving/background.js';
+import { findJob } from '../modes/series/abandoned-jobs.js';
 import { tidyJobs } from '../modes/tidy.js';
 
 /** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
 const serveAfterMs = 500;
 
-/** A proof of the program. The job of a session ends with the program. */
+/** Time for which the end of the program waits for the cancellation of its jobs (ms). */
+const cancelMs = 5_000;
+
+/** A proof of the program. Nothing remains of the proof of a session. */
 interface Kept {
   readonly proof: Proof;
   readonly isSession: boolean;
   readonly paths: ItemPaths;
   readonly stop: AbortController;
+  /** After this call, this process is no longer the client of the job. */
+  readonly release: Cancel;
+  job?: string;
   /** The file service, and the check of the user's other proofs. Both start when the proof gets its job. */
   work?: Promise<unknown>;
 }
 
-/** `das keep-proofs`: writes the proofs of a program, and serves the files of its jobs. It outlives the program if a job does. */
+/** `das keep-proofs`: writes the proofs of a program, serves the files of its jobs, and cancels them when the program ends. */
 export async function keepProofs(context: Context): Promise<void> {
   const { io } = context;
   const writer = new ProofWriter(context);
   const lines = createInterface({ input: io.stdin });
-  const removeListener = io.onInterrupt(() => {
-    writer.stopServices();
-    lines.close();
-  });
+  const removeListener = io.onInterrupt(() => lines.close());
   const answering = new Set<Promise<unknown>>();
   for await (const line of lines) {
     if (line === '') continue;
@@ -50,9 +55,7 @@ export async function keepProofs(context: Context): Promise<void> {
     answering.add(answer);
   }
   await Promise.all(answering);
-  // A program that was killed has not sent this request.
   await writer.leave();
-  await writer.waitForServices();
   removeListener();
 }
 
@@ -72,7 +75,6 @@ class ProofWriter {
   readonly #kept = new Map<string, Kept>();
   /** The latest write of a proof. */
   #writing: Promise<unknown> = Promise.resolve();
-  #leaving: Promise<{ readonly isServing: boolean }> | undefined;
 
   constructor(private readonly context: Context) {
     this.#proofs = new ProofFolder(context.io.env);
@@ -86,22 +88,13 @@ class ProofWriter {
     return answer;
   }
 
-  /** Erases the variables that no job needs. The other jobs keep their file service, if other machines can take part. */
-  leave(): Promise<{ readonly isServing: boolean }> {
-    return (this.#leaving ??= this.#leave());
-  }
-
-  stopServices(): void {
-    for (const { stop } of this.#kept.values()) stop.abort();
-  }
-
-  async waitForServices(): Promise<void> {
-    for (const { work } of this.#kept.values()) await work;
+  /** Must be called when the program has ended. */
+  async leave(): Promise<void> {
+    await Promise.allSettled([...this.#kept.values()].map((kept) => this.#abandon(kept)));
   }
 
   async #perform(request: ProofRequest): Promise<object | void> {
     if (request.action === 'create') return this.#create(request);
-    if (request.action === 'leave') return this.#removeUnbound().then(() => this.leave());
     const kept = this.#kept.get(request.key);
     if (kept === undefined) return;
     if (request.action === 'grant') return kept.paths.add(request.texts);
@@ -110,14 +103,15 @@ class ProofWriter {
 
   async #create({ fields, isSession }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
     const proof = { ...fields, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
-    await this.#proofs.create(proof);
+    const release = await this.#proofs.create(proof, this.context.clock);
     const paths = new ItemPaths(proof, this.#proofs.getGrants(toWorkspaceId(proof.key)));
-    this.#kept.set(proof.key, { proof, isSession, paths, stop: new AbortController() });
+    this.#kept.set(proof.key, { proof, isSession, paths, release, stop: new AbortController() });
     return { key: proof.key };
   }
 
   async #bind(kept: Kept, job: string): Promise<void> {
     await this.#proofs.replace({ ...kept.proof, job });
+    kept.job = job;
     kept.work = Promise.all([this.#serve(kept, job), succeeds(this.#tidyOthers(kept.proof))]);
   }
 
@@ -129,38 +123,38 @@ class ProofWriter {
     await sleep(this.context.clock, serveAfterMs, stop.signal);
     if (stop.signal.aborted) return;
     try {
-      await (await import('./serve-files.js')).serveWorkspace(this.context, job, toWorkspaceId(proof.key), stop);
+      await (
+        await import('./serve-files.js')
+      ).serveProof(this.context, await this.#createClient(), { ...proof, job }, stop.signal);
     } catch (error) {
       if (stop.signal.aborted) return;
-      const remedy = `To serve them again, run \`das results ${job}\``;
+      const remedy = `To serve them again, run \`das job resume ${job}\``;
       this.context.note(`other machines get no more files: ${getErrorMessage(error)}. ${remedy}`);
     }
   }
 
   /** The service first completes the changes that it has begun, because they need the proof. */
-  async #release({ proof, stop, work }: Kept, action: 'end' | 'remove'): Promise<void> {
+  async #release({ proof, stop, work, release }: Kept, action: 'end' | 'remove' | 'keep'): Promise<void> {
     const id = toWorkspaceId(proof.key);
     stop.abort();
     await work;
-    await (action === 'end' ? endProof(this.#proofs, id) : this.#proofs.remove(id));
+    if (action !== 'keep') await (action === 'end' ? endProof(this.#proofs, id) : this.#proofs.remove(id));
+    release();
     this.#kept.delete(proof.key);
   }
 
-  /** A program cannot remove a proof if Ctrl-C came before its key. Such a proof has no job. */
-  async #removeUnbound(): Promise<void> {
-    for (const kept of this.#kept.values()) if (kept.work === undefined) await this.#release(kept, 'remove');
-  }
-
-  async #leave(): Promise<{ readonly isServing: boolean }> {
-    for (const kept of this.#kept.values()) if (kept.isSession) await this.#release(kept, 'remove');
-    const [first] = this.#kept.values();
-    if (first === undefined) return { isServing: false };
-    const client = await this.#createClient();
-    await succeeds(tidyJobs(client, this.#proofs, first.proof));
-    const open = await Promise.all([...this.#kept.keys()].map((key) => this.#proofs.readProof(toWorkspaceId(key))));
-    const isServing = open.some(Boolean) && !(await isPrivateCluster(this.context, client));
-    if (!isServing) this.stopServices();
-    return { isServing };
+  /** If the cluster does not end the job in time, its proof stays for the next `das`. A proof has no job if Ctrl-C came before its key. */
+  async #abandon(kept: Kept): Promise<void> {
+    const { job, isSession } = kept;
+    const client = job === undefined ? undefined : await this.#createClient().catch(() => undefined);
+    if (job === undefined || client === undefined)
+      return this.#release(kept, job === undefined || isSession ? 'remove' : 'keep');
+    await abandonJob(client, job, cancelMs);
+    if (isSession) return this.#release(kept, 'remove');
+    const view = await findJob({ client, signal: AbortSignal.timeout(cancelMs / 2) }, job).catch(() => undefined);
+    if (view?.state === 'cancelled')
+      this.context.note(`job ${job} has ended with its program; das retry ${job} continues it`);
+    await this.#release(kept, view !== undefined && isJobEnded(view.state) ? 'end' : 'keep');
   }
 
   /** The program reports outages itself, so this client has no notes. */

@@ -1,12 +1,13 @@
 import { type ClusterClient, ProblemError, followCompletedLines } from '@das/api-client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
+import { ProofFolder } from '@das/workspace';
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { UsageError, parseOutputName } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { resumeService } from '../modes/serving/background.js';
+import { listInterrupted } from '../modes/series/leftovers.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { readRepeatNotes } from '../output/event.js';
@@ -43,10 +44,10 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   await checkOutputFolder(context.options, context.io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
-  await Promise.all([client.learn(), resumeService(context, client, job)]);
+  const [interrupted] = await Promise.all([listInterrupted(new ProofFolder(context.io.env), job), client.learn()]);
   // The watch of a running job shows these notes itself.
   const repeats = isJobEnded(job.state) ? await readRepeatNotes(client, job) : [];
-  for (const note of [...repeats, ...listRowNotes(job, context.options)]) context.note(note);
+  for (const note of [...repeats, ...interrupted, ...listRowNotes(job, context.options)]) context.note(note);
   const isFollowed =
     isUnordered(job, context.options) || (follow === true && !isJobEnded(job.state) && table === undefined);
   const resume = formatResumeCommand(job.id, context.options);

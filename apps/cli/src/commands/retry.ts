@@ -1,19 +1,22 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { type JobView, type Origin, type Submission, api, detectLanguage, getMode } from '@das/contracts';
+import type { ClusterClient } from '@das/api-client';
+import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
+import { hasCode } from '../errors.js';
 import { isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm-packages.js';
 import { createOrigin, describeChanges, isOwn, readSubmission, recallHabits, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
-import { resumeService } from '../modes/serving/background.js';
+import { continueOpenJob } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { namesHosts } from './hosts/host-options.js';
+import { printResults } from './results.js';
 import { openHabits, prepareRetry, withCommandFields } from './run/open-habits.js';
 import { createSpec } from './run/run.js';
 import { type RunOptions, JobRun } from './run/run-job.js';
@@ -31,7 +34,8 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, reader.call(api.getJob, { job: id }));
-  await resumeService(given, reader, job);
+  if (getMode(job) === 'inPlace' && !isJobEnded(job.state) && !hasChanges(given.options, changes))
+    return awaitJob(given, reader, job);
   const old = await readSubmission(reader, job);
   const mode = await recallMode(given, reader, job);
   const isInPlace = getMode(job) === 'inPlace';
@@ -52,7 +56,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
   const habits = await openHabits(context, true);
-  const fields = habits && prepareRetry(habits, old, program);
+  const fields = habits && prepareRetry(habits, old, program, isInPlace);
   const spec = {
     ...withCommandFields(changes, fields),
     // With `-S :`, the retry has none of the old hosts.
@@ -68,6 +72,31 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const jobRun = await JobRun.open({ ...context, habits }, hostNames);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
+}
+
+/** Returns whether the retry asks for more than the result of its job. `changes` are the fields of its submission. */
+function hasChanges(options: RetryOptions, changes: Record<string, unknown>): boolean {
+  const isSet = (value: unknown): boolean =>
+    typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== undefined;
+  const { all, script, command, include } = options;
+  return namesHosts(options) || [all, script, command, include, ...Object.values(changes)].some(isSet);
+}
+
+/** Continues a job that has not ended, and prints its result. As in every retry, Ctrl-C cancels the job. */
+async function awaitJob(context: Context<RetryOptions>, client: ClusterClient, job: JobView): Promise<void> {
+  context.note(`job ${job.id} has not ended, so it continues`);
+  const view = await continueOpenJob(context, client, job).catch((thrown: unknown) => {
+    if (hasCode(thrown, 'JOB_ENDED')) return job;
+    throw thrown;
+  });
+  if (context.options.detach === true) return context.print(view, view.id);
+  // A live pipe has its own reader, and a command of `das exec` has no items.
+  if ((job.open ?? job.command) !== undefined) return printResults(context, job.id);
+  const { origin } = await readSubmission(client, job);
+  const options = { ...context.options, ...(await recallOutputs(context, origin)) };
+  const mode = await recallMode(context, client, job);
+  const jobRun = await JobRun.open({ ...context, options, mode }, Object.keys(job.hosts ?? {}));
+  await jobRun.complete(Promise.resolve({ job: { ...view, notes: undefined } }));
 }
 
 /** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */

@@ -7,14 +7,16 @@ describe('an interrupt of das run', () => {
     const clock = new FakeClock();
     const messages: string[] = [];
     const deletions: ((outcome: 'done' | Error) => void)[] = [];
-    const remove = () =>
-      new Promise<never>((resolve, reject) =>
-        deletions.push((outcome) => (outcome === 'done' ? resolve(undefined as never) : reject(outcome))),
-      );
+    const requests: unknown[] = [];
+    const remove = (_: unknown, request?: unknown) =>
+      new Promise<never>((resolve, reject) => {
+        requests.push(request);
+        deletions.push((outcome) => (outcome === 'done' ? resolve(undefined as never) : reject(outcome)));
+      });
     const interrupt = new RunInterrupt({ client: { call: remove }, clock, say: (line) => messages.push(line) });
     const never = interrupt.waitFor(new Promise<never>(() => undefined));
     never.catch(() => undefined);
-    return { clock, messages, deletions, interrupt, never };
+    return { clock, messages, requests, deletions, interrupt, never };
   };
 
   it('aborts an incomplete submission', async () => {
@@ -60,6 +62,34 @@ describe('an interrupt of das run', () => {
     interrupt.press();
     await expect(never).rejects.toThrow(new ExitError(130));
     expect(messages.at(-1)).toBe('exited without waiting for the cancellation; check the job with `das job j-1`');
+  });
+
+  const [soon, plain, now] = [{ job: 'j-1', soon: true }, { job: 'j-1' }, { job: 'j-1', now: true }];
+
+  it.each([
+    ['INT', [soon]],
+    ['INT INT', [soon, now]],
+    ['TERM TERM', [plain]],
+    ['INT TERM TERM', [soon, plain]],
+    ['INT INT TERM', [soon, now]],
+    ['TERM INT', [plain, now]],
+  ])('of a job in place answers %s with the cancellations %j, and still waits', (signals, expected) => {
+    const { messages, requests, interrupt } = setUp();
+    interrupt.onAccepted('j-1');
+    for (const signal of signals.split(' '))
+      if (signal === 'INT') interrupt.press(true);
+      else interrupt.terminate();
+    expect([requests, interrupt.signal.aborted]).toEqual([expected, false]);
+    expect(messages[0]!.includes('waiting for the running ones')).toBe(expected[0] === soon);
+  });
+
+  it('is no longer patient if the terminal closes before the job is known', () => {
+    const { requests, interrupt } = setUp();
+    interrupt.onSent();
+    interrupt.press(true);
+    interrupt.terminate();
+    interrupt.onAccepted('j-1');
+    expect(requests).toEqual([plain]);
   });
 
   it('reports why a cancellation failed, and terminates the command after three failures', async () => {

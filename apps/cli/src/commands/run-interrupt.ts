@@ -19,13 +19,14 @@ interface Context {
 
 /**
  * Handles Ctrl-C in `das run`. The first Ctrl-C cancels the job, or aborts an incomplete upload. The second one ends the running items at once,
- * and the third one the command. A hangup ends only the command.
+ * and the third one the command. The running items get 2 s in between, or all the time that they need.
  */
 export class RunInterrupt {
   readonly #leaving = new AbortController();
   readonly #pressed = new AbortController();
   #cancelling = false;
   #isUrgent = false;
+  #isPatient = false;
   #tries = 0;
   #sent = false;
   #job: string | undefined;
@@ -74,7 +75,15 @@ export class RunInterrupt {
     if (this.#cancelling) this.#cancel(job);
   }
 
-  /** Called when the terminal has closed. `resume` is the command that waits for the job again. */
+  /** Cancels the job, and gives its running items 2 s. A repeated call changes nothing, because a closing terminal sends two signals. */
+  terminate(): void {
+    if (!this.#cancelling) return this.press();
+    const job = this.#isPatient && !this.#isUrgent ? this.#job : undefined;
+    this.#isPatient = false;
+    if (job !== undefined) this.#cancel(job);
+  }
+
+  /** Ends only the command, because its job continues without a terminal. `resume` is the command that waits for the job again. */
   hangUp(resume: string): void {
     if (this.#cancelling) return this.#leave(this.#describeJob());
     if (this.#job === undefined && !this.#sent) return this.press();
@@ -92,11 +101,12 @@ export class RunInterrupt {
     return this.signal.reason;
   }
 
-  press(): void {
+  /** With `isPatient`, the first call lets the running items end normally. */
+  press(isPatient = false): void {
     this.#pressed.abort();
     if (this.#cancelling && this.#job !== undefined && !this.#isUrgent) return this.#hurry(this.#job);
     if (this.#cancelling || this.#tries >= cancelTriesMax) return this.#leave(this.#describeJob());
-    this.#cancelling = true;
+    [this.#cancelling, this.#isPatient] = [true, isPatient];
     if (this.#job !== undefined) return this.#cancel(this.#job);
     if (!this.#sent) return this.#leave('cancelled before the job was submitted');
     this.context.say('waiting for the job ID to cancel the job … (press Ctrl-C again to exit immediately)');
@@ -111,8 +121,13 @@ export class RunInterrupt {
   #cancel(job: string): void {
     const { client, say } = this.context;
     this.#tries++;
-    say(`cancelling job ${job} … (press Ctrl-C again to end its running items at once)`);
-    client.call(api.cancelJob, { job }, { signal: this.signal }).catch((thrown: unknown) => {
+    const soon = this.#isPatient || undefined;
+    say(
+      soon
+        ? `cancelling job ${job}: no further item starts; waiting for the running ones … (press Ctrl-C again to end them)`
+        : `cancelling job ${job} … (press Ctrl-C again to end its running items at once)`,
+    );
+    client.call(api.cancelJob, { job, soon }, { signal: this.signal }).catch((thrown: unknown) => {
       // The last items can end before the cancellation reaches their nodes.
       if (this.signal.aborted || (thrown instanceof Fault && thrown.code === 'JOB_ENDED')) return;
       this.#cancelling = false;

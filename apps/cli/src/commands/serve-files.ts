@@ -1,61 +1,64 @@
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/supervisor';
-import { ProofFolder } from '@das/workspace';
+import { type Proof, ProofFolder } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
-import { UsageError } from '../core/parse.js';
 import { findOwnProof } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
 import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
-/** Time for which the service waits for an earlier one to end (ms). */
-const lockWaitMs = 2_000;
 
-/** `das serve-files JOB WORKSPACE`: the file service of a job whose submitter has left. */
+/**
+ * `das serve-files JOB WORKSPACE`: serves the files of a job, and is the client of a detached one. Prints a line when it has taken over.
+ * Ends with the job, whose variables it erases, with its proof, and with the nodes of its home.
+ */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
-  const stop = new AbortController();
-  const removeListener = context.io.onInterrupt(() => stop.abort());
-  await serveWorkspace(context, job, workspace, stop).finally(removeListener);
-}
-
-/** Serves the files of a job. Ends with `stop`, with the job, whose variables it erases, with its proof, and with the nodes of its home. */
-export async function serveWorkspace(
-  context: Context,
-  job: string,
-  workspace: string,
-  stop: AbortController,
-): Promise<void> {
-  const { io, options, clock, note } = context;
-  const proofs = new ProofFolder(io.env);
+  const { io, options, clock } = context;
+  const [proofs, stop] = [new ProofFolder(io.env), new AbortController()];
   const proof = await findOwnProof(proofs, job, workspace);
-  if (proof === undefined)
-    throw new UsageError(`job ${job} has ended, or was not submitted from this machine and account`, {});
+  if (proof === undefined) return io.out(`job ${job} has ended, or was not submitted from this machine and account\n`);
   const endpoint = await resolveEndpoint(options, io);
-  const home = endpoint.home && resolveHome(options, io);
-  const isWanted = async (): Promise<boolean> =>
-    (await proofs.readProof(workspace)) !== undefined && (home === undefined || isRunning(home));
+  const isHomeRunning = await watchHome(endpoint.home && resolveHome(options, io));
+  const isWanted = async (): Promise<boolean> => (await proofs.readProof(workspace)) !== undefined && isHomeRunning();
   const check = async () => (await isWanted().catch(() => false)) || stop.abort();
-  const cancelChecks = clock.callEvery(checkMs, () => void check());
-  // The caller reports outages itself, so this client has no notes.
+  const cancels = [io.onInterrupt(() => stop.abort()), clock.callEvery(checkMs, () => void check())];
+  // This process has no terminal, so its client has no notes.
   const client = new CliClient(endpoint, clock);
   try {
-    await client.learn(stop.signal);
-    const served = { client, job, proof, proofs, note, isTrusted: await isTrusted(context, client, proof.cluster) };
-    if (!(await serveJob(served, stop.signal, lockWaitMs))) return;
+    if (proof.isDetached === true) cancels.push(await proofs.getClientSigns(workspace).hold(clock));
+    await succeeds(io.out('ready\n'));
+    await succeeds(serveProof(context, client, { ...proof, job }, stop.signal));
     // The service stops before the job if the token lacks the scopes for a copy.
-    while (!stop.signal.aborted) {
+    for (; !stop.signal.aborted; await sleep(clock, tidyEveryMs, stop.signal)) {
       await succeeds(tidyJobs(client, proofs, proof));
-      if (await isWanted()) await sleep(clock, tidyEveryMs, stop.signal);
-      else stop.abort();
+      await check();
     }
   } finally {
-    cancelChecks();
+    for (const cancel of cancels) cancel();
   }
 }
 
-const isRunning = async (home: string): Promise<boolean> =>
-  (await findSupervisor(home)) !== undefined && (await readState(home))?.state !== 'stopping';
+/** Serves the files of a job until it ends, or until the signal. @throws the errors of {@link serveJob}. */
+export async function serveProof(
+  context: Context,
+  client: CliClient,
+  proof: Proof & { readonly job: string },
+  signal: AbortSignal,
+): Promise<void> {
+  await succeeds(client.learn(signal));
+  const served = { client, job: proof.job, proof, proofs: new ProofFolder(context.io.env), note: context.note };
+  await serveJob({ ...served, isTrusted: await isTrusted(context, client, proof.cluster) }, signal);
+}
+
+/** Returns a test for whether the supervisor that runs now is still at work. A later one must not continue the job. */
+async function watchHome(home: string | undefined): Promise<() => Promise<boolean>> {
+  const first = home === undefined ? undefined : await findSupervisor(home);
+  return async () =>
+    home === undefined ||
+    first === undefined ||
+    ((await findSupervisor(home))?.pid === first.pid && (await readState(home))?.state !== 'stopping');
+}

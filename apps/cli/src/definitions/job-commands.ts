@@ -27,7 +27,7 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .command('results <id>')
     .summary('print the result of a job, after its end')
     .description(
-      'Wait for a job and print its result. After --detach or a closed terminal, also write the --output and --output-dir of das run.',
+      'Wait for a job and print its result. After --detach, also write the --output and --output-dir of das run.',
     )
     .option('--partial', 'print {"item":…,"value":…} for each item that is done, even if the job failed or still runs')
     .option(

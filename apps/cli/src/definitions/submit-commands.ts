@@ -5,8 +5,8 @@ import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.j
 
 const exitCodesHelp = `
 Exit codes: 0 succeeded, 1 failed, 2 invalid arguments or input, 130 cancelled.
-Ctrl-C cancels the job. After the job has ended, Ctrl-C only stops printing the result.
-If the terminal closes, das exits with 129 and the job continues. \`das results\` waits for it again.
+Ctrl-C cancels the job and waits for its running items; a second one ends them.
+If the terminal closes, das exits with 129 and cancels the job. A sandbox job continues.
 If the reader of the result closes the pipe (| head), a command that still runs is cancelled. The exit code is then 141.`;
 
 const execCodesHelp = `
@@ -94,7 +94,7 @@ function addRetryCommand(program: Command, bound: Bind): void {
     .summary('run the failed items of a job again')
     .description(
       'Run the items that failed or never ran in an ended job, and print the complete result. ' +
-        'Also continues a cancelled job. The items come from the old job, and so do all options that you do not specify.',
+        'Also continues a job that was cancelled or waits, and skips what later jobs of the same command have finished. The items come from the old job, and so do all options that you do not specify.',
     )
     .addHelpText('after', exitCodesHelp)
     .action(bound(async () => (await import('../commands/retry.js')).retry));

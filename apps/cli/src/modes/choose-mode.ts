@@ -70,4 +70,9 @@ const createInPlaceMode = (
   { io, options, note }: ModeContext,
   { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
   earlier?: ProofSource['earlier'],
-): JobMode => new InPlaceMode({ io, cluster, user, include: options.include ?? [], earlier }, options, note);
+): JobMode =>
+  new InPlaceMode(
+    { io, cluster, user, include: options.include ?? [], isDetached: options.detach, earlier },
+    options,
+    note,
+  );

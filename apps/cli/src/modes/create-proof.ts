@@ -9,7 +9,7 @@ import {
   type Proof,
   type ProvenCode,
   createWorkspaceKey,
-  describeVariables,
+  describeSeries,
   readPlace,
   readProcessSettings,
 } from '@das/workspace';
@@ -25,6 +25,7 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
   readonly io: ProcessIo;
   /** The values of `--include`. */
   readonly include: readonly string[];
+  readonly isDetached?: boolean | undefined;
   /** For a retry: the note of the old job. Nothing in a proof comes from the cluster, which could otherwise choose what runs. */
   readonly earlier?: (JobNote & { readonly id: string }) | undefined;
 }
@@ -32,7 +33,7 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
 
 /** Describes a job and the environment of this process, under a new key. @throws UsageError. */
-export async function createProof({ spec, program }: Draft, source: ProofSource, now: number): Promise<Proof> {
+export async function createProof({ spec, program, joblog }: Draft, source: ProofSource): Promise<Proof> {
   const { io, earlier, cluster, user } = source;
   const folder = earlier?.folder ?? io.cwd;
   const given = (spec['env'] ?? {}) as Variables;
@@ -42,7 +43,7 @@ export async function createProof({ spec, program }: Draft, source: ProofSource,
   const include = [...(earlier?.grants.include ?? []), ...included.flat()];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
   checkRecalledVariables(names, variables);
-  return {
+  const proof = {
     key: createWorkspaceKey(),
     cluster,
     user,
@@ -50,11 +51,8 @@ export async function createProof({ spec, program }: Draft, source: ProofSource,
     codeFolder,
     code,
     params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as JobNote['params']) },
-    resumable: {
-      variables: createHash('sha256').update(describeVariables(variables)).digest('hex'),
-      submittedAt: now,
-      shellText,
-    },
+    shellText,
+    isDetached: source.isDetached,
     grants: { include: [...new Set(include)], variables: [...new Set(names)] },
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
@@ -63,6 +61,13 @@ export async function createProof({ spec, program }: Draft, source: ProofSource,
     variables,
     ...readProcessSettings(),
   };
+  return { ...proof, series: code.command?.once === true ? undefined : findSeries(proof, earlier, joblog?.path) };
+}
+
+/** A retry stays in the series of its job, even with other code. A job of Python has none, so its retries form one. */
+function findSeries(proof: Proof, earlier: ProofSource['earlier'], log: string | undefined): Proof['series'] {
+  if (earlier !== undefined) return { key: earlier.series?.key ?? earlier.id, log: earlier.series?.log };
+  return { key: createHash('sha256').update(describeSeries(proof, log)).digest('hex'), log };
 }
 
 /** Returns the variables that a program would get if the user had started it instead of `das`. */
@@ -79,8 +84,8 @@ function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
 function describeProgram(
   program: Program | undefined,
   earlier: JobNote | undefined,
-): Pick<JobNote, 'code' | 'codeFolder'> & { readonly shellText: string | undefined } {
-  if (program === undefined && earlier !== undefined) return { ...earlier, shellText: earlier.resumable?.shellText };
+): Pick<JobNote, 'code' | 'codeFolder' | 'shellText'> {
+  if (program === undefined && earlier !== undefined) return earlier;
   if (program === undefined) throw new TypeError('a new job needs a program');
   const { language } = program.spec['code'] as { readonly language: Language };
   const { filename, bytes = Buffer.of() } = program.code;

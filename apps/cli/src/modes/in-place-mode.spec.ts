@@ -108,33 +108,34 @@ describe('a job in place', () => {
   });
 });
 
-describe('--resume of an unfinished command with --files', () => {
-  it.each([true, false])('is refused if the job has edited one of them: %s', async (isEdited) => {
-    const path = join(stub.cwd, 'a.txt');
-    writeFileSync(path, 'a');
-    const ended = view('cancelled');
-    stub.routes['GET /v1/jobs/j-1'] = (_, response) => {
-      if (isEdited) writeFileSync(path, 'Xa');
-      response.end(JSON.stringify(ended));
-    };
-    const words = ['run', '--command', 'sed -i s/^/X/ {}', '--files', 'a.txt'];
+describe('a new job of a series', () => {
+  const words = ['run', '--command', 'echo {}', '--range', '0:3'];
+  const listEarlier = () => stub.uploads.map((body) => /"series":\{"jobs":(\[.*?\])/.exec(body)?.[1]);
+
+  it('names the earlier job only with --resume, and only if its command is the same', async () => {
     await das(...words);
-    const { err } = await das(...words, '--resume');
-    expect([err.includes('have changed while job j-1 ran'), proofs.length]).toEqual([isEdited, isEdited ? 1 : 2]);
+    await das('run', '--command', 'echo other {}', '--range', '0:3', '--resume');
+    await das(...words, '--resume');
+    expect(listEarlier()).toEqual([undefined, '[]', '[{"job":"j-1"}]']);
+  });
+
+  it('names an open job, with which it must share no item', async () => {
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('running')));
+    await das(...words, '--detach');
+    await das(...words, '--detach');
+    expect(listEarlier()).toEqual([undefined, '[{"job":"j-1","isOpen":true}]']);
+  });
+
+  it('says that the newest job is unfinished', async () => {
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('cancelled')));
+    await das(...words);
+    const ended = Date.now();
+    await until(() => Date.now() > ended);
+    expect((await das(...words)).err).toContain('job j-1 of this command is unfinished, with 1 of 3 items done');
   });
 });
 
 describe('the retry of a job in place', () => {
-  it.each([[['retry', 'j-1']], [['run', '--command', 'echo {}', '--range', '0:3', '--resume']]])(
-    'needs --all after %j has continued the command',
-    async (words) => {
-      await das('run', '--command', 'echo {}', '--range', '0:3', '--resume');
-      await das(...words);
-      expect(await das('retry', 'j-1')).toMatchObject({ code: 2, err: expect.stringContaining('has continued job') });
-      expect([proofs.length, (await das('retry', 'j-1', '--all')).code]).toEqual([2, 0]);
-    },
-  );
-
   it('has a new key and the current variables, but the code of the private note', async () => {
     await das('run', '--command', 'echo {}', '--range', '0:3', '--param', 'a=1');
     const forged = { code: { language: 'command', text: 'evil' }, command: { run: 'shell' } };

@@ -1,34 +1,42 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
 import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listOwnNodes } from '../client/own-cluster.js';
+import { readAhead } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import type { CommandOptions, Program } from '../input/program.js';
-import { type Heritage, checkRetry, inheritItems, settleRecords } from './continued-jobs.js';
+import { readLogStamp } from '../output/items/log-stamp.js';
 import { type ProofSource, createProof } from './create-proof.js';
 import { grantItems, listItemTexts, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
-import { Resumption } from './resumption.js';
+import { toEnding } from './series/abandoned-jobs.js';
+import { type Joined, joinSeries } from './series/join-series.js';
+import { hasJournals } from './series/leftovers.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
+import type { ServedJob } from './serving/served-job.js';
 import { tidyJobs } from './tidy.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the proof with which its nodes run the job (ADR 82). */
 export class InPlaceMode implements JobMode {
+  readonly isInPlace = true;
   readonly #proofs: ProofFolder;
   #key = '';
   #itemPaths: ItemPaths | undefined;
-  #resumption: Resumption | undefined;
+  /** After this call, this process is no longer the client of the job. */
+  #release: Cancel | undefined;
   #service: ForegroundService | undefined;
+  /** The write that adds the ID of the job to its proof. */
+  #binding: Promise<void> = Promise.resolve();
   #housework: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -56,101 +64,89 @@ export class InPlaceMode implements JobMode {
     return this.source.earlier?.code.command;
   }
 
-  async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {
-    const proof = await createProof(draft, this.source, client.clock.now());
+  async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {
+    const draft = await drainPipe(given, submission.signal);
+    const proof = await createProof(draft, this.source);
     const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, proof.cluster);
-    this.#resumption = new Resumption(this.#proofs, proof, draft);
-    const resumed = await this.#resumption.findSource();
-    const [{ retryOf }, runsAll] = [draft, draft.spec['items'] === 'all'];
-    if (hasJournals(proof) && retryOf !== undefined && !runsAll) await checkRetry(client, this.#proofs, retryOf);
-    const heritage = runsAll || !hasJournals(proof) ? undefined : await this.#findHeritage(client, retryOf, resumed);
-    const begunItems = await this.#store(proof, heritage).catch(({ code }: NodeJS.ErrnoException) => {
-      throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
-        hint: 'make this folder writable, or add --sandbox',
-      });
-    });
-    // A retry runs in the folder of the old job, so it belongs to that folder.
-    const origin = { ...(draft.spec as JobOptions).origin, folder: proof.folder };
-    const spec = { ...draft.spec, origin, reuse: resumed?.job, begunItems, isUntrusted: mayCopy ? undefined : true };
+    const [id, { signal }] = [toWorkspaceId(proof.key), submission];
     this.#key = proof.key;
     let isSent = false;
-    const { signal } = submission;
     const onSent = (): void => ((isSent = true), submission.onSent());
-    const job = await this.#send(client, { ...draft, spec }, { signal, onSent }).catch(async (thrown: unknown) => {
-      if (!isSent || !mayBeAccepted(thrown, signal)) await this.#proofs.remove(toWorkspaceId(proof.key));
+    try {
+      const joined = await this.#store(client, proof, draft, signal);
+      // A retry runs in the folder of the old job, so it belongs to that folder.
+      const origin = { ...(draft.spec as JobOptions).origin, folder: proof.folder };
+      const spec = { ...draft.spec, ...joined?.fields, origin, isUntrusted: mayCopy ? undefined : true };
+      const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
+      const bound = { ...proof, job: job.id, series: joined?.place };
+      this.#serve({ client, job: job.id, proof: bound, proofs: this.#proofs, note: this.note, isTrusted: mayCopy });
+      return job;
+    } catch (thrown) {
+      draft.close?.();
+      this.#release?.();
+      if (!isSent || !mayBeAccepted(thrown, signal)) await succeeds(this.#proofs.remove(id));
       throw thrown;
-    });
-    // The job runs already, so an error must not end the command. The next command continues this work.
-    const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
-    const accepted = { ...proof, job: job.id, continues: retryOf ?? resumed?.job };
-    this.#housework = Promise.allSettled([this.#proofs.replace(accepted), tidying]);
-    const served = { client, job: job.id, proof, proofs: this.#proofs, note: this.note };
-    this.#service = new ForegroundService({ ...served, isTrusted: mayCopy });
-    for (const note of this.#resumption.listNotes(job)) this.note(note);
-    return job;
+    }
   }
 
-  async #findHeritage(
-    client: ClusterClient,
-    retryOf: string | undefined,
-    resumed: { readonly job: string; readonly id: string } | undefined,
-  ): Promise<Heritage | undefined> {
-    const [job, id, isRenumbered] = [
-      resumed?.job ?? retryOf,
-      (resumed ?? this.source.earlier)?.id,
-      resumed !== undefined,
-    ];
-    if (job === undefined || id === undefined) return undefined;
-    return { id, isRenumbered, records: await settleRecords(client, this.#proofs, { job, id }, isRenumbered) };
+  /** The job runs already, so an error must not end the command. The next command continues this work. */
+  #serve(served: ServedJob): void {
+    const { client, proof, proofs } = served;
+    this.#binding = proofs.replace(proof);
+    const flushing = proof.series && proofs.getSeries(proof.series.key).flush();
+    this.#housework = Promise.allSettled([
+      this.#binding,
+      flushing,
+      tidyJobs(client, proofs, proof, toWorkspaceId(proof.key)),
+    ]);
+    this.#service = new ForegroundService(served);
   }
 
-  /** Returns the items that must run in place. */
-  async #store(proof: Proof, heritage: Heritage | undefined) {
-    await this.#proofs.create(proof);
-    const grants = this.#proofs.getGrants(toWorkspaceId(proof.key));
-    if (this.source.earlier !== undefined) grants.inherit(this.#proofs.getGrants(this.source.earlier.id));
-    this.#itemPaths = new ItemPaths(proof, grants);
-    if (!hasJournals(proof)) return undefined;
-    const id = toWorkspaceId(proof.key);
-    if (heritage === undefined) return void (await this.#proofs.getJournals(id).create());
-    return inheritItems(this.#proofs, id, heritage);
+  /** Writes the proof, and adds the job to its series. */
+  async #store(client: ClusterClient, proof: Proof, draft: Draft, signal: AbortSignal): Promise<Joined | undefined> {
+    const [proofs, id, { earlier, io }] = [this.#proofs, toWorkspaceId(proof.key), this.source];
+    try {
+      this.#release = await proofs.create(proof, client.clock);
+      if (earlier !== undefined) proofs.getGrants(id).inherit(proofs.getGrants(earlier.id));
+      this.#itemPaths = new ItemPaths(proof, proofs.getGrants(id));
+      if (hasJournals(proof)) await proofs.getJournals(id).create();
+      const context = { client, proofs, signal, note: this.note, startedAt: io.startedAt ?? client.clock.now() };
+      return proof.series && (await joinSeries(context, proof, proof.series, draft, earlier?.id));
+    } catch (thrown) {
+      const { code, path } = thrown as NodeJS.ErrnoException;
+      if (path === undefined && code !== 'ENOSPC' && code !== 'EDQUOT') throw thrown;
+      throw new UsageError(`the proof of the job cannot be written to ${proofs.path} (${code})`, {
+        hint: 'make this folder writable, or add --sandbox',
+      });
+    }
   }
 
-  async recordEnd(job: JobView, now: number): Promise<void> {
-    await this.#resumption
-      ?.save(job, now)
-      .catch((error: unknown) =>
-        this.note(
-          `--resume cannot continue this job, because the state of its files was not saved: ${getErrorMessage(error)}`,
-        ),
+  /** A job that has not ended is cancelled after this call, unless it is detached. */
+  async leave(job: JobView): Promise<void> {
+    const [service, { io, isDetached }] = [this.#service, this.source];
+    if (service === undefined) return;
+    await Promise.all([this.#housework, service.stop()]);
+    if (isJobEnded(job.state))
+      await this.#end(job, service.served).catch((error: unknown) =>
+        this.note(`your variables remain in ${this.#proofs.path}/${job.workspace}: ${getErrorMessage(error)}`),
       );
+    else if (isDetached === true) await startBackgroundService({ io, options: this.options }, service.served);
+    this.#release?.();
   }
 
-  /** A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them. */
-  async leave({ state, command, open, items }: JobView): Promise<void> {
-    // An open job ends without its client.
-    await Promise.all([this.#housework, this.#stopService(!isJobEnded(state) && open === undefined)]);
-    if (!isJobEnded(state)) return;
-    const id = toWorkspaceId(this.#key);
+  async #end(job: JobView, { client, proof }: ServedJob): Promise<void> {
+    const [id, ending, log] = [toWorkspaceId(proof.key), toEnding(job, client.clock.now()), proof.series?.log];
+    // A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them.
+    if (job.command !== undefined && ending.isComplete) return this.#proofs.remove(id);
+    // A note without its job would hide the finished items, for example after a full disk.
+    await this.#binding.catch(() => this.#proofs.replace(proof));
     // Journals that remain are deleted with the note.
-    if (state === 'succeeded' && items.failed === 0) await Promise.allSettled([this.#proofs.getJournals(id).clear()]);
-    await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : endProof(this.#proofs, id)).catch(
-      (error: unknown) => this.note(`your variables remain in ${this.#proofs.path}/${id}: ${getErrorMessage(error)}`),
-    );
-  }
-
-  async #stopService(isStillNeeded: boolean): Promise<void> {
-    const [service, { io }] = [this.#service, this.source];
-    if (service === undefined || !isStillNeeded) return service?.stop();
-    // A closing terminal sends a second hangup, which must not end this process before its successor has started.
-    const removeListener = io.onInterrupt(() => undefined);
-    await service.stop();
-    await startBackgroundService({ io, options: this.options }, service.served);
-    removeListener();
+    if (ending.isComplete) await succeeds(this.#proofs.getJournals(id).clear());
+    await endProof(this.#proofs, id, { ...ending, log: log === undefined ? undefined : await readLogStamp(log) });
   }
 
   async #send(client: ClusterClient, draft: Draft, submission: Submission) {
-    const { spec, program, list, ...parts } = draft;
+    const { spec, program, list, joblog: __, ...parts } = draft;
     const watched = grantItems(draft, this.#itemPaths!);
     const { env: _, ...shared } = spec;
     for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
@@ -169,7 +165,20 @@ export class InPlaceMode implements JobMode {
   }
 }
 
-const hasJournals = ({ code }: Proof): boolean => code.command !== undefined && code.command.once !== true;
+/** Later jobs of the series wait for this submission. One of them may feed its pipe, so the pipe is read first. A sample needs no end. */
+async function drainPipe(draft: Draft, signal: AbortSignal): Promise<Draft> {
+  const { input, close, spec } = draft;
+  if (input === undefined || close === undefined || spec['sample'] !== undefined) return draft;
+  signal.addEventListener('abort', close);
+  try {
+    const parts = await readAhead(input);
+    signal.throwIfAborted();
+    return { ...draft, input: parts };
+  } catch (thrown) {
+    close();
+    throw thrown;
+  }
+}
 
 /** Returns whether the job of a complete submission can exist although the client got this error. */
 const mayBeAccepted = (thrown: unknown, signal: AbortSignal): boolean =>

@@ -2,14 +2,15 @@ import type { ClusterClient } from '@das/api-client';
 import type { CommandSpec, JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
-import { formatCount } from '../core/format.js';
 import type { Work } from '../input/run-line/open-values.js';
 import type { FileList } from '../input/list-files.js';
 import type { CommandOptions, Program } from '../input/program.js';
+import type { JoblogStart } from '../output/items/log-stamp.js';
 
 export interface ModeOptions extends CommandOptions {
   /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
   readonly sandbox?: boolean;
+  readonly detach?: boolean;
 }
 
 /** A job that is ready to be submitted. */
@@ -20,12 +21,15 @@ export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'clos
   readonly program?: Program | undefined;
   /** The files of the job, if each file is one item. */
   readonly list?: FileList | undefined;
+  readonly joblog?: JoblogStart | undefined;
 }
 
 export type OldCommand = Pick<CommandSpec, 'run' | 'words'>;
 
 /** The two ways to submit a job: in place, or to a sandbox. All methods throw UsageError, and the errors of requests. */
 export interface JobMode {
+  /** A job in place ends with its client, and belongs to a series (ADR 121). */
+  readonly isInPlace: boolean;
   /** Reads the script, program or command. */
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program>;
   /** Adds to a program what its items need in this mode. */
@@ -37,8 +41,6 @@ export interface JobMode {
   readonly headers: Readonly<Record<string, string>>;
   /** Must be called with the JSON text of each item that the client adds, before it is sent. @throws file system errors. */
   grantItem?(json: string): void;
-  /** Is called as soon as the job has ended, before its result is written. `now` is in ms since 1970. Never throws. */
-  recordEnd(job: JobView, now: number): Promise<void>;
   /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */
   leave(job: JobView): Promise<void>;
 }
@@ -47,7 +49,3 @@ export interface JobMode {
 export const toFileInput = ({ files }: FileList, readLines: InputPart['open']): InputPart[] => [
   { name: files.length === 1 ? (files[0]?.name ?? '') : `${files.length} files`, open: readLines },
 ];
-
-/** Says how many results a job has kept from an earlier one. */
-export const formatResumed = ({ reused, items }: JobView): string =>
-  `resumed ${reused?.items ?? 0} of ${formatCount(items.total, 'item')}`;

@@ -17,11 +17,12 @@ import { type CommandOptions, type Program, isCommand, resolveProgram } from '..
 import { withItemFiles } from '../input/run-line/item-files.js';
 import type { Work } from '../input/run-line/open-values.js';
 import type { ProcessIo } from '../process-io.js';
-import { type Draft, type JobMode, type ModeOptions, type OldCommand, formatResumed, toFileInput } from './mode.js';
+import { type Draft, type JobMode, type ModeOptions, type OldCommand, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {
+  readonly isInPlace = false;
   readonly headers = {};
   #housework: Promise<unknown> = Promise.resolve();
 
@@ -43,7 +44,7 @@ export class SandboxMode implements JobMode {
 
   async submit(
     client: ClusterClient,
-    { spec, program, list, ...parts }: Draft,
+    { spec, program, list, joblog: _, ...parts }: Draft,
     submission: Submission,
   ): Promise<JobView> {
     const { io, note } = this.context;
@@ -59,11 +60,10 @@ export class SandboxMode implements JobMode {
     const job = await submitJob(client, all, `das-${createId()}`, submission);
     // The job runs already, so an error must not end the command. The next command continues this work.
     this.#housework = Promise.allSettled([tidyOpenJobs(client, new ProofFolder(io.env))]);
-    if (job.reused !== undefined) note(`${formatResumed(job)} from job ${job.reused.of}`);
+    if (job.reused !== undefined)
+      note(`resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`);
     return job;
   }
-
-  async recordEnd(): Promise<void> {}
 
   async leave(): Promise<void> {
     await this.#housework;

@@ -101,6 +101,7 @@ export const indentTraceback = (traceback = ''): string[] =>
 /** The facts about a job that the client adds. */
 interface JobExtras {
   readonly repeats?: readonly string[];
+  readonly interrupted?: readonly string[];
   /** The folders outside the work and the software that each copy has read. */
   readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
 }
@@ -125,6 +126,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ['kept', formatMixedResults(job)],
     ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],
     ['state', job.state],
+    ['stopped', job.interrupted?.join(`\n${' '.repeat(12)}`)],
     ['items', hasItems(job) ? formatItems(job) : undefined],
     [job.waiting?.used ? 'slots' : 'waiting', job.waiting?.text],
     ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],

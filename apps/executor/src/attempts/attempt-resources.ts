@@ -155,7 +155,13 @@ export class AttemptResources {
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
     const sandboxes = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const proofs = new ProofFolder(env);
-    const workspaces = new Workspaces({ ...own, env, proofs, checker: new ProofChecker(proofs, cluster, clock) });
+    const workspaces = new Workspaces({
+      ...own,
+      env,
+      clock,
+      proofs,
+      checker: new ProofChecker(proofs, cluster, clock),
+    });
     const copies = new Copies({
       ...own,
       clock,

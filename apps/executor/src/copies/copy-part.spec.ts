@@ -43,7 +43,7 @@ async function createMachines() {
     limits: {},
   };
   const proofs = new ProofFolder({ HOME: home });
-  await proofs.create(proof);
+  (await proofs.create(proof, new FakeClock()))();
   const openService = () => FileService.open(proof, { proofs, clock: new FakeClock(), findNode: async () => 'lab-2' });
   const machines = {
     profiles: new Profiles(),

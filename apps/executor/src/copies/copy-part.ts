@@ -10,7 +10,7 @@ import {
   recordedBytesMax,
   spareReasons,
 } from '@das/contracts';
-import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@das/execution';
+import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/execution';
 import { formatBytes } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
@@ -20,7 +20,7 @@ import type { CopyJob } from './copy-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
-import { encodeResults, recoverResults } from './recorded-results.js';
+import { recoverResults } from './recorded-results.js';
 import { ServiceLine, isRefusal } from './service-line.js';
 import type { WaitMeter } from './wait-meter.js';
 import { WorkerSource } from './worker-source.js';

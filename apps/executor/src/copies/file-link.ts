@@ -121,7 +121,7 @@ export class FileLink {
     const silence = `the machine of the submitter has not answered for ${waitMs / 1_000} s`;
     const [message, hint] =
       problem === undefined
-        ? [silence, `on that machine, run: das results ${attempt.job}`]
+        ? [silence, `on that machine, run: das job resume ${attempt.job}`]
         : [`${silence}: ${problem}`, 'let both machines reach the port of the API; a proxy must pass on HTTP upgrades'];
     this.#requests.reject(new NodeIncompatibleError('FILES_UNAVAILABLE', message, hint));
   }

@@ -2,8 +2,8 @@ import { open } from 'node:fs/promises';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { freeMemory } from '@das/platform/basics';
 import type { ViewChange } from '@das/workspace';
+import { createReplayFault } from '@das/execution';
 import { toDescriptorPath } from '@das/kernel';
-import { createReplayFault } from './recorded-results.js';
 import type { ServiceLine } from './service-line.js';
 
 type Stage = Extract<FileRequest, { readonly ask: 'stage' }>;

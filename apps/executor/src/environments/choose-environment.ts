@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, getMode, hasBegunItems } from '@das/contracts';
+import { type Assignment, type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal } from '@das/workspace';
@@ -46,9 +46,4 @@ async function checkCopy(
   if (obstacle !== undefined)
     throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
   if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', reason, '');
-  if (hasBegunItems(workspace, assignment))
-    throw createRefusal(
-      'the earlier job has begun these items on your machine',
-      'Let your machine finish them, or run all items again with das retry --all',
-    );
 }

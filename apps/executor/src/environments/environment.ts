@@ -1,5 +1,5 @@
 import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
-import type { Inheritance, RecordedPart } from '@das/execution';
+import type { RecordedPart } from '@das/execution';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
 import type { SecretMask } from '../script-variables.js';
@@ -17,7 +17,7 @@ export interface JobEnvironment {
   /** The steps that only a part on a copy has. */
   readonly copy?: CopyPart;
   /** Fences the earlier attempts of the part. Returns their results if a copy has already made the changes of its items. */
-  readonly recover?: (() => Promise<RecordedPart | Inheritance | undefined>) | undefined;
+  readonly recover?: (() => Promise<RecordedPart | undefined>) | undefined;
 }
 
 /** The first items of an attempt, if they are read in advance. */

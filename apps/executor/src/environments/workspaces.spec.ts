@@ -2,6 +2,7 @@ import { type Assignment, type JobSpec, commandSchema, jobDefaults } from '@das/
 import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
 import { type Proof, ProofFolder, readNodePlace } from '@das/workspace';
 import { ProofChecker } from './proof-checker.js';
 import { Workspaces } from './workspaces.js';
@@ -29,15 +30,17 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
   });
   const [clock, notes] = [new FakeClock(), [] as string[]];
   const readPlace = async () => ({ ...place, isContainer: false, ...ofNode });
+  const proofs = new ProofFolder({ HOME: createTestFolder() });
   const workspaces = new Workspaces({
     node: parseNodeId('lab-2'),
     env: { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
     checker: new ProofChecker({ readProof: async (id) => stored.get(id) }, 'c', clock, readPlace),
-    proofs: new ProofFolder({ HOME: '/nowhere' }),
+    proofs,
+    clock,
     note: (_job, _topic, message) => void notes.push(message),
   });
-  return { workspaces, stored, clock, notes };
+  return { workspaces, stored, proofs, clock, notes };
 }
 
 it('starts the interpreter of the submitter with the variables of the proof, and hides those of --env', async () => {
@@ -89,4 +92,12 @@ it('stops trusting a proof soon after it was erased', async () => {
   stored.clear();
   clock.advance(2_000);
   await expect(workspaces.open(spec, assignment)).rejects.toThrow('does not share your account');
+});
+
+it('starts no part after the client of the job has ended', async () => {
+  const { workspaces, stored, proofs, clock } = await createNode();
+  const release = await proofs.create(stored.get('w')!, clock);
+  await workspaces.open(spec, assignment).finally(release);
+  clock.advance(100);
+  await expect(workspaces.open(spec, assignment)).rejects.toMatchObject({ failure: 'CLIENT_ABSENT' });
 });

@@ -1,15 +1,16 @@
-import { type Assignment, Fault, type JobSpec, hasBegunItems } from '@das/contracts';
-import { findInheritance } from '@das/execution';
+import { type Assignment, Fault, type JobSpec } from '@das/contracts';
+import { decodeResults } from '@das/execution';
+import type { Clock } from '@das/kernel';
 import type { Env } from '@das/platform';
-import type { OwnInterpreter } from '@das/workers';
-import { type JournalFolder, type ProofFolder, Returns, findForgery } from '@das/workspace';
-import { decodeResults } from '../copies/recorded-results.js';
+import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
+import { ClientWatch, type JournalFolder, type ProofFolder, Returns, findForgery } from '@das/workspace';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';
 
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
+  readonly clock: Clock;
   readonly checker: Pick<ProofChecker, 'check'>;
   readonly proofs: ProofFolder;
 }
@@ -22,7 +23,11 @@ export interface JournalPlace {
 
 /** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
 export class Workspaces implements Environments {
-  constructor(private readonly context: WorkspacesContext) {}
+  readonly #clients: ClientWatch;
+
+  constructor(private readonly context: WorkspacesContext) {
+    this.#clients = new ClientWatch(context.proofs, context.clock);
+  }
 
   async open(spec: JobSpec, assignment: Assignment): Promise<JobEnvironment> {
     const { node, note } = this.context;
@@ -39,13 +44,7 @@ export class Workspaces implements Environments {
     const returns = new Returns(proof, this.context.proofs);
     const mayFollowCopy = workspace?.mayCopy === true && (assignment.attempt > 1 || assignment.copy !== undefined);
     const returned = mayFollowCopy ? await returns.takeOver(assignment) : undefined;
-    if (returned !== undefined) return decodeResults(returned.results, returned.failure);
-    if (assignment.kind !== 'map' || !hasBegunItems(workspace, assignment)) return undefined;
-    const inherited = await returns.readInherited(assignment);
-    return findInheritance(
-      assignment,
-      inherited.map((results) => decodeResults(results)),
-    );
+    return returned && decodeResults(returned.results, returned.failure);
   }
 
   /** @throws NodeIncompatibleError if this node does not run the job in place. */
@@ -58,8 +57,11 @@ export class Workspaces implements Environments {
   async #check(spec: JobSpec): Promise<CheckedProof> {
     const checked = await this.context.checker.check(spec.workspace?.id ?? '');
     const forgery = findForgery(checked.proof, spec);
-    if (forgery === undefined) return checked;
-    throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
+    if (forgery !== undefined)
+      throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
+    // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
+    if ((await this.#clients.observe(checked.proof)) === 'present') return checked;
+    throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */

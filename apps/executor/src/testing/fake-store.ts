@@ -160,7 +160,10 @@ export class FakeStore {
     await handle(stageOutput, ({ attempt, runId, rows }, raw) => {
       const key = JSON.stringify([attempt, runId]);
       this.stages.add({ attempt, runId });
-      this.#staged.set(key, [...(this.#staged.get(key) ?? []), ...splitRows(rows, raw)]);
+      // An executor repeats a request whose reply is late. The store keeps such a row once.
+      const all = [...(this.#staged.get(key) ?? []), ...splitRows(rows, raw)];
+      const byPlace = new Map(all.map((row) => [[row.kind, row.bucket, row.from, row.seq].join(), row]));
+      this.#staged.set(key, [...byPlace.values()]);
       this.afterStage();
       return { outcome: 'staged' as const };
     });

@@ -18,7 +18,7 @@ describe('a job in place', () => {
   const machine = machineForTests();
 
   it(
-    'continues after a power cut, with the folder and the variables of its submitter',
+    'continues after a power cut with das job resume, with the folder and the variables of its submitter',
     async () => {
       const { site } = machine;
       // The disk is the home of the user and the folder of the job.
@@ -32,9 +32,10 @@ describe('a job in place', () => {
       await until('an item runs', async () => readdirSync(disk).includes('held'));
       await site.cutPower(root, 'nothing');
       const proofs = join(disk, '.local/state/das/workspaces');
-      for (const name of readdirSync(proofs)) if (name !== 'ended') backdate(join(proofs, name));
+      for (const name of readdirSync(proofs)) if (/^[\da-f]+$/.test(name)) backdate(join(proofs, name));
       writeFileSync(join(disk, 'go'), '');
       await boot();
+      await site.run(root, [...das, 'job', 'resume', 'last']);
       expect((await site.das('results', 'last')).match(/kept \d [^"\s]+/g)).toEqual([
         `kept 0 ${home}`,
         `kept 1 ${home}`,

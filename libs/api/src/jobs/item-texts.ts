@@ -8,7 +8,7 @@ const gapMax = 16;
 /** Maximum number of integers of a range on one page. */
 const rangePageMax = 50_000;
 
-type StoredItems = Pick<JobRecord, 'spec' | 'generation' | 'items'>;
+export type StoredItems = Pick<JobRecord, 'spec' | 'generation' | 'items'>;
 
 /** Returns the JSON texts of some items of a job. The given item numbers must be in ascending order. Omits items that are not stored. */
 export async function readItemTexts(
@@ -52,10 +52,10 @@ export async function readItemPage(
   return { bytes: raw, next: from < body.to && body.to < to ? String(body.to) : undefined };
 }
 
-/** Yields the JSON texts of the first `items` items of a job, in order. */
-export async function* readItemLines(store: StoreClient, job: StoredItems): AsyncGenerator<string, void> {
+/** Yields the JSON texts of the first `items` items of a job in order, page by page. */
+export function readItemPages(store: StoreClient, job: StoredItems): AsyncGenerator<string[], void> {
   const read = (cursor: string | undefined) => readItemPage(store, job, { from: 0, to: job.items }, cursor);
-  for await (const lines of splitPages(readPages(store, read))) yield* lines;
+  return splitPages(readPages(store, read));
 }
 
 /** Returns an item as the script sees it. A file has only its name and size, without its content. */

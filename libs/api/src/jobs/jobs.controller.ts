@@ -1,4 +1,4 @@
-import { type RequestOf, api } from '@das/contracts';
+import { type RequestOf, api, endlessGraceMs, stopGraceMs } from '@das/contracts';
 import { Controller } from '@nestjs/common';
 import { StoreClient } from '@das/store-client';
 import { Pages } from '../operations/pages.js';
@@ -34,8 +34,8 @@ export class JobsController {
   }
 
   @Serves(api.cancelJob)
-  cancel({ job, now }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
-    return this.jobs.cancel(job, caller, now);
+  cancel({ job, now, soon }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
+    return this.jobs.cancel(job, caller, now === true ? 0 : soon === true ? endlessGraceMs : stopGraceMs);
   }
 
   @Serves(api.deleteJob)

@@ -128,13 +128,13 @@ export class Jobs {
   }
 
   /**
-   * Cancels a job, and waits for a limited time until it has ended. `isUrgent`: its running items get no time to end. The request can be
-   * repeated.
+   * Cancels a job, and waits for a limited time until it has ended. Its running items get `graceMs` to end. The request can be
+   * repeated, and can shorten this time.
    * @throws Fault JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
-  async cancel(id: string, caller?: Caller, isUrgent = false): Promise<JobView> {
+  async cancel(id: string, caller?: Caller, graceMs = stopGraceMs): Promise<JobView> {
     const job = await this.store.resolve(id);
-    const request = { job, reason: 'cancelled by its owner', graceMs: isUrgent ? 0 : stopGraceMs };
+    const request = { job, reason: 'cancelled by its owner', graceMs };
     const ended = this.signals.expect(job);
     try {
       const { body } = await this.store.ask(cancelJob, request);

@@ -64,7 +64,8 @@ export function cutBlocks(
 
 const formatItem = (item: unknown): string => (item instanceof ExactText ? item.text : formatExactJson(item));
 
-function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[]> {
+/** Packs the JSON texts of items. @throws Fault if an item is too large. */
+export function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[]> {
   const builder = new BlockBuilder();
   let batch: string[] = [];
   let chars = 0;

@@ -31,6 +31,8 @@ export interface NewJob {
   readonly objects?: readonly string[];
   /** Set if the submission has an Idempotency-Key. */
   readonly keyed?: KeyedBody | undefined;
+  /** The number of items, if they are not uploaded. */
+  readonly items?: number | undefined;
   /** Runs when all items of an upload are stored, before the job starts. It gets their number. */
   readonly prepare?: ((items: number) => Promise<void>) | undefined;
 }
@@ -80,7 +82,10 @@ export class JobCreator {
 
   /** Stores a job whose items are still being uploaded. It starts when it is sealed. @throws the faults of {@link create}. */
   beginUpload(job: NewJob): Promise<Created> {
-    return this.store.retry(apiLimits.storeAwayMaxMs, () => this.#claim(job, { key: job.keyed?.getPartialKey() }));
+    const known = job.items !== undefined && { items: job.items, awaitsSeal: true };
+    return this.store.retry(apiLimits.storeAwayMaxMs, () =>
+      this.#claim(job, { ...known, key: job.keyed?.getPartialKey() }),
+    );
   }
 
   /** Stores the job. If its submission key belongs to an unfinished upload whose node has stopped, abandons that upload to free the key. */

@@ -14,6 +14,12 @@ interface Refusal {
 
 const refusedInPlace: readonly Refusal[] = [
   {
+    field: 'resume',
+    applies: ({ resume, reuse, series }) => resume === true && (series ?? reuse) === undefined,
+    message: 'resume: only `das run` knows the earlier jobs of a job in place',
+    hint: 'use das run --resume, or a sandbox',
+  },
+  {
     field: 'env',
     applies: ({ env = {} }) => Object.keys(env).length > 0,
     message: 'env: the variables of a job in place do not pass through the cluster',
@@ -51,7 +57,7 @@ const refusedInPlace: readonly Refusal[] = [
   },
 ];
 
-const refusedInSandbox = (['ownNodes', 'begunItems', 'isUntrusted'] as const).map((field): Refusal => ({
+const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted'] as const).map((field): Refusal => ({
   field,
   applies: (submission) => submission[field] !== undefined,
   message: `${field}: this field applies only to a job in place`,

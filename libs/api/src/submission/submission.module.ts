@@ -9,7 +9,9 @@ import { OpenJobs } from './input/open-jobs.js';
 import { RunningUploads } from './input/running-uploads.js';
 import { Uploads } from './input/uploads.js';
 import { JobCreator } from './job-creator.js';
+import { EarlierResults } from './reuse/earlier-results.js';
 import { Reuser } from './reuse/reuser.js';
+import { SeriesPlanner } from './series/series-planner.js';
 import { JobVariables } from './job-variables.js';
 import { Retrier, StoredSubmissions } from './retrier.js';
 import { Scripts } from './scripts.js';
@@ -34,7 +36,9 @@ import { ScriptsController } from './scripts.controller.js';
     Submitter,
     StoredSubmissions,
     Retrier,
+    EarlierResults,
     Reuser,
+    SeriesPlanner,
   ],
   exports: [Submitter],
 })

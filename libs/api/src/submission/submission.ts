@@ -175,7 +175,7 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { ownNodes: _nodes, begunItems: _items, isUntrusted: _trust, workspace, ...others } = submission;
+  const { ownNodes: _nodes, series: _series, isUntrusted: _trust, workspace, ...others } = submission;
   const { code, command, input: _, params: __, envFrom: _job, ...rest } = others;
   const { requiresMap, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);

@@ -32,8 +32,9 @@ import { checkObjects } from './input/open-jobs.js';
 import { explainJobs } from './explain-jobs.js';
 import { CodeInspector, type JobCode } from './code-inspector.js';
 import { cutBlocks, takeItems, type UploadedInput } from './cut-blocks.js';
-import { JobCreator } from './job-creator.js';
+import { JobCreator, type NewJob } from './job-creator.js';
 import { Reuser } from './reuse/reuser.js';
+import { SeriesPlanner } from './series/series-planner.js';
 import { JobVariables, describeLateVariables } from './job-variables.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
 import { listTypeNotes } from './type-notes.js';
@@ -76,6 +77,7 @@ export class Submitter {
     private readonly variables: JobVariables,
     private readonly uploads: Uploads,
     private readonly reuser: Reuser,
+    private readonly series: SeriesPlanner,
     private readonly nodes: Nodes,
     private readonly objects: UserObjects,
     private readonly metrics: Metrics,
@@ -171,18 +173,23 @@ export class Submitter {
         : { ...own, retry: toRetry(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own)) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
     const objects = [...listObjects(submission), ...inspected.objects];
-    const planned = await this.reuser.plan({ spec, codeText, objects, keyed });
-    const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
-    if (blocks !== undefined) {
-      const { sample } = submission;
-      return this.uploads.upload(job, sample === undefined ? blocks : takeItems(blocks, sample));
-    }
-    if (options.upload !== undefined)
+    const { sample, series } = submission;
+    const job = { spec, codeText, objects, keyed, items: earlier?.record.items ?? countItems(plan) };
+    const input = blocks && (sample === undefined ? blocks : takeItems(blocks, sample));
+    if (input === undefined && options.upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the part `input` was sent, but the job does not take uploaded items', {
         field: 'input',
       });
-    if (job.prepare !== undefined) return this.uploads.upload(job, []);
-    return this.creator.create(job, { items: earlier?.record.items ?? countItems(plan) });
+    if (series === undefined) return this.create(await this.reuser.plan(job), input);
+    return this.series.submit({ job, blocks: input, series, caller: options.caller }, (...planned) =>
+      this.create(...planned),
+    );
+  }
+
+  private create(planned: NewJob, blocks: InputBlocks | undefined): Promise<JobRecord> {
+    const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
+    if (blocks === undefined && job.prepare === undefined) return this.creator.create(job, { items: job.items });
+    return this.uploads.upload(job, blocks ?? []);
   }
 
   /** Returns the fields of the first items if a command can use them, and the blocks that replace `blocks`. Files have no fields. */
@@ -274,8 +281,8 @@ export class Submitter {
 const ownsCluster = ({ scopes }: SubmitOptions['caller']): boolean => hasScope(scopes, 'admin');
 
 function withWorkspace(submission: CheckedSubmission, id: string | undefined): CheckedSubmission {
-  const { ownNodes, begunItems, isUntrusted } = submission;
-  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, begunItems, isUntrusted } };
+  const { ownNodes, isUntrusted } = submission;
+  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, isUntrusted } };
 }
 
 /** Returns the notes within their limits. Returns undefined for an empty list. */

@@ -141,6 +141,6 @@ const createKeyFault = (job: JobId): Fault =>
     `the request lacks the workspace key of job ${job}, so it cannot serve its files`,
     {
       field: workspaceKeyHeader,
-      hint: `on the machine of the submitter, run: das results ${job}`,
+      hint: `on the machine of the submitter, run: das job resume ${job}`,
     },
   );

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
-import { limits } from '../values/limits.js';
+import { digestSchema, nodeIdSchema } from '../values/ids.js';
 
 /** The header with which a client presents the key of a workspace. Only REST has it, so the key never reaches the message bus. */
 export const workspaceKeyHeader = 'Das-Workspace-Key';
@@ -20,32 +19,16 @@ export const ownNodesSchema = z
   .optional()
   .describe('for a job with a workspace: the nodes of the submitter. While one of them is down, the job waits for it');
 
-/** Only a node in place reads journals, so no copy may run these items (ADR 102). */
-export const begunItemsSchema = z
-  .array(z.object({ from: count('start of the range'), to: count('end of the range (exclusive)') }))
-  .max(limits.begunRangesMax)
-  .optional()
-  .describe(
-    'for a job with a workspace: the items that an earlier job may have begun in place. They run only in place',
-  );
-
 /** The file service enforces the trust. This field only saves the nodes from asking it (ADR 104). */
 export const isUntrustedSchema = z
   .boolean()
   .optional()
   .describe('for a job with a workspace: the submitter does not trust the cluster, so no node gets a copy');
 
-/** Returns whether an earlier job may have begun an item of a part in place. */
-export const hasBegunItems = (
-  workspace: z.infer<typeof workspaceSchema> | undefined,
-  part: { readonly from: number; readonly to: number },
-): boolean => workspace?.begunItems?.some(({ from, to }) => from < part.to && part.from < to) === true;
-
 /** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
 export const workspaceSchema = z.object({
   id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
   ownNodes: ownNodesSchema,
-  begunItems: begunItemsSchema,
   isUntrusted: isUntrustedSchema,
   mayCopy: z
     .boolean()

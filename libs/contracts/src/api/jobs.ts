@@ -84,7 +84,10 @@ export const cancelJob = defineApiOperation('jobs.cancel', {
   http: 'POST /v1/jobs/{id}/cancel',
   inQuery: true,
   scope: 'submit',
-  request: ofJob.extend({ now: z.boolean().optional().describe('do not give the running items 2 s to end') }),
+  request: ofJob.extend({
+    now: z.boolean().optional().describe('do not give the running items 2 s to end'),
+    soon: z.boolean().optional().describe('let the running items end normally, unless another request ends them'),
+  }),
   reply: jobViewSchema,
 });
 

@@ -75,6 +75,7 @@ export const createJob = defineOperation(
      */
     items: count('number of items').optional(),
     block: blockHeadSchema.optional().describe('position of the block in the raw payload'),
+    awaitsSeal: z.boolean().optional().describe('the job starts only when it is sealed, even if its items are known'),
     key: submissionKeySchema.optional(),
     objects: objectsSchema,
     startOn: nodeIdSchema

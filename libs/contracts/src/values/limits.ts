@@ -97,8 +97,6 @@ export const limits = {
   /** Longest pause before a retry that a script can request with `das.Retry` (ms). */
   retryAfterMsMax: 24 * 3600 * 1000,
   messageChars: 4_000,
-  /** Maximum number of ranges with which a submission names the items that have begun in place. */
-  begunRangesMax: 256,
   /** Maximum length of the error that a part keeps from a failure on a copy. */
   suspicionChars: 1_000,
   /** Without a node in place, a conflict fails an item from this attempt on. A file that always changes must not keep a job running. */

@@ -33,6 +33,10 @@ export const valueRulesSchema = z
       .min(0)
       .optional()
       .describe('number of values of each item (default: varies); unless it is 1, an item is an array of texts'),
+    perLine: z
+      .union([z.int().min(1), z.literal('varies')])
+      .optional()
+      .describe('for items that are groups of lines: number of values of each line'),
     names: z.array(wordSchema).max(10_000).readonly().optional().describe('names for {1}, {2} and so on'),
     spellings: z
       .array(z.strictObject({ name: wordSchema, text: wordSchema.min(1) }).readonly())

@@ -13,6 +13,7 @@ const waitingCodes = [
   'files',
   'fetch',
   'workspace',
+  'client',
   'steps',
   'leader',
   'store',

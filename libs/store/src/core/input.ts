@@ -46,16 +46,13 @@ export const getAge = ({ options }: JobSpec, createdAt: number, now: number): Pi
  * Returns the initial state of a job: `running` if its items are known or it is open, `splitting` if `split` returns them, otherwise `submitted` until
  * its upload is sealed.
  */
-export function getFirstState({ spec, items, block }: CreateRequest): FirstState {
+export function getFirstState({ spec, items, block, awaitsSeal }: CreateRequest): FirstState {
   const { input } = spec;
+  const start = { state: awaitsSeal === true ? 'submitted' : 'running', sealed: awaitsSeal !== true } as const;
   if (input.kind === 'none') return { state: 'running', sealed: true, items: 0 };
-  if (input.kind === 'range') {
-    // The job must not start before it has the results that it reuses.
-    const sealed = spec.options.reuse === undefined;
-    return { state: sealed ? 'running' : 'submitted', sealed, items: countRangeItems(input) };
-  }
+  if (input.kind === 'range') return { ...start, items: countRangeItems(input) };
   if (input.kind === 'split') return { state: 'splitting', sealed: false, items: 0 };
-  if (spec.retry !== undefined) return { state: 'running', sealed: true, items: items ?? 0 };
+  if (spec.retry !== undefined) return { ...start, items: items ?? 0 };
   if (input.open !== undefined) return { state: 'running', sealed: false, items: 0 };
   if (items === undefined && block === undefined) return { state: 'submitted', sealed: false, items: 0 };
   const stored = block?.to ?? 0;

@@ -135,8 +135,8 @@ class CommandMapper(Reporter):
             return None
         out, cleanup = OutputForwarder(self.channel, self.command, number), ExitStack()
         try:
-            if journal and (earlier := journal.find_result(number, item)):
-                return partial(self._finish, number, item, out, partial(out.replay, earlier))
+            if journal and (earlier := journal.find_result(number)):
+                return partial(self._finish, number, out, partial(out.replay, earlier))
             run = self._start(number, item, out, cleanup)
         except (*ITEM_ERRORS, Hopeless) as fault:
             cleanup.close()
@@ -145,7 +145,7 @@ class CommandMapper(Reporter):
             if isinstance(fault, Hopeless):
                 raise
             return partial(Outcome, partial(self.fail, failed(fault)), True)
-        return partial(self._finish, number, item, out, partial(self._wait, run, out, cleanup))
+        return partial(self._finish, number, out, partial(self._wait, run, out, cleanup))
 
     def _wait(self, run: Run, out: OutputForwarder, cleanup: ExitStack) -> JsonObject:
         with cleanup:
@@ -155,7 +155,7 @@ class CommandMapper(Reporter):
             return {'ending': ending}
         return {'failure': {**self.command.failure_of(run, out.tail), 'ending': ending}}
 
-    def _finish(self, number: int, item: bytes, out: OutputForwarder, wait: Callable[[], JsonObject]) -> Outcome:
+    def _finish(self, number: int, out: OutputForwarder, wait: Callable[[], JsonObject]) -> Outcome:
         try:
             result = wait()
             outcome = self._to_outcome(result, out)
@@ -166,7 +166,7 @@ class CommandMapper(Reporter):
         # A command that a stop or the kernel has killed has not ended, but is interrupted.
         was_killed = self.state.cancelled or 'retry' in result.get('failure', ())
         if journal and output is not None and not was_killed:
-            journal.end(number, item, {**result, **output}, outcome.is_failure)
+            journal.end(number, {**result, **output}, outcome.is_failure)
         return outcome
 
     def _to_outcome(self, result: JsonObject, out: OutputForwarder) -> Outcome:

@@ -28,25 +28,13 @@ class Journal:
     def __init__(self, head: JsonObject) -> None:
         """Raises OSError."""
         self._fence, self._is_shared = head['fence'], head['isShared']
-        self._folder = os.path.dirname(head['path'])
-        self._numbered: dict[int, JsonObject] = {}
-        self._renumbered: dict[str, list[JsonObject]] = {}
-        if 'replay' in head:
-            self._read_finished(head['replay'])
+        self._finished = read_finished(head['replay']) if 'replay' in head else {}
         self._handle = os.open(head['path'], os.O_WRONLY)
         self._size = max(0, os.fstat(self._handle).st_size - len(LAST_LINE))
         self._lock = threading.Lock()
         self._held_bytes = 0
         # The part must start no further item.
         self.is_closed = False
-
-    def _read_finished(self, path: str) -> None:
-        with open(path, 'rb') as file:
-            for record in json.load(file):
-                if 'claim' in record:
-                    self._renumbered.setdefault(record['key'], []).append(record)
-                else:
-                    self._numbered[record['end']] = record
 
     def start(self, number: int, item: bytes) -> bool:
         """Returns whether the item may start. The record comes before the test of the fence. So a successor either
@@ -73,21 +61,9 @@ class Journal:
         """Records that an item has not run despite its start."""
         self._append('{"unstarted":%d}' % number)
 
-    def find_result(self, number: int, item: bytes) -> JsonObject | None:
+    def find_result(self, number: int) -> JsonObject | None:
         """Returns the result that an earlier attempt has recorded for an item."""
-        record = self._numbered.pop(number, None)
-        equal = self._renumbered.get(to_key(item)) if self._renumbered else None
-        while record is None and equal:
-            record = self._claim(equal.pop())
-        return record and record['result']
-
-    def _claim(self, record: JsonObject) -> JsonObject | None:
-        """Equal items can be in different parts, and only one of them may use a result."""
-        try:
-            os.close(os.open(os.path.join(self._folder, record['claim']), os.O_CREAT | os.O_EXCL, 0o600))
-        except FileExistsError:
-            return None
-        return record
+        return self._finished.pop(number, None)
 
     def hold(self, size: int) -> bool:
         """Counts output that is kept for a record, or releases it. Returns False if there is no room. The item then gets
@@ -99,9 +75,9 @@ class Journal:
             self._held_bytes += size
             return True
 
-    def end(self, number: int, item: bytes, result: JsonObject, is_failure: bool) -> None:
+    def end(self, number: int, result: JsonObject, is_failure: bool) -> None:
         failure = ',"isFailure":true' if is_failure else ''
-        self._append('{"end":%d,"key":%s%s,"result":%s}' % (number, encode(to_key(item)), failure, encode(result)))
+        self._append('{"end":%d%s,"result":%s}' % (number, failure, encode(result)))
 
     def _append(self, record: str) -> bool:
         """Returns whether the record is written. A full disk ends the part."""
@@ -131,10 +107,6 @@ class Journal:
         os.close(self._handle)
 
 
-def to_key(item: bytes) -> str:
-    if len(item) <= TEXT_BYTES:
-        return '=' + item.decode('latin-1')
-    # Imported late, because OpenSSL would delay the start of every worker.
-    from hashlib import sha256
-
-    return sha256(item).hexdigest()
+def read_finished(path: str) -> dict[int, JsonObject]:
+    with open(path, 'rb') as file:
+        return {record['end']: record['result'] for record in json.load(file)}

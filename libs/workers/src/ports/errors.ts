@@ -25,6 +25,7 @@ export class NodeIncompatibleError extends DasError {
       | 'COPY_REFUSED'
       | 'COPY_FAILED'
       | 'FILES_UNAVAILABLE'
+      | 'CLIENT_ABSENT'
       | 'LANGUAGE_MISSING'
       | 'OBJECTS_UNAVAILABLE'
       | 'OBJECTS_FULL'

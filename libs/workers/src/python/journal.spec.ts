@@ -52,7 +52,7 @@ describe('the journal of a worker', () => {
     expect(lines).toEqual(['"1"', '"5"']);
     expect(readRecords().slice(0, 4)).toMatchObject([
       { start: 0, text: '0' },
-      { end: 0, key: '=0', result: { ...createResult('1\n'), stderr: toBase64('é\n') } },
+      { end: 0, result: { ...createResult('1\n'), stderr: toBase64('é\n') } },
       { start: 1 },
       { end: 1, isFailure: true, result: { failure: { ending: { exitCode: 1 } } } },
     ]);
@@ -85,12 +85,6 @@ describe('the journal of a worker', () => {
     const { lines, failures, streams } = await run('echo {} >> ran; echo new', { finished, ...more });
     expect([lines, failures, streams.stderr[2]]).toMatchObject([['"old"', '"new"'], [{ item: 2, ...failure }], 'why']);
     expect(readFileSync(join(folder, 'ran'), 'utf8')).toBe('1\n');
-  });
-
-  it('uses the result of an item with another number only once', async () => {
-    const finished = [{ end: 7, key: '=1', claim: 'old.7', result: createResult('old') }];
-    expect((await run('echo new', { finished })).lines).toEqual(['"new"', '"old"', '"new"']);
-    expect((await run('echo new', { finished })).lines).toEqual(['"new"', '"new"', '"new"']);
   });
 
   it('records output that is not the expected JSON as a failure', async () => {

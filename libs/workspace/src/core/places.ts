@@ -29,6 +29,10 @@ export type Sharing = { readonly shares: 'machine' | 'files' } | { readonly refu
 const otherSystem = { refusal: 'it sees other system files than you, as in a container' };
 const otherFolder = { refusal: 'it sees another folder at the path in which you have submitted the job' };
 
+/** Returns whether two processes have run on one machine with one root folder, also in different boots. */
+export const isSameMachine = (one: Place, other: Place): boolean =>
+  (one.boot === other.boot || one.host === other.host) && one.root.inode === other.root.inode;
+
 /** Decides whether a node sees the files of the submitter. The kernel can renumber devices when it boots, but not inodes. */
 export function comparePlaces(submitter: Place, node: NodePlace): Sharing {
   const isSameBoot = submitter.boot === node.boot;

@@ -11,14 +11,30 @@ export interface ProvenCode {
   readonly command?: Pick<CommandSpec, 'run' | 'words' | 'once' | 'stdin' | 'values'> | undefined;
 }
 
-/** The facts with which `--resume` finds a job and its programs. */
-export interface Resumable {
-  /** One digest of all variables. A digest for each would let a reader guess a short password. */
-  readonly variables: string;
-  /** The time of the submission (ms since 1970). */
-  readonly submittedAt: number;
-  /** Omitted unless the code is shell text. */
-  readonly shellText?: string | undefined;
+/** The size and the beginning of a job log. They show whether another program has written the file since. */
+export interface LogStamp {
+  readonly bytes: number;
+  readonly head: string;
+}
+
+/** The place of a job in its series (ADR 121). */
+export interface SeriesPlace {
+  readonly key: string;
+  /** Added with the ID of the job. */
+  readonly number?: number | undefined;
+  /** The path of `--joblog`. */
+  readonly log?: string | undefined;
+  /** The job has begun its log, so earlier jobs decide nothing. */
+  readonly isFirst?: boolean | undefined;
+}
+
+/** The facts that a client has seen at the end of a job. */
+export interface Ending {
+  /** Ms since 1970. */
+  readonly at: number;
+  /** Whether all items have succeeded. */
+  readonly isComplete: boolean;
+  readonly log?: LogStamp | undefined;
 }
 
 /** The data that may leave this machine besides the project and the software. All paths are absolute. */
@@ -44,10 +60,13 @@ export interface JobNote {
   readonly code: ProvenCode;
   /** The parameters as the person has given them, before the script declares their types and defaults. */
   readonly params: Readonly<Record<string, unknown>>;
-  /** The Python client omits this field. */
-  readonly resumable?: Resumable | undefined;
-  /** The job that this one retries or resumes. */
-  readonly continues?: string | undefined;
+  /** Omitted unless the code is shell text. */
+  readonly shellText?: string | undefined;
+  /** Omitted for `das exec` and for Python. */
+  readonly series?: SeriesPlace | undefined;
+  /** The job waits instead of ending if its client has exited. */
+  readonly isDetached?: boolean | undefined;
+  readonly ending?: Ending | undefined;
   readonly grants: Grants;
 }
 
@@ -84,7 +103,7 @@ export function findForgery(note: JobNote, job: ProvenJob): 'ID' | 'code' | 'par
 }
 
 /** Returns a text that is equal for codes that run the same. A program runs from its own file, so its stored text does not count. */
-export function describeCode({ language, filename, digest, command }: ProvenCode): string {
+function describeCode({ language, filename, digest, command }: ProvenCode): string {
   if (command === undefined) return JSON.stringify([language, filename, digest]);
   const { run, words, once = false, stdin, values } = command;
   const program = { shell: digest, file: filename, words: '' }[run];

@@ -4,7 +4,7 @@ import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics
 import { credentialPlaces, isCredential } from '../core/copies/credentials.js';
 import { findSystemFolder } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
-import { tryRead } from './read-stamps.js';
+import { tryRead } from './try-read.js';
 import { resolveLinks } from './resolve-links.js';
 
 /** A file up to this size is searched whole (bytes). A larger one is data. */

@@ -4,7 +4,7 @@ import { getUserFolder } from '@das/platform/basics';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { findPythons, isEnvironment, isPython, listModulePaths } from './find-software.js';
-import { tryRead } from './read-stamps.js';
+import { tryRead } from './try-read.js';
 import { type LinkResolver, isFolder, resolveLinks } from './resolve-links.js';
 
 /** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */

@@ -6,10 +6,10 @@ import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import { listCommandWords } from '../core/command-words.js';
 import { findProject } from '../core/project.js';
 import type { Proof } from '../core/proof.js';
-import { type StampScope, tryRead } from './read-stamps.js';
+import { tryRead } from './try-read.js';
 import { resolveLinks } from './resolve-links.js';
 
-type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'resumable'>;
+type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'shellText'>;
 
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;
@@ -23,14 +23,6 @@ for name, finder in list(sys.modules.items()):
 
 /** Returns whether a program is a Python interpreter. */
 export const isPython = (path: string): boolean => /^(python|pypy)[\d.]*$/.test(basename(path));
-
-/** Finds the project, the programs and the packages of a job. @throws file system errors. */
-export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>> {
-  const packages = (await listModulePaths(findPythons(job), job))
-    .filter((path) => /\/(site|dist)-packages$/.test(path))
-    .flatMap((path) => tryRead(() => realpathSync(path)) ?? []);
-  return { project: readProject(job), programs: findPrograms(job), packages: [...new Set(packages)] };
-}
 
 /** Returns the project of a job, without links. @throws file system errors. */
 export const readProject = ({ folder, variables }: Pick<Job, 'folder' | 'variables'>): string | undefined =>
@@ -66,8 +58,8 @@ function findPrograms(job: Job): string[] {
 }
 
 function findNamedFiles(job: Job): string[] {
-  const { codeFolder, code, interpreter, resumable: { shellText = '' } = {} } = job;
-  // Any word can be a program or its script, as in `nice python3 fit.py`. A word too many only makes the comparison stricter.
+  const { codeFolder, code, interpreter, shellText = '' } = job;
+  // Any word can be a program or its script, as in `nice python3 fit.py`.
   const words = [...new Set([...(code.command?.words ?? []), ...shellText.split(/[\s;&|()<>"'`=]+/)])].slice(
     0,
     wordsMax,
@@ -81,7 +73,7 @@ const expandHome = (word: string, { variables }: Job): string =>
 
 /** Returns the programs that the job itself starts, and their interpreters. */
 function findStartedPrograms(job: Job): string[] {
-  const { folder, codeFolder = folder, code, interpreter, variables, resumable: { shellText = '' } = {} } = job;
+  const { folder, codeFolder = folder, code, interpreter, variables, shellText = '' } = job;
   const find = (word: string | undefined): string[] =>
     [(word && findShellProgram(expandHome(word, job), folder, variables['PATH'])) || []].flat();
   const { run, words = [] } = code.command ?? {};
@@ -91,7 +83,7 @@ function findStartedPrograms(job: Job): string[] {
 }
 
 /** Returns a path whose folder is no link, so that it equals the path that a walk of the project finds. */
-export const resolveFolderLinks = (path: string): string =>
+const resolveFolderLinks = (path: string): string =>
   join(tryRead(() => realpathSync.native(dirname(path))) ?? dirname(path), basename(path));
 
 /** Returns the files that a word can name: one in the working directory, and a program on `PATH`. */

@@ -100,14 +100,14 @@ describe('the environments of a job', () => {
     create('diary/a');
     home.write({ 'p/words.txt': '#!./python3\n', 'p/python3': `#!/bin/sh\necho ${home.at('diary')}` });
     chmodSync(home.at('p/python3'), 0o755);
-    await home.open({ resumable: { variables: '', submittedAt: 0, shellText: 'grep -f words.txt {}' } });
+    await home.open({ shellText: 'grep -f words.txt {}' });
     await expectZones({ private: ['diary/a'] });
   });
 });
 
 const withText = (shellText: string): Partial<Proof> => ({
   code: { language: 'command', filename: 'command', digest: 'd', command: { run: 'shell', words: [], values: {} } },
-  resumable: { variables: '', submittedAt: 0, shellText },
+  shellText,
 });
 
 describe('the words of a command', () => {

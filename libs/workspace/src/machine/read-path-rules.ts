@@ -10,7 +10,7 @@ import type { Proof } from '../core/proof.js';
 import { findCredentials } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
 import { readProject } from './find-software.js';
-import { tryRead } from './read-stamps.js';
+import { tryRead } from './try-read.js';
 import { readUser } from './read-place.js';
 import { type LinkResolver, resolveLinks } from './resolve-links.js';
 
@@ -72,10 +72,10 @@ function listHomes(): string[] {
 const cutAt = (text: string, at: number): string => (at < 0 ? text : text.slice(0, text.lastIndexOf('/', at) + 1));
 
 /** Returns the paths that the command and its parameters name, and the fixed folders of its words with a placeholder. */
-function listCommandPaths({ folder, codeFolder, code, resumable, params, variables }: Proof) {
+function listCommandPaths({ folder, codeFolder, code, shellText = '', params, variables }: Proof) {
   const { words: given = [], values } = code.command ?? {};
   const named = Object.values(params).filter((value) => typeof value === 'string');
-  const texts = [...given, ...splitShellWords(resumable?.shellText ?? ''), ...named];
+  const texts = [...given, ...splitShellWords(shellText), ...named];
   const words = codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)];
   const outputs: string[] = [];
   for (const text of texts.flatMap((word) => listPathTexts(word, variables))) {

@@ -2,7 +2,7 @@ import { lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import { listAncestors } from '../core/path-names.js';
-import { tryRead } from './read-stamps.js';
+import { tryRead } from './try-read.js';
 
 /** Resolves the links in the part of an absolute path that exists. @throws file system errors. */
 export function resolveLinks(path: string): string {

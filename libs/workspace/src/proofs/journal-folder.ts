@@ -1,15 +1,14 @@
-import { access, mkdir, readFile, readdir, rm, statfs, writeFile } from 'node:fs/promises';
+import { access, mkdir, readFile, readdir, rm, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flushFolder, replaceFile } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
 import { isNetworkFileSystem } from '../machine/read-place.js';
 
-/** A journal, as its name describes it: `FROM-TO.AGE.RUN`. `age` says how the items are numbered, see `FoundJournal` in libs/execution. */
+/** A journal, as its name describes it: `FROM-TO.RUN`. */
 export interface JournalEntry {
   readonly name: string;
   readonly from: number;
   readonly to: number;
-  readonly age: number;
 }
 
 /** The client creates this file before the job. If it is missing, any journal can be missing too. */
@@ -17,47 +16,37 @@ const origin = 'origin';
 /** This file is empty while the worker may start items. It also proves that its journal has existed. */
 const fence = '.fence';
 const replay = '.replay';
-const filePattern = /^((\d+)-(\d+)\.(\d+)\.[\w-]+)(\.fence|\.\d+)?$/;
+/** The folder with the records of copies. */
+export const recordsFolder = 'returned';
+const filePattern = /^((\d+)-(\d+)\.[\w-]+)(\.fence)?$/;
 const ownFile = { mode: 0o600, flag: 'wx' } as const;
 
 /** The journals of one job, in the private folder of its proof (ADR 102). All methods throw file system errors. */
 export class JournalFolder {
   constructor(readonly path: string) {}
 
-  /**
-   * Must be called before the job is submitted. If the job continues an ended one, fences the journals of that job and copies them.
-   * `isRenumbered`: the items of the two jobs can have different numbers.
-   */
-  async create(earlier?: { readonly folder: JournalFolder; readonly isRenumbered: boolean }): Promise<void> {
+  /** Must be called before the job is submitted. */
+  async create(): Promise<void> {
     await mkdir(this.path, { recursive: true, mode: 0o700 });
-    if (earlier === undefined || (await this.#inherit(earlier.folder, earlier.isRenumbered)))
-      await writeFile(join(this.path, origin), '', ownFile);
+    await writeFile(join(this.path, origin), '', ownFile);
   }
 
-  /** Returns whether the earlier folder was complete. */
-  async #inherit(earlier: JournalFolder, isRenumbered: boolean): Promise<boolean> {
-    const { journals, files, isLost } = await earlier.list();
-    for (const { name, from, to, age } of journals) {
-      const text = await earlier.fenceAndRead(name);
-      if (text === undefined) continue;
-      const copy = `${from}-${to}.${isRenumbered || age > 0 ? age + 1 : 0}${name.slice(name.lastIndexOf('.'))}`;
-      await writeFile(join(this.path, copy), text, { ...ownFile, encoding: 'latin1' });
-      const companions = files.flatMap((file) => (file.startsWith(`${name}.`) ? file.slice(name.length) : []));
-      for (const ending of companions) await writeFile(join(this.path, copy + ending), 'x', ownFile);
-    }
-    return !isLost;
-  }
-
-  /** Lists the journals. One counts even if only its fence remains. `files` also has the fences and the claims of results. */
-  async list(): Promise<{ journals: JournalEntry[]; files: string[]; isLost: boolean }> {
+  /** Lists the journals. One counts even if only its fence remains. */
+  async list(): Promise<{ journals: JournalEntry[]; isLost: boolean }> {
     const names = (await readdir(this.path).catch(ignoreMissing)) ?? [];
-    const files = names.filter((file) => filePattern.test(file));
     const journals = new Map<string, JournalEntry>();
-    for (const file of files) {
-      const [, name = '', from, to, age] = filePattern.exec(file)!;
-      journals.set(name, { name, from: Number(from), to: Number(to), age: Number(age) });
+    for (const file of names) {
+      const [, name, from, to] = filePattern.exec(file) ?? [];
+      if (name !== undefined) journals.set(name, { name, from: Number(from), to: Number(to) });
     }
-    return { journals: [...journals.values()], files, isLost: !names.includes(origin) };
+    return { journals: [...journals.values()], isLost: !names.includes(origin) };
+  }
+
+  /** Returns the time at which an attempt has last begun or ended (ms since 1970), or 0. */
+  async readChangeTime(): Promise<number> {
+    const folders = [this.path, join(this.path, recordsFolder)];
+    const found = await Promise.all(folders.map((folder) => stat(folder).catch(ignoreMissing)));
+    return Math.max(...found.map((stats) => stats?.mtimeMs ?? 0));
   }
 
   /** Creates the journal of an attempt. The fence comes second, because a fence without its journal means that records are lost. */

@@ -11,7 +11,7 @@ import type { JobAttempt, Range } from '@das/contracts';
 import { flushFolder, replaceContendedFile } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import type { JournalFolder } from './journal-folder.js';
+import { type JournalFolder, recordsFolder } from './journal-folder.js';
 
 /** The results that the service has received so far. */
 const draft = '.draft';
@@ -19,10 +19,10 @@ const draft = '.draft';
 const sealed = `.sealed${draft}`;
 /** The replay has ended. The file is empty, or has the text of the failure. */
 const outcome = '.outcome';
-/** `AGE.GENERATION.PART.ATTEMPT`. The age counts the retries since the job that has written the record. */
-const namePattern = /^(\d+)\.\d+\.(\w+:(\d+)-(\d+)(?:~\d+)?)\.\d+$/;
+/** `GENERATION.PART.ATTEMPT`. */
+const namePattern = /^\d+\.(\w+:(\d+)-(\d+)(?:~\d+)?)\.\d+$/;
 
-const toName = ({ generation, part, attempt }: JobAttempt): string => `0.${generation}.${part}.${attempt}`;
+const toName = ({ generation, part, attempt }: JobAttempt): string => `${generation}.${part}.${attempt}`;
 
 /** Resolves with false if the name exists, or if its source or its folder is gone. */
 const tryCreate = (creating: Promise<void>): Promise<boolean> =>
@@ -113,8 +113,6 @@ export class PartRecord {
 export interface ListedRecord extends Range {
   readonly record: PartRecord;
   readonly part: string;
-  /** An earlier job has written the record. */
-  readonly isInherited: boolean;
 }
 
 /** The records of one job. All methods throw file system errors. */
@@ -125,7 +123,7 @@ export class PartRecords {
     journals: JournalFolder,
     private readonly isJobOpen: () => Promise<boolean>,
   ) {
-    this.#path = join(journals.path, 'returned');
+    this.#path = join(journals.path, recordsFolder);
   }
 
   get(attempt: JobAttempt): PartRecord {
@@ -148,10 +146,10 @@ export class PartRecords {
   async list(): Promise<ListedRecord[]> {
     const listed: ListedRecord[] = [];
     for (const name of await this.#listNames()) {
-      const [, age, part, from, to] = namePattern.exec(name) ?? [];
+      const [, part, from, to] = namePattern.exec(name) ?? [];
       const record = new PartRecord(this.#path, name, this.isJobOpen);
       if (part !== undefined && (await record.readDecision()) === 'recorded')
-        listed.push({ record, part, from: Number(from), to: Number(to), isInherited: age !== '0' });
+        listed.push({ record, part, from: Number(from), to: Number(to) });
     }
     return listed;
   }
@@ -160,18 +158,6 @@ export class PartRecords {
   async discardDrafts(): Promise<void> {
     for (const name of await this.#listNames())
       if (name.endsWith(draft)) await rm(join(this.#path, name), { force: true });
-  }
-
-  /** Copies the records of the items whose changes an ended job has made completely. */
-  async inherit(records: readonly ListedRecord[]): Promise<void> {
-    for (const { record, part } of records) {
-      const ended = await record.readOutcome();
-      if (ended === undefined || ended.failure !== undefined || !part.startsWith('map:')) continue;
-      const name = record.name.replace(/^\d+/, (age) => `${Number(age) + 1}`);
-      await mkdir(this.#path, { recursive: true, mode: 0o700 });
-      await copyFile(record.path, join(this.#path, name));
-      await new PartRecord(this.#path, name, this.isJobOpen).finish();
-    }
   }
 
   async #listNames(): Promise<string[]> {

@@ -1,6 +1,7 @@
 import { chmodSync, readFileSync, readdirSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatPartId } from '@das/contracts';
+import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { createProof } from '../testing/proofs.js';
@@ -12,7 +13,7 @@ beforeEach(() => void (proofs = new ProofFolder({ HOME: createTestFolder() })));
 
 async function store(changes: Partial<Proof> = {}) {
   const proof = createProof({ key: createWorkspaceKey(), ...changes });
-  await proofs.create(proof);
+  (await proofs.create(proof, new FakeClock()))();
   const id = toWorkspaceId(proof.key);
   return { proof, id, file: join(proofs.path, id) };
 }
@@ -55,6 +56,24 @@ describe('a proof', () => {
     expect(await proofs.readNote(id)).toMatchObject({ job: 'j-1' });
   });
 
+  it('keeps the stamp of its job log, whichever process ends it first', async () => {
+    const [{ id }, ending] = [await store(), { at: 5, isComplete: true }];
+    const log = { bytes: 9, head: 'Seq' };
+    for (const one of [ending, { ...ending, log }, ending]) await proofs.end(id, one);
+    expect((await proofs.readNote(id))?.ending).toEqual({ ...ending, log });
+  });
+
+  it('leaves only a mark in its series when its job is deleted', async () => {
+    const key = 'b'.repeat(64);
+    const { id } = await store({ series: { key, number: 1 } });
+    await proofs.getSeries(key).add(id);
+    await proofs.remove(id);
+    expect([await proofs.getSeries(key).read(1), readdirSync(proofs.path)]).toEqual([
+      { deleted: 'j-1' },
+      ['ended', 'series'],
+    ]);
+  });
+
   it('has records whose replay several processes can end at once', async () => {
     const record = proofs
       .getRecords((await store()).id)
@@ -67,7 +86,8 @@ describe('a proof', () => {
 
 describe('a later run', () => {
   const dayMs = 86_400_000;
-  const findState = async (job: string) => job.slice(2) as 'open' | 'ended' | 'deleted';
+  const ending = { at: 5, isComplete: false };
+  const findState = async (job: string) => (job === 'j-ended' ? ending : (job.slice(2) as 'open' | 'deleted'));
   const tidy = (days: number, except?: string) =>
     tidyProofs(proofs, { cluster: 'c', user: 'ann', findState }, Date.now() + days * dayMs, except);
   const readState = async (id: string) =>
@@ -86,6 +106,12 @@ describe('a later run', () => {
     const { id } = await store(changes);
     await tidy(days);
     expect(await readState(id)).toBe(expected);
+  });
+
+  it('records how a job has ended', async () => {
+    const { id } = await store({ job: 'j-ended' });
+    await tidy(0);
+    expect(await proofs.readNote(id)).toMatchObject({ ending });
   });
 
   it('leaves its own proof to its caller', async () => {

@@ -4,15 +4,16 @@ import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createFile, createFileSync, replaceContendedFile, replaceFile } from '@das/durable';
-import { ignoreMissing, tryOr } from '@das/kernel';
+import { type Cancel, type Clock, ignoreMissing, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
-import type { JobNote, Proof } from '../core/proof.js';
-import type { Snapshot } from '../core/resume.js';
+import type { Ending, JobNote, Proof } from '../core/proof.js';
+import { ClientSigns } from './client-signs.js';
 import { GrantFolder } from './grant-folder.js';
 import { JournalFolder } from './journal-folder.js';
 import { PartRecords } from './part-record.js';
-import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
+import { jobNoteSchema, proofSchema } from './schema.js';
+import { SeriesFolder } from './series-folder.js';
 
 /** Draws the secret of a new workspace. */
 export const createWorkspaceKey = (): string => Buffer.from(createRandomKey(32)).toString('hex');
@@ -29,8 +30,6 @@ export interface ShelfEntry {
   readonly touchedAt: number;
 }
 
-const snapshotSuffix = '.files';
-
 const isId = (name: string): boolean => /^[\da-f]{64}$/.test(name);
 const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
   uid === process.getuid?.() && (mode & forbidden) === 0;
@@ -45,12 +44,18 @@ export class ProofFolder {
     this.path = join(this.home, '.local/state/das/workspaces');
   }
 
-  /** Stores a new proof. It survives a power cut, as its job does. */
-  async create(proof: Proof): Promise<void> {
+  /**
+   * Stores a new proof, and makes this process the client of its job until it ends or calls the returned function. The proof survives a
+   * power cut, as its job does.
+   */
+  async create(proof: Proof, clock: Clock): Promise<Cancel> {
+    const id = toWorkspaceId(proof.key);
     // The parents can also contain the homes of clusters, which the workers of root must reach.
     await mkdir(join(this.path, '..'), { recursive: true, mode: 0o711 });
     await mkdir(this.#getFolder('ended'), { recursive: true, mode: 0o700 });
-    await createFile(this.#getFile('open', toWorkspaceId(proof.key)), JSON.stringify(proof));
+    const release = await this.getClientSigns(id).hold(clock);
+    await createFile(this.#getFile('open', id), JSON.stringify(proof));
+    return release;
   }
 
   /** Replaces a proof. A node reads either the old or the new one. */
@@ -69,31 +74,21 @@ export class ProofFolder {
     return (await this.#read('open', id, jobNoteSchema)) ?? this.#read('ended', id, jobNoteSchema);
   }
 
-  /** Returns the notes of all jobs, each with the ID of its workspace. */
-  async readNotes(): Promise<(JobNote & { readonly id: string })[]> {
-    const notes = [];
-    for (const { id } of [...(await this.list('open')), ...(await this.list('ended'))]) {
-      const note = await this.readNote(id);
-      if (note !== undefined) notes.push({ ...note, id });
-    }
-    return notes;
-  }
-
   /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
-  async end(id: string): Promise<void> {
-    const note = await this.#read('open', id, jobNoteSchema);
-    if (note !== undefined) await replaceContendedFile(this.#getFile('ended', id), JSON.stringify(note), createId());
+  async end(id: string, ending?: Ending): Promise<void> {
+    const note = await (ending?.log === undefined ? this.#read('open', id, jobNoteSchema) : this.readNote(id));
+    if (note !== undefined)
+      await replaceContendedFile(this.#getFile('ended', id), JSON.stringify({ ...note, ending }), createId());
     await this.#delete('open', id);
+    await this.getClientSigns(id).remove();
   }
 
-  /** Stores the state of the files at the end of a job, beside its note. */
-  async saveSnapshot(id: string, snapshot: Snapshot): Promise<void> {
-    await replaceFile(this.#getFile('ended', id, snapshotSuffix), JSON.stringify(snapshot));
+  getClientSigns(id: string): ClientSigns {
+    return new ClientSigns(this.#getFile('open', id));
   }
 
-  /** Returns undefined if no snapshot was saved for the job. */
-  readSnapshot(id: string): Promise<Snapshot | undefined> {
-    return this.#read('ended', id, snapshotSchema, snapshotSuffix);
+  getSeries(key: string): SeriesFolder {
+    return new SeriesFolder(join(this.path, 'series', key));
   }
 
   /** The journals stay as long as the note, because a retry needs them. */
@@ -112,10 +107,13 @@ export class ProofFolder {
     return new PartRecords(this.getJournals(id), isOpen);
   }
 
-  /** Deletes all that is stored about a workspace. */
+  /** Deletes all that is stored about a workspace. Only a mark in the series of its job remains. */
   async remove(id: string): Promise<void> {
+    const { job, series } = (await this.readNote(id)) ?? {};
+    if (job !== undefined && series?.number !== undefined) await this.getSeries(series.key).mark(series.number, job);
     await Promise.all([this.getJournals(id).remove(), this.getGrants(id).remove()]);
-    await Promise.all([this.#delete('open', id), this.#delete('ended', id), this.#delete('ended', id, snapshotSuffix)]);
+    await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
+    await this.getClientSigns(id).remove();
   }
 
   /** Lists a shelf, the least recently touched file first. Of more than `max` files, it lists a random sample. */
@@ -144,14 +142,14 @@ export class ProofFolder {
   }
 
   /** Also deletes the temporary file of a client that was killed in {@link replace}. */
-  async #delete(shelf: Shelf, id: string, suffix = ''): Promise<void> {
-    const file = this.#getFile(shelf, id, suffix);
+  async #delete(shelf: Shelf, id: string): Promise<void> {
+    const file = this.#getFile(shelf, id);
     await Promise.all([file, `${file}.new`].map((path) => rm(path, { force: true })));
   }
 
-  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>, suffix = ''): Promise<T | undefined> {
+  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(this.#getFile(shelf, id, suffix), flags).catch((error: NodeJS.ErrnoException) => {
+    const file = await open(this.#getFile(shelf, id), flags).catch((error: NodeJS.ErrnoException) => {
       if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
     });
     if (file === undefined) return undefined;

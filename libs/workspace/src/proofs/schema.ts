@@ -1,7 +1,6 @@
-import { commandSchema, languageSchema } from '@das/contracts';
+import { commandSchema, digestSchema, languageSchema } from '@das/contracts';
 import { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
-import type { Snapshot } from '../core/resume.js';
 
 const path = z.string().startsWith('/');
 const inode = z.object({ device: z.string(), inode: z.string() });
@@ -22,8 +21,14 @@ export const jobNoteSchema = z.object({
     command: z.object({ run, words, once, stdin, values }).optional(),
   }),
   params: z.record(z.string(), z.unknown()),
-  resumable: z.object({ variables: z.string(), submittedAt: z.number(), shellText: z.string().optional() }).optional(),
-  continues: z.string().optional(),
+  shellText: z.string().optional(),
+  series: z
+    .object({ key: digestSchema, number: z.int().optional(), log: path.optional(), isFirst: z.boolean().optional() })
+    .optional(),
+  isDetached: z.boolean().optional(),
+  ending: z
+    .object({ at: z.number(), isComplete: z.boolean(), log: z.object({ bytes: z.int(), head: z.string() }).optional() })
+    .optional(),
   grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<JobNote>;
 
@@ -47,12 +52,5 @@ export const proofRequestSchema = z.discriminatedUnion('action', [
   z.object({ action: z.literal('grant'), key: z.string(), texts: z.array(z.string()) }),
   z.object({ action: z.literal('bind'), key: z.string(), job: z.string() }),
   z.object({ action: z.enum(['end', 'remove']), key: z.string() }),
-  z.object({ action: z.literal('leave') }),
 ]);
 export type ProofRequest = z.infer<typeof proofRequestSchema>;
-
-export const snapshotSchema = z.object({
-  stamps: z.record(z.string(), z.string().nullable()).optional(),
-  isUnfinished: z.boolean(),
-  hasEditedItems: z.boolean().optional(),
-}) satisfies z.ZodType<Snapshot>;

@@ -8,7 +8,7 @@ import { listSharedFolders } from '../core/copies/shared-folders.js';
 import type { PathRules } from '../core/copies/zones.js';
 import type { Proof } from '../core/proof.js';
 import { selectCopyVariables } from '../core/variables.js';
-import { tryRead } from '../machine/read-stamps.js';
+import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
 
 /** Describes a job for the nodes that run it on a copy. @throws file system errors. */
@@ -35,8 +35,8 @@ export function describeJob(proof: Proof, salt: string, rules: PathRules): CopyS
 }
 
 /** The first word of a command stands for its program. Jobs with one name only share their guesses, so a wrong name costs only time. */
-function nameProfile({ folder, code, resumable, interpreter }: Proof, salt: string): string {
-  const [program] = (resumable?.shellText ?? code.command?.words?.[0] ?? code.filename).trim().split(/\s/, 1);
+function nameProfile({ folder, code, shellText, interpreter }: Proof, salt: string): string {
+  const [program] = (shellText ?? code.command?.words?.[0] ?? code.filename).trim().split(/\s/, 1);
   return createHash('sha256')
     .update(JSON.stringify([salt, folder, interpreter, program]))
     .digest('hex');

@@ -5,7 +5,7 @@ import { type PathRules, type Role, roles } from '../core/copies/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { type Places, findItemPlaces, findPlaces } from '../machine/read-path-rules.js';
-import { tryRead } from '../machine/read-stamps.js';
+import { tryRead } from '../machine/try-read.js';
 import { LinkResolver } from '../machine/resolve-links.js';
 import type { GrantFolder } from '../proofs/grant-folder.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';

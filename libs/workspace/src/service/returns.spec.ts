@@ -1,7 +1,6 @@
 import { appendFileSync, closeSync, openSync, readdirSync } from 'node:fs';
 import { fileMessageBytes } from '@das/contracts';
 import { toWorkspaceId } from '../proofs/proof-folder.js';
-import { createProof } from '../testing/proofs.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import { Returns, endProof } from './returns.js';
 
@@ -92,18 +91,4 @@ it('sends a record to a copy in pages, with its failure, and deletes it after th
   expect(await recover(fileMessageBytes)).toMatchObject(last);
   await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, ofItem(5));
   expect(readdirSync(`${home.proofs.getJournals(getId()).path}/returned`)).toEqual([]);
-});
-
-it('passes complete records on to a retry, and to the retry of that', async () => {
-  await save('a');
-  await record();
-  await save('b', 0, 2);
-  await record(2, 'failed');
-  for (const key of ['second', 'third']) {
-    const earlier = await returns.records.list();
-    returns = new Returns(createProof({ key }), home.proofs);
-    await returns.records.inherit(earlier);
-  }
-  const read = async (from: number) => (await returns.readInherited({ from, to: from + 1 })).map(String);
-  expect([await read(3), await read(4), await read(5), await takeOver(2)]).toEqual([[], ['a'], [], undefined]);
 });

@@ -3,12 +3,11 @@ import {
   type FileReply,
   type FileRequest,
   type JobAttempt,
-  type Range,
   fileMessageBytes,
   limits,
   recordedBytesMax,
 } from '@das/contracts';
-import type { Proof } from '../core/proof.js';
+import type { Ending, Proof } from '../core/proof.js';
 import type { PartRecord, PartRecords } from '../proofs/part-record.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { completeReplay } from './replay.js';
@@ -36,12 +35,6 @@ export class Returns {
   async takeOver(successor: JobAttempt): Promise<Returned | undefined> {
     const record = await this.records.takeOver(successor);
     return record && { ...(await this.#complete(record)), results: (await record.read()).results };
-  }
-
-  /** Returns the results that earlier jobs have recorded for items of a range. */
-  async readInherited({ from, to }: Range): Promise<Buffer[]> {
-    const found = (await this.records.list()).filter((one) => one.isInherited && one.from < to && from < one.to);
-    return Promise.all(found.map(async ({ record }) => (await record.read()).results));
   }
 
   /** Completes the replays that a killed process has begun. */
@@ -98,12 +91,12 @@ export class Returns {
 }
 
 /** Erases the key and the variables of a job that has ended. No copy changes a file afterwards. @throws file system errors. */
-export async function endProof(proofs: ProofFolder, id: string): Promise<void> {
+export async function endProof(proofs: ProofFolder, id: string, ending?: Ending): Promise<void> {
   const proof = await proofs.readProof(id);
   const returns = proof && new Returns(proof, proofs);
   // A replay needs the proof. So the known ones end first, in case this process is killed.
   await returns?.completeAll();
-  await proofs.end(id);
+  await proofs.end(id, ending);
   await returns?.records.discardDrafts();
   await returns?.completeAll();
 }

@@ -66,7 +66,9 @@ export class ServedHome {
     const text = JSON.stringify(proof);
     if (text !== (this.#proofText ?? text)) await this.grants.remove();
     this.#proofText = text;
-    await proofs.create(proof).catch(() => proofs.replace(proof));
+    // The service does not look for the client.
+    if (await proofs.readProof(toWorkspaceId(proof.key))) await proofs.replace(proof);
+    else (await proofs.create(proof, clock))();
     this.proof = proof;
     this.service = await FileService.open(proof, {
       proofs,

@@ -11,7 +11,6 @@ from concurrent.futures import Future
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
-from urllib.parse import quote
 
 from . import worker
 from ._client.api.connection import Connection, retry_until
@@ -22,7 +21,7 @@ from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_keywords, count_slots
 from ._client.jobs.scripts import Job, run_script
-from ._client.jobs.submission import find_last_job, is_archive
+from ._client.jobs.submission import find_job, is_archive
 from ._client.lifetime import reset_now_and_after_fork, shut_down
 from ._client.pools.feeder import Feeder, count_calls
 from ._client.pools.launcher import Launcher
@@ -196,9 +195,7 @@ class Cluster:
 
         `'last'` is the newest job of the current folder, or else the newest of all.
         """
-        connection = self._connection
-        view = find_last_job(connection) if id == 'last' else connection.call('GET', f'/v1/jobs/{quote(id, safe="")}')
-        return Job(connection, view, is_own=False)
+        return Job(self._connection, find_job(self._connection, id), is_own=False)
 
     def close(self) -> None:
         """Waits for the scheduled calls, also those of executors, and releases the workers."""

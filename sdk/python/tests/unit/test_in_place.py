@@ -4,7 +4,6 @@
 import json
 import os
 import shutil
-import subprocess
 import sys
 import threading
 import unittest
@@ -12,7 +11,6 @@ import warnings
 from concurrent.futures import Future
 from hashlib import sha256
 from pathlib import Path
-from queue import SimpleQueue
 from unittest import mock
 from urllib.parse import parse_qs
 
@@ -48,14 +46,17 @@ class FakeCluster(Handler):
             '/v1/nodes': {'nodes': [{'name': 'a', 'state': 'alive', 'slots': 1}]},
             '/v1/job-defaults': {'sandbox': test.policy, 'user': 'ann', 'cluster': 'the-cluster'},
             '/v1/jobs/j-1': {**test.view, **test.later_view},
-            '/v1/jobs/j-2': {**test.view, 'state': 'succeeded'},
         }
         return self.reply(json.dumps(replies[path])) if path in replies else self.refuse(404, 'CODE_NOT_FOUND')
 
     def do_POST(self):
-        test, body = self.test, self.rfile.read(int(self.headers['Content-Length']))
+        test, body = self.test, self.rfile.read(int(self.headers['Content-Length'] or 0))
         if self.path.endswith('/workspace'):
             return self.refuse(403, 'SCOPE_MISSING')
+        if self.path.partition('?')[0].endswith('/cancel'):
+            test.cancelled.append(self.path.split('/')[3])
+            test.later_view.setdefault('state', test.state_after_cancel)
+            return self.reply(json.dumps({**test.view, **test.later_view}))
         proofs = [json.loads(path.read_text()) for path in test.list_proofs()]
         test.posts.append((self.path, self.headers, body, proofs))
         if '/items' in self.path:
@@ -76,26 +77,27 @@ class InPlace(ClientTest):
         super().setUp()
         os.environ['TOKEN'] = SECRET
         self.policy, self.refusal, self.posts, self.appended = False, None, [], threading.Event()
-        self.view = {'id': 'j-1', 'name': 'job', 'state': 'running'}
+        self.view = {'id': 'j-1', 'name': 'job', 'state': 'running', 'items': {'failed': 0}}
         # The fields that have changed after the submission.
         self.later_view = {}
+        self.cancelled, self.state_after_cancel = [], 'cancelled'
         self.url = self.serve(type('Server', (FakeCluster,), {'test': self}))
         self.proofs = self.folder / '.local/state/das/workspaces'
         self.script = self.folder / 'job.py'
         self.script.write_text('def main(params): return "ä"', encoding='utf-8')
         self.install_das(DAS)
-        self.addCleanup(self.end_writers)
         catcher = warnings.catch_warnings(record=True)
         self.warnings = catcher.__enter__()
         self.addCleanup(catcher.__exit__, None, None, None)
         warnings.simplefilter('always', DasWarning)
+        self.addCleanup(self.end_writers)
 
     def end_writers(self):
         self.later_view['state'] = 'cancelled'
         _writers.leave()
 
     def list_proofs(self):
-        return [path for path in self.proofs.glob('*') if path.is_file()]
+        return [path for path in self.proofs.glob('*') if path.is_file() and not path.suffix]
 
     def test_last_is_the_newest_job_of_the_current_folder_or_else_of_all(self):
         for sandbox in (False, True):
@@ -145,28 +147,21 @@ class InPlace(ClientTest):
         self.assertEqual(set(note), {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants'})
         self.assertEqual(self.list_proofs(), [])
 
-    def test_the_exit_ends_only_the_proof_of_a_job_that_has_ended(self):
-        program = f'import sys; sys.path = {sys.path}; import das_node; das_node.Cluster({self.url!r}).run("../job.py")'
-        subprocess.run([sys.executable, '-Bc', program], check=True)
-        [running] = self.list_proofs()
-        self.view['id'] = 'j-2'
-        subprocess.run([sys.executable, '-Bc', program], check=True)
-        self.assertEqual(self.list_proofs(), [running])
-
-    def test_a_job_that_outlives_the_program_keeps_its_file_service(self):
+    def leave_job(self):
         Cluster(self.url).run(self.script)
-        [writer], [proof] = _writers._all.values(), self.list_proofs()
+        [writer] = _writers._all.values()
         _writers.leave()
-        self.assertIsNone(writer._process.poll())
-        proof.unlink()
-        self.assertEqual(writer._process.wait(PATIENCE), 0)
+        self.assertEqual((writer._process.wait(PATIENCE), self.cancelled), (0, ['j-1']))
 
-    def test_the_death_of_das_names_the_jobs_that_it_has_served(self):
-        Cluster(self.url).run(self.script)
-        [writer], notes = _writers._all.values(), SimpleQueue()
-        with mock.patch.object(writer, '_show', notes.put):
-            writer._process.kill()
-            self.assertIn('run `das results j-1`', notes.get(timeout=PATIENCE))
+    def test_the_end_of_the_program_cancels_its_job_and_leaves_a_note(self):
+        self.leave_job()
+        self.assertEqual(self.list_proofs(), [])
+        self.assertTrue((self.proofs / 'ended' / self.view['workspace']).exists())
+
+    def test_a_job_that_does_not_end_in_time_keeps_its_proof_for_the_next_das(self):
+        self.state_after_cancel = 'running'
+        self.leave_job()
+        self.assertEqual(len(self.list_proofs()), 1)
 
     def test_a_killed_program_leaves_no_proof_of_a_session(self):
         Cluster(self.url).submit(abs, 1).exception()

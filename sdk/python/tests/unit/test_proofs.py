@@ -27,7 +27,7 @@ if os.path.exists('broken'):
 for request in map(json.loads, filter(str.strip, sys.stdin)):
     if request['action'] == 'bind':
         print('{{"event":"note","message":"a node has left"}}', file=sys.stderr, flush=True)
-    reply = dict(number=request['number'], key=json.dumps(facts), isServing=False)
+    reply = dict(number=request['number'], key=json.dumps(facts))
     print(json.dumps(reply, separators=(',', ':')), flush=True)
 """
 
@@ -65,7 +65,7 @@ class ProofWriter(ClientTest):
         proof, shown = self.create_proof(), queue.Queue()
         with mock.patch.object(proofs, 'show_notes', lambda _, notes: shown.put(*notes)):
             proof._writer._process.kill()
-            self.assertRegex(shown.get(timeout=PATIENCE), 'no more files: it exited with -9.*das results')
+            self.assertRegex(shown.get(timeout=PATIENCE), 'jobs of this program are cancelled.*it exited with -9')
 
     def test_a_das_that_hangs_blocks_neither_the_end_of_a_job_nor_the_exit(self):
         proof = self.create_proof()

@@ -63,10 +63,9 @@ export class Users {
     const { job: of, functions, input } = plan.spec;
     const stored = this.cluster.store.data.jobs.get(of);
     if (stored?.sealed !== true) return;
-    const begunItems = plan.hasEffects === true ? this.cluster.site.continueWorkspace(plan) : undefined;
+    if (plan.hasEffects === true && !this.cluster.site.continueWorkspace(plan)) return;
     const spec = {
       ...plan.spec,
-      workspace: plan.spec.workspace && { ...plan.spec.workspace, begunItems },
       job: parseJobId(`${of}-retry`),
       functions: { ...functions, split: false },
       input: input.kind === 'split' || input.kind === 'blocks' ? { kind: 'blocks' as const } : input,

@@ -70,7 +70,7 @@ async function listCommands(
   printsAll: boolean,
 ) {
   const command = isCommand(program) ? describeCommand(program) : undefined;
-  if (command !== undefined) habits?.prepare(command);
+  if (command !== undefined) habits?.prepare(command, false);
   const format = createFormat(program, upload, habits);
   const commands: string[] = [];
   const flush = () =>

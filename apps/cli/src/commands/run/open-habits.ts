@@ -51,8 +51,8 @@ export function requireCommand(program: Program): Program {
 }
 
 /** Adds what the habits need from the cluster. @throws UsageError. */
-export function withHabits(program: Program, habits: OutputHabits): Program {
-  return { ...program, spec: withCommandFields(program.spec, habits.prepare(describeCommand(program))) };
+export function withHabits(program: Program, habits: OutputHabits, isInPlace = false): Program {
+  return { ...program, spec: withCommandFields(program.spec, habits.prepare(describeCommand(program), isInPlace)) };
 }
 
 export function withCommandFields(spec: Program['spec'], fields: Partial<CommandSpec> | undefined): Program['spec'] {
@@ -70,6 +70,7 @@ export function prepareRetry(
   habits: OutputHabits,
   { code, command }: Submission,
   program: Program | undefined,
+  isInPlace: boolean,
 ): Partial<CommandSpec> {
   const old = {
     ...command,
@@ -78,6 +79,7 @@ export function prepareRetry(
   };
   const { timed, live } = habits.prepare(
     program && isCommand(program) ? { ...describeCommand(program), values: old.values } : old,
+    isInPlace,
   );
   return { timed, live };
 }

@@ -1,5 +1,6 @@
 import type { ClusterClient } from '@das/api-client';
 import type { Hosts, JobView } from '@das/contracts';
+import { ProofFolder } from '@das/workspace';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
@@ -10,6 +11,7 @@ import type { Upload } from '../../input/input.js';
 import type { FolderOptions } from '../../input/node-paths.js';
 import type { VariableOptions } from '../../input/variables.js';
 import type { Draft, JobMode, ModeOptions } from '../../modes/mode.js';
+import { listInterrupted } from '../../modes/series/leftovers.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
 import type { OutputHabits } from '../../output/items/output-habits.js';
@@ -58,6 +60,7 @@ export class JobRun {
   #job: JobView | undefined;
   #hostOption: Hosts | undefined;
   #announcer: JobAnnouncer | undefined;
+  #hasHungUp = false;
   /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
   readonly #stop = new AbortController();
   readonly #removeListener: () => void;
@@ -90,21 +93,24 @@ export class JobRun {
   submit(draft: Draft): Promise<JobView> {
     const { context, client, interrupt } = this;
     const spec = { ...draft.spec, ...(this.#hostOption && { hosts: this.#hostOption }) };
-    return interrupt.waitFor(context.mode.submit(client, { ...draft, spec }, interrupt));
+    return interrupt.waitFor(
+      context.mode.submit(client, { ...draft, spec, joblog: context.habits?.joblogStart }, interrupt),
+    );
   }
 
   /** Waits for the submission, prints the progress and the result, and closes everything. @throws ExitError unless the job succeeds. */
   async complete(submitting: Promise<Submitted>): Promise<void> {
     const { context, client, interrupt } = this;
+    const formatNext = context.mode.isInPlace ? formatRetryCommand : formatResumeCommand;
     try {
       const { job, upload } = await withWaitNotes({ client }, submitting);
       this.#job = job;
       interrupt.onAccepted(job.id);
       for (const note of listNotes(job, context.options)) context.note(note);
       if (context.options.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
-      else await withJobHint(job.id, this.#follow(job, upload), formatResumeCommand(job.id, context.options));
+      else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, context.options));
     } catch (thrown) {
-      throw interrupt.explain(thrown);
+      throw this.#hasHungUp ? new ExitError(exitCodes.hungUp) : interrupt.explain(thrown);
     } finally {
       await this.#close();
     }
@@ -132,22 +138,23 @@ export class JobRun {
   }
 
   async #recordEnd(ended: JobView): Promise<void> {
-    // Nothing is left to cancel. Ctrl-C now only stops the output of the result.
-    this.#removeListener();
+    // Nothing is left to cancel. Ctrl-C now only stops the output of the result. A second hangup must not prevent the end of the joblog.
+    if (!this.#hasHungUp) this.#removeListener();
     this.#job = ended;
     await this.hosts?.finishPrompts(this.interrupt.pressed);
-    await this.context.mode.recordEnd(ended, this.context.clock.now());
   }
 
   async #printEnd(ended: JobView, rest: PrintedRest, results: CommandResults | undefined): Promise<void> {
     const { context, client, interrupt } = this;
+    for (const message of await listInterrupted(new ProofFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     await this.hosts?.noteIdleHosts(client, ended);
     this.#announcer?.printOutcome(ended);
     await finish(context, client, ended, interrupt.cancelled, results);
-    // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
-    if (ended.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+    // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
+    if ((ended.open !== undefined || context.mode.isInPlace) && interrupt.cancelled)
+      throw new ExitError(exitCodes.cancelled);
   }
 
   async #close(): Promise<void> {
@@ -160,11 +167,15 @@ export class JobRun {
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {
-    const [job, { habits, options }] = [this.#job, this.context];
+    const [job, { habits, options, mode }] = [this.#job, this.context];
     // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
-    if (received === 'SIGHUP' && job?.open === undefined && habits?.writesFiles !== true)
-      this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
-    else this.interrupt.press();
+    const canContinue = !mode.isInPlace && job?.open === undefined && habits?.writesFiles !== true;
+    if (received === 'SIGHUP' && canContinue)
+      return this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
+    if (!mode.isInPlace || received === undefined) return this.interrupt.press();
+    this.#hasHungUp ||= received === 'SIGHUP';
+    if (received === 'SIGINT') this.interrupt.press(true);
+    else this.interrupt.terminate();
   }
 }
 
@@ -180,8 +191,11 @@ async function startPrinting(
   results: CommandResults | undefined,
 ): Promise<PrintedRest> {
   const piping = job.open && runPipe(context, client, job, signal, results);
-  if (results === undefined)
-    return piping ?? (context.options.follow === true ? printFollowed(context, client, job, signal) : undefined);
+  if (results === undefined) {
+    if (piping !== undefined || context.options.follow !== true) return piping;
+    const printing = printFollowed(context, client, job, signal);
+    return (context.mode.isInPlace ? await cancelAtOutputFailure(client, job, printing) : undefined) ?? printing;
+  }
   const writers = [results.writeFiles(signal), piping ?? results.follow(signal)];
   return (await Promise.all(writers.map((writing) => cancelAtOutputFailure(client, job, writing)))).find(Boolean);
 }

@@ -46,7 +46,7 @@ export async function runPipe(
     if (pipe.inputFailure) throw pipe.inputFailure.thrown;
     return printRest;
   } catch (thrown) {
-    if (!given.aborted) await abandonJob(client, job.id, cancelMs);
+    if (!given.aborted) await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? undefined : true);
     throw stop.signal.aborted ? stop.signal.reason : thrown;
   } finally {
     stop.abort();

@@ -59,7 +59,7 @@ async function readCommandLine(given: Context<RunOptions>, typed: readonly strin
 async function createNewSpec(context: Context<RunOptions>) {
   const { options } = context;
   const sample = options.sample === undefined ? undefined : parseInteger(options.sample, '--sample', 1);
-  // With a joblog, that file alone says what has ended.
+  // The mode learns from the joblog whether it is resumed.
   const ownResume = options.joblog !== undefined && { resume: undefined };
   return { ...(await createSpec(context)), ...ownResume, sample, origin: createOrigin(context, options.script) };
 }
@@ -120,7 +120,9 @@ async function submitRun(run: JobRun, spec: object, given: Program, named: Named
   const { context, interrupt } = run;
   const { program, upload } = await openCompleteWork(run, given, named);
   try {
-    const sent = context.habits ? withHabits({ ...program, shown: context.options.script }, context.habits) : program;
+    const sent = context.habits
+      ? withHabits({ ...program, shown: context.options.script }, context.habits, context.mode.isInPlace)
+      : program;
     return { job: await run.submit(createDraft(spec, sent, upload)), upload };
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;

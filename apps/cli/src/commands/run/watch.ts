@@ -52,7 +52,7 @@ function startRound(context: Context<RunOptions>, path: string, typed: readonly 
     if (interrupted) queueMicrotask(() => listener?.());
     return () => (listener = undefined);
   };
-  const over = run({ ...context, io: { ...context.io, onInterrupt } }, path, typed);
+  const over = run({ ...context, io: { ...context.io, onInterrupt, startedAt: context.clock.now() + 1 } }, path, typed);
   const interrupt = (): void => {
     interrupted = true;
     listener?.();

@@ -8,7 +8,7 @@ import { formatJoinCommand } from '../../output/cluster/command-lines.js';
 import { connectToOwnCluster } from './idle-stop.js';
 import type { StartOptions } from './up-options.js';
 
-/** Runs the allocators of the home, and erases the variables of ended jobs. Resolves after the signal. */
+/** Runs the allocators of the home, and tidies the jobs of the user. Resolves after the signal. */
 export async function serveHome(context: Context<StartOptions>, cluster: Cluster, stop: AbortSignal): Promise<void> {
   const { options, io, clock } = context;
   const host: AllocatorHost = {
@@ -20,8 +20,9 @@ export async function serveHome(context: Context<StartOptions>, cluster: Cluster
     formatJoinCommand: (url) => formatJoinCommand({ ...options, settings: io.env }, url),
     warn: context.say,
   };
-  const tidying = connectToOwnCluster(cluster, clock).then((client) =>
-    keepJobsTidy(client, new ProofFolder(io.env), stop),
-  );
-  await Promise.all([serveAllocators(host, stop), tidying]);
+  await Promise.all([serveAllocators(host, stop), keepJobsTidy(host, new ProofFolder(io.env), stop)]);
 }
+
+/** A joined node has no token of its own, so it stops the user's abandoned jobs with the user's login. Resolves after the signal. */
+export const serveJoinedHome = (context: Context, stop: AbortSignal): Promise<void> =>
+  keepJobsTidy({ ...context, connect: () => context.createClient() }, new ProofFolder(context.io.env), stop);

@@ -15,6 +15,7 @@ import {
 } from '@das/supervisor';
 import { type Context, withPrefix } from '../../context.js';
 import { ExitError, exitCodes, formatErrorAsText, toExitCode } from '../../errors.js';
+import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { type ProcessIo, ignoredSignalsVariable } from '../../process-io.js';
@@ -24,6 +25,7 @@ import type { StartOptions } from './up-options.js';
 export async function startDetached(context: Context<StartOptions>, home: string): Promise<void> {
   const args = ['up', '--home', home, ...createFlags(context.options)];
   await printDetachedCluster(context, home, await startSupervisor(context, home, args));
+  (await listWaitingJobs(context, false)).forEach(context.note);
 }
 
 /** Starts `das join` again as a background process, and prints the node when it has joined. */
@@ -32,6 +34,7 @@ export async function joinDetached(context: Context<StartOptions>, homes: Homes)
   const { nodes } = await startSupervisor(context, homes.join, args);
   const node = { home: homes.join, nodes };
   await printCluster(context, node, `joined; stop the node with ${formatDownCommand(context, homes.up)}`);
+  (await listWaitingJobs(context, false)).forEach(context.note);
 }
 
 const formatDownCommand = (context: Context, home: string): string => `\`${formatHomeCommand(context, home, 'down')}\``;

@@ -17,7 +17,8 @@ import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/cluster/running-cluster.js';
 import { confirmOtherToken, confirmSecondCluster } from './confirm-start.js';
-import { serveHome } from './home-duties.js';
+import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';
+import { serveHome, serveJoinedHome } from './home-duties.js';
 import { connectToOwnCluster, countJobs, watchIdleCluster } from './idle-stop.js';
 import { withNodeSettings } from './node-settings.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
@@ -146,12 +147,14 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
+    void listWaitingJobs(context, false).then((notes) => notes.forEach(context.note));
     for (const node of nodes) void node.retirement.then(retire);
-    const serving = command === 'up' ? serveHome(context, cluster, abort.signal) : undefined;
+    const serving =
+      command === 'up' ? serveHome(context, cluster, abort.signal) : serveJoinedHome(context, abort.signal);
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
     context.say('stopping …');
     abort.abort();
-    if (serving) await withTimeout(clock, cancelAllocationsMs, serving, () => undefined);
+    await withTimeout(clock, cancelAllocationsMs, serving, () => undefined);
     await hosting;
     await cluster.stop();
     if (refusal) throw refusal;

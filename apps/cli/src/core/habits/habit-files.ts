@@ -15,6 +15,19 @@ export interface JoblogEntry {
   readonly command: string;
 }
 
+/** Returns the two columns that identify a run of an item, whatever its number and its command are now. */
+export const formatTimes = (startedAt: number, runMs: number): string =>
+  `${(startedAt / 1_000).toFixed(3)}\t${(runMs / 1_000).toFixed(3).padStart(10)}`;
+
+/** Returns the times in the whole lines of a joblog. */
+export const listLoggedTimes = (text: string): Set<string> =>
+  new Set(
+    text
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => line.split('\t', 4).slice(2).join('\t')),
+  );
+
 export function formatJoblogLine({
   item,
   host,
@@ -25,8 +38,7 @@ export function formatJoblogLine({
   signal,
   command,
 }: JoblogEntry): string {
-  const times = [(startedAt / 1_000).toFixed(3), (runMs / 1_000).toFixed(3).padStart(10)];
-  return `${[item + 1, host, ...times, 0, outputBytes, exitCode, signal, command.replaceAll('\n', '\0')].join('\t')}\n`;
+  return `${[item + 1, host, formatTimes(startedAt, runMs), 0, outputBytes, exitCode, signal, command.replaceAll('\n', '\0')].join('\t')}\n`;
 }
 
 /**

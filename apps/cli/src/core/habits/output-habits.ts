@@ -56,7 +56,7 @@ export const outputHabits: readonly Habit[] = [
   {
     names: '--joblog --jl',
     value: 'FILE',
-    meaning: 'The file gets one line for each item, with the same columns. With `--resume`, its items are skipped.',
+    meaning: 'The file gets one line for each item, with the same columns. `--resume` skips its items by value.',
     translate: (joblog) => ({ joblog }),
   },
   {

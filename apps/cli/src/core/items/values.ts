@@ -27,6 +27,12 @@ export function countValues(lists: number, options: ValueOptions): number | unde
   return isGrouped(options) || findSeparator(options) !== undefined ? undefined : Math.max(lists, 1);
 }
 
+/** Returns the rule with which `--resume` finds the lines of a group, if the items are groups. */
+export function describeGroups(lists: number, options: ValueOptions): Pick<ValueRules, 'perLine'> {
+  if (options.groupSize === 0 || !isGrouped(options)) return {};
+  return { perLine: findSeparator(options) === undefined ? Math.max(lists, 1) : 'varies' };
+}
+
 /** Takes the first lines that are no items. Returns the names of the values, and the lists without these lines. */
 export async function readHeaders(
   given: readonly Source[],

@@ -5,7 +5,14 @@ import { countCores } from '@das/platform/basics';
 import type { TypedList } from '../../core/syntax/lists.js';
 import { type Room, countCommands } from '../../core/items/groups.js';
 import { cutLines } from '../../core/items/lines.js';
-import { type ValueOptions, countValues, formatItem, readHeaders, readValues } from '../../core/items/values.js';
+import {
+  type ValueOptions,
+  countValues,
+  describeGroups,
+  formatItem,
+  readHeaders,
+  readValues,
+} from '../../core/items/values.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { Upload } from '../input.js';
 import type { Program } from '../program.js';
@@ -59,7 +66,12 @@ export async function openValues(
     : input;
   const count = countValues(lists.sources.length, valueOptions);
   const { names, sources } = await readHeaders(lists.sources, valueOptions);
-  const program = placeItems(given, { values: { count, names } }, options, note);
+  const program = placeItems(
+    given,
+    { values: { count, names, ...describeGroups(lists.sources.length, valueOptions) } },
+    options,
+    note,
+  );
   const watch = await watchPlaceholders(program, undefined, note);
   const room = { ...measureCommand(program), slots: countSlots(context), onCut: createCutNote(note) };
   const upload = toUpload(lists.name, async function* () {

@@ -1,7 +1,7 @@
-import { execFileSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { until } from '@das/testing';
 import { ProofFolder, toWorkspaceId } from '@das/workspace';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 import { takeServiceLock } from './served-job.js';
@@ -15,13 +15,12 @@ const submit = () => das('run', 'job.py', '--range', '0:3', '--detach');
 const serve = () => das('serve-files', 'j-1', toWorkspaceId(key));
 const pollRoute = 'POST /v1/jobs/j-1/workspace';
 
-/** Replaces `das` with a program that writes its arguments to a pipe. Returns the function that waits for them. */
+/** Replaces `das` with a program that records its arguments. Returns the function that reads them. */
 async function recordStarts(): Promise<() => Promise<string>> {
-  const pipe = join(stub.cwd, 'started');
-  execFileSync('mkfifo', [pipe]);
   stub.program = join(stub.cwd, 'das.cjs');
-  await writeFile(stub.program, `require('fs').writeFileSync('started', process.argv.slice(2).join(' '))`);
-  return () => readFile(pipe, 'utf8');
+  const record = `require('fs').writeFileSync('started', process.argv.slice(2).join(' '))`;
+  await writeFile(stub.program, `${record}; console.log('ready')`);
+  return () => readFile(join(stub.cwd, 'started'), 'utf8');
 }
 
 function refusePolls(status: number, code: string): void {
@@ -51,10 +50,12 @@ describe('the file service in the background', () => {
     expect(await readStart()).toBe(`serve-files j-1 ${toWorkspaceId(key)}`);
   });
 
-  it('is started again by das results', async () => {
+  it('is started again by das job resume, and not by das results', async () => {
     await submit();
     const readStart = await recordStarts();
     await das('results', 'j-1', '--partial');
+    await expect(readStart()).rejects.toThrow('ENOENT');
+    await das('job', 'resume', 'j-1');
     expect(await readStart()).toContain('serve-files j-1');
   });
 
@@ -62,7 +63,7 @@ describe('the file service in the background', () => {
     await submit();
     // This program cannot be started, so each try causes a note.
     stub.program = '\0';
-    const tries = async () => (await das('results', 'j-1', '--partial')).err.includes('did not start');
+    const tries = async () => (await das('job', 'resume', 'j-1')).err.includes('did not start');
     const unlock = await takeServiceLock(key);
     const whileLocked = await tries();
     unlock?.();
@@ -82,10 +83,15 @@ describe('the file service in the background', () => {
     expect(await new ProofFolder(getEnv()).list('open')).toEqual([]);
   });
 
-  it('reports other refusals', async () => {
+  it('stays the client of its job after another refusal, until a signal', async () => {
     await submit();
     refusePolls(403, 'WORKSPACE_KEY_MISSING');
-    expect((await serve()).err).toContain('refused with WORKSPACE_KEY_MISSING');
+    const [signs, serving] = [new ProofFolder(getEnv()).getClientSigns(toWorkspaceId(key)), serve()];
+    const hasAskedSince = (at: number) => at >= 0 && stub.requests.includes('/v1/jobs/j-1', at);
+    await until(() => hasAskedSince(stub.requests.indexOf('/v1/jobs/j-1/workspace')));
+    const before = await signs.isListening();
+    stub.interrupt?.('SIGTERM');
+    expect([before, (await serving).code, await signs.isListening()]).toEqual([true, 0, false]);
   });
 
   it('ends when its proof is deleted', async () => {
@@ -96,6 +102,6 @@ describe('the file service in the background', () => {
 
   it('serves no other job with the proof', async () => {
     await submit();
-    expect((await das('serve-files', 'j-2', toWorkspaceId(key))).err).toContain('was not submitted from this machine');
+    expect((await das('serve-files', 'j-2', toWorkspaceId(key))).out).toContain('was not submitted from this machine');
   });
 });

@@ -5,28 +5,23 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
-import { readHomeRecord, resolveHomes } from '@das/supervisor';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
-import { CliClient, hasHosts } from '../../client/cli-client.js';
-import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
-import { isLoopback, isReachable } from '../../output/cluster/command-lines.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import { type ServedJob, takeServiceLock } from './served-job.js';
 
-/** Time limit of a request that decides whether a service is started (ms). */
-const askMs = 2_000;
-
 type Starter = Pick<Context, 'io' | 'options'>;
 
-/** Starts the file service of a job in a process with its own session, unless no other machine can take part. Never throws. */
+/**
+ * Starts a process with its own session, which serves the files of a job, and is the client of a detached one. Resolves when it has taken
+ * over. Never throws.
+ */
 export async function startBackgroundService(
   { io, options }: Starter,
-  served: Omit<ServedJob, 'proofs' | 'isTrusted'>,
+  { job, proof, note }: Pick<ServedJob, 'job' | 'proof' | 'note'>,
 ): Promise<void> {
-  const { client, job, proof, note } = served;
+  if (io.program === undefined) return;
   try {
-    if (io.program === undefined || (await isPrivateCluster({ io, options }, client))) return;
     const given = Object.entries({ '--home': options.home, '--url': options.url });
     const flags = given.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag}=${value}`]));
     const child = spawn(process.execPath, [io.program, ...flags, 'serve-files', job, toWorkspaceId(proof.key)], {
@@ -34,30 +29,37 @@ export async function startBackgroundService(
       cwd: io.cwd,
       env: { ...io.env, [ignoredSignalsVariable]: undefined },
       detached: true,
-      stdio: 'ignore',
+      stdio: ['ignore', 'pipe', 'ignore'],
     });
-    await once(child, 'spawn');
+    const exited = once(child, 'close').then(([code]) => Promise.reject(new Error(`it exited with ${code}`)));
+    await Promise.race([once(child.stdout, 'data'), exited]);
+    child.stdout.destroy();
     child.unref();
   } catch (error) {
     note(formatStartFailure(job, error));
   }
 }
 
-/** Starts the file service of a job again, if the job was submitted from this machine and has no service. Never throws. */
-export async function resumeService(context: Context, client: ClusterClient, view: JobView): Promise<void> {
-  const { id: job, workspace, state } = view;
-  if (workspace === undefined || isJobEnded(state)) return;
-  try {
-    const proof = await findOwnProof(new ProofFolder(context.io.env), job, workspace);
-    const unlock = proof && (await takeServiceLock(proof.key));
-    if (proof === undefined || unlock === undefined) return;
-    unlock();
-    // Another cluster can name the same job and workspace. It must get neither the key nor the files.
-    const { cluster } = await client.call(api.getJobDefaults, {});
-    if (cluster === proof.cluster) await startBackgroundService(context, { client, job, proof, note: context.note });
-  } catch (error) {
-    context.note(formatStartFailure(job, error));
-  }
+/** Continues an open job that waits: starts its background process if this machine has submitted it, and ends its pause. */
+export async function continueOpenJob(context: Context, client: ClusterClient, view: JobView): Promise<JobView> {
+  const { id: job, workspace, state, options, functions } = view;
+  if (workspace !== undefined && !isJobEnded(state))
+    await restartService(context, client, job, workspace).catch((error: unknown) =>
+      context.note(formatStartFailure(job, error)),
+    );
+  if (workspace !== undefined && !functions.map && !isJobEnded(state)) return view;
+  // A paused job keeps its concurrency, and setting that value again ends the pause.
+  return client.call(api.setJobOptions, { job, concurrency: options?.concurrency ?? null });
+}
+
+async function restartService(context: Context, client: ClusterClient, job: string, workspace: string): Promise<void> {
+  const proof = await findOwnProof(new ProofFolder(context.io.env), job, workspace);
+  const unlock = proof && (await takeServiceLock(proof.key));
+  if (proof === undefined || unlock === undefined) return;
+  unlock();
+  // Another cluster can name the same job and workspace. It must get neither the key nor the files.
+  const { cluster } = await client.call(api.getJobDefaults, {});
+  if (cluster === proof.cluster) await startBackgroundService(context, { job, proof, note: context.note });
 }
 
 /**
@@ -71,20 +73,5 @@ export async function findOwnProof(proofs: ProofFolder, job: string, workspace: 
   return 'shares' in sharing && sharing.shares === 'machine' ? proof : undefined;
 }
 
-/** Returns whether no other machine can take part: the cluster has no address, relay or host for them, and lists only own nodes. */
-export async function isPrivateCluster({ io, options }: Starter, client: ClusterClient): Promise<boolean> {
-  if (!(client instanceof CliClient) || !client.urls.every(isPlainLoopback)) return false;
-  const own = await listOwnNodes(client.endpoint, options, io);
-  if (own.length === 0) return false;
-  const home = resolveHomes(options, io).up;
-  const { up } = await readHomeRecord(home);
-  if (hasHosts(home) || (up !== undefined && isReachable(up.options))) return false;
-  const asking = client.call(api.listNodes, {}, { signal: AbortSignal.timeout(askMs) });
-  const { nodes } = await asking.catch(() => ({ nodes: [] }));
-  return nodes.every(({ name }) => own.includes(name));
-}
-
-const isPlainLoopback = (url: string): boolean => url.startsWith('http:') && isLoopback(new URL(url).hostname);
-
 const formatStartFailure = (job: string, error: unknown): string =>
-  `other machines get no files for job ${job}, because the file service did not start: ${getErrorMessage(error)}`;
+  `job ${job} waits, because its background process did not start: ${getErrorMessage(error)}. To try again, run: das job resume ${job}`;

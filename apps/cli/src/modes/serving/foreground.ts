@@ -11,7 +11,7 @@ export class ForegroundService {
   #running: Promise<void> | undefined;
 
   constructor(readonly served: ServedJob) {
-    // The nodes of an untrusted cluster request nothing. Its job needs only the successor of this service, which erases the variables.
+    // The nodes of an untrusted cluster request nothing.
     const start = (): void => void (served.isTrusted && (this.#running = this.#run()));
     this.#cancelStart = served.client.clock.callAfter(startAfterMs, start);
   }
@@ -28,7 +28,9 @@ export class ForegroundService {
       await (await import('./serve-job.js')).serveJob(this.served, this.#stop.signal);
     } catch (error) {
       const { job, note } = this.served;
-      note(`other machines get no more files: ${getErrorMessage(error)}. To serve them again, run das results ${job}`);
+      note(
+        `other machines get no more files: ${getErrorMessage(error)}. To serve them again, run das job resume ${job}`,
+      );
     }
   }
 }

@@ -9,13 +9,13 @@ const lockRetryMs = 250;
 const needlessCodes = ['JOB_ENDED', 'JOB_NOT_FOUND', 'SCOPE_MISSING'];
 
 /**
- * Answers the requests of the nodes that run a job on a copy (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits up
- * to `lockWaitMs` while another process serves the job, and returns false if that process continues.
+ * Answers the requests of the nodes that run a job on a copy (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits
+ * while another process serves the job.
  * @throws ProblemError if the cluster refuses the service, for example because its token has expired; the error of the lock.
  */
-export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitMs = Infinity): Promise<boolean> {
-  const unlock = await waitForLock(served, signal, lockWaitMs);
-  if (unlock === undefined) return false;
+export async function serveJob(served: ServedJob, signal: AbortSignal): Promise<void> {
+  const unlock = await waitForLock(served, signal);
+  if (unlock === undefined) return;
   const streams = new NodeStreams(served);
   try {
     while (!signal.aborted) await poll(served, streams, signal);
@@ -24,7 +24,6 @@ export async function serveJob(served: ServedJob, signal: AbortSignal, lockWaitM
   } finally {
     await streams.close().finally(unlock);
   }
-  return true;
 }
 
 /** Waits for nodes that want a stream, and opens it. @throws ProblemError if the cluster refuses the poll. */
@@ -44,11 +43,10 @@ async function poll(
   }
 }
 
-async function waitForLock({ client: { clock }, proof }: ServedJob, signal: AbortSignal, waitMs: number) {
-  const deadline = clock.monotonic() + waitMs;
+async function waitForLock({ client: { clock }, proof }: ServedJob, signal: AbortSignal) {
   while (!signal.aborted) {
     const unlock = await takeServiceLock(proof.key);
-    if (unlock !== undefined || clock.monotonic() >= deadline) return unlock;
+    if (unlock !== undefined) return unlock;
     await sleep(clock, lockRetryMs, signal);
   }
   return undefined;

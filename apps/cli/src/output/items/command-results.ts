@@ -22,17 +22,19 @@ export interface PrintOptions extends GlobalOptions, HabitOptions {
   readonly unordered?: boolean;
 }
 
-/** What the options of GNU parallel add. `json` and `readItem` give the JSON text of an item. */
+/** The effects of the options of GNU parallel. `json` is the JSON text of an item. */
 export interface HabitPrinting {
   /** Whether this process must see the end of the job. */
   readonly writesFiles: boolean;
+  hideLogged(outcome: CommandOutcome): CommandOutcome;
   decorate(job: JobView, json: string, item: number, slot: number | undefined): Decoration;
-  writeFiles(
-    job: JobView,
-    batches: AsyncIterable<CommandOutcome[]>,
-    readItem: (item: number) => Promise<string>,
-    readObject: ReadObject,
-  ): Promise<void>;
+  writeFiles(job: JobView, readJob: (job: string) => JobReader, readObject: ReadObject): Promise<void>;
+}
+
+/** The ended items of one job in their order, and their JSON texts. */
+export interface JobReader {
+  readonly batches: AsyncIterable<CommandOutcome[]>;
+  readonly readItem: (item: number) => Promise<string>;
 }
 
 export type PrintContext = Context<PrintOptions> & { readonly habits?: HabitPrinting | undefined };
@@ -84,13 +86,11 @@ export class CommandResults {
   /** Writes the files of `--joblog` and `--results`. They have their own reader, so they are complete even if the output fails. */
   async writeFiles(signal: AbortSignal): Promise<void> {
     const { context, client, job } = this;
-    if (context.habits?.writesFiles === true)
-      await context.habits.writeFiles(
-        job,
-        this.#readOutcomes(signal),
-        createItemReader(client, job.id, signal),
-        this.#readObjects(signal),
-      );
+    const readJob = (id: string) => ({
+      batches: this.#readOutcomes(signal, id),
+      readItem: createItemReader(client, id, signal),
+    });
+    if (context.habits?.writesFiles === true) await context.habits.writeFiles(job, readJob, this.#readObjects(signal));
   }
 
   /** Writes the results of the ended job, in the form that the name of the file requests. */
@@ -175,9 +175,12 @@ export class CommandResults {
     return toBytes(this.#readOutcomes(signal), ({ output, error }) => `${JSON.stringify({ ...output, error })}\n`);
   }
 
-  async *#readOutcomes(signal: AbortSignal): AsyncGenerator<CommandOutcome[], void> {
-    for await (const lines of followCompletedLines(this.client, this.job.id, signal, true))
-      yield lines.filter(isOutcome).map(parseCommandOutcome);
+  async *#readOutcomes(signal: AbortSignal, job: string = this.job.id): AsyncGenerator<CommandOutcome[], void> {
+    for await (const lines of followCompletedLines(this.client, job, signal, true))
+      yield lines
+        .filter(isOutcome)
+        .map(parseCommandOutcome)
+        .map((outcome) => this.context.habits?.hideLogged(outcome) ?? outcome);
   }
 }
 

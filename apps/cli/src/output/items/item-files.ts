@@ -4,10 +4,14 @@ import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { type CommandOutcome, countOutputBytes, outputStreams, readOutputBytes } from '@das/contracts';
-import { ignoreMissing } from '@das/kernel';
+import { flushFolder } from '@das/durable';
+import { ignoreMissing, succeeds } from '@das/kernel';
 import { type JoblogEntry, type ResultPaths, formatJoblogLine, joblogHeader } from '../../core/habits/habit-files.js';
 import { type ProcessIo, toOutputError } from '../../process-io.js';
 import type { ReadObject } from './item-printer.js';
+
+/** Matches the paths that stand for an open file of this process. */
+const ofDescriptor = /^\/(dev\/(fd\/|std)|proc\/)/;
 
 /** Errors of the cluster pass unchanged. */
 const writing = <T>(name: string, work: Promise<T>): Promise<T> =>
@@ -28,12 +32,12 @@ export async function saveResult(
   await writing(paths.seq, writeFile(locate(paths.seq), String(item + 1)));
 }
 
-/** Returns the text of earlier jobs as Latin-1. A device and a pipe have none. */
-export async function readJoblog(name: string, cwd: string): Promise<string> {
-  const found = name === '-' ? undefined : await writing(name, stat(resolve(cwd, name)).catch(ignoreMissing));
-  return found?.isFile() === true && !name.startsWith('/dev/')
-    ? writing(name, readFile(resolve(cwd, name), 'latin1'))
-    : '';
+/** Returns the text of earlier jobs as Latin-1, which is undefined if the file is missing. No job can resume from a device or a pipe. */
+export async function readJoblog(name: string, cwd: string): Promise<{ isFile: boolean; text?: string }> {
+  if (name === '-' || ofDescriptor.test(name)) return { isFile: false };
+  const found = await writing(name, stat(resolve(cwd, name)).catch(ignoreMissing));
+  if (found?.isFile() !== true) return { isFile: found === undefined };
+  return { isFile: true, text: await writing(name, readFile(resolve(cwd, name), 'latin1')) };
 }
 
 export class JoblogFile {
@@ -47,13 +51,15 @@ export class JoblogFile {
   /** Opens the file, but leaves its lines until {@link begin}, because the job may still be refused. `-` is standard output. `earlier` is the text that stays. */
   static async open(name: string, earlier: string, { cwd, out }: ProcessIo): Promise<JoblogFile> {
     const handle = name === '-' ? undefined : await writing(name, open(resolve(cwd, name), 'a'));
+    // A log that a power cut has lost would begin a new series, and so repeat all items.
+    if (handle !== undefined && earlier === '') await succeeds(flushFolder(dirname(resolve(cwd, name))));
     return new JoblogFile(name, handle, out, earlier);
   }
 
   /** Removes all but the whole lines of the earlier text. */
   async begin(): Promise<void> {
     const kept = this.earlier.lastIndexOf('\n') + 1;
-    const isLonger = !this.name.startsWith('/dev/') && ((await this.handle?.stat())?.size ?? 0) > kept;
+    const isLonger = !ofDescriptor.test(this.name) && ((await this.handle?.stat())?.size ?? 0) > kept;
     if (isLonger) await writing(this.name, this.handle!.truncate(kept));
     if (kept === 0) await this.#write(joblogHeader);
   }

@@ -11,7 +11,10 @@ const cancelMs = 3_000;
 const isOutputFailure = (thrown: unknown): thrown is OutputClosedError | OutputError =>
   thrown instanceof OutputClosedError || thrown instanceof OutputError;
 
-/** Cancels a job if its output cannot be printed, as a shell would stop its loop. Resolves with the reason. @throws other errors. */
+/**
+ * Cancels a job if its output cannot be printed, as a shell would stop its loop. Items in place end normally. Resolves with the reason.
+ * @throws other errors.
+ */
 export async function cancelAtOutputFailure(
   client: ClusterClient,
   job: JobView,
@@ -21,7 +24,7 @@ export async function cancelAtOutputFailure(
     return void (await printing);
   } catch (thrown) {
     if (!isOutputFailure(thrown)) throw thrown;
-    await abandonJob(client, job.id, cancelMs);
+    await abandonJob(client, job.id, cancelMs, job.workspace === undefined ? undefined : true);
     return thrown;
   }
 }

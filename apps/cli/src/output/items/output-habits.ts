@@ -1,10 +1,20 @@
 /* Applies the options of GNU parallel that shape the output. Import this module only when it is needed: it loads a parser of shell text. */
+import { resolve } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import { type CommandOutcome, type CommandSpec, type JobView, skippedRangesMax } from '@das/contracts';
+import {
+  type CommandOutcome,
+  type CommandSpec,
+  type JobView,
+  parseCommandOutcome,
+  skippedRangesMax,
+} from '@das/contracts';
 import type { Context } from '../../context.js';
 import {
+  type JoblogEntry,
   type ResultPaths,
+  formatTimes,
   listLoggedRanges,
+  listLoggedTimes,
   nameResultFiles,
   nameResultFolder,
 } from '../../core/habits/habit-files.js';
@@ -12,10 +22,10 @@ import { unescapeText } from '../../core/habits/item-options.js';
 import { createTagger } from '../../core/habits/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
 import { UsageError } from '../../core/parse.js';
-import type { HabitPrinting, PrintOptions } from './command-results.js';
+import type { HabitPrinting, JobReader, PrintOptions } from './command-results.js';
 import { JoblogFile, readJoblog, saveResult, toJoblogEntry } from './item-files.js';
 import type { Decoration, ReadObject } from './item-printer.js';
-import { JoblogMarker } from './joblog-marker.js';
+import { type JoblogStart, toLogStamp } from './log-stamp.js';
 
 type Options = PrintOptions & {
   readonly resume?: boolean;
@@ -25,12 +35,20 @@ type Options = PrintOptions & {
 export class OutputHabits implements HabitPrinting {
   #command: ItemCommand = { run: 'shell', text: '' };
   #renderer: ItemRenderer | undefined;
+  /** The lines of the joblog that stay. In place, they are known by their times, and otherwise by their numbers. */
+  #logged: { readonly times?: ReadonlySet<string>; readonly skip?: CommandSpec['skip'] } = {};
+
+  /** The times of the lines that a crash had lost. */
+  readonly #added = new Set<string>();
 
   private constructor(
     private readonly context: Context<Options>,
-    private readonly joblog: JoblogFile | undefined,
-    private readonly marker: JoblogMarker | undefined,
-    private readonly skip: CommandSpec['skip'],
+    private readonly isRetry: boolean,
+    private readonly joblog?: JoblogFile,
+    /** The text of the joblog, if the job continues it. */
+    private readonly continued = '',
+    readonly joblogStart?: JoblogStart,
+    private readonly lostJobs: ReadonlyMap<string, readonly string[]> = new Map(),
   ) {}
 
   /**
@@ -39,24 +57,33 @@ export class OutputHabits implements HabitPrinting {
    */
   static async open(context: Context<Options>, isRetry: boolean): Promise<OutputHabits> {
     const { joblog: name, dryRun, output = '-', resume = false, resumeFailed = false } = context.options;
-    if (name === undefined) return new OutputHabits(context, undefined, undefined, undefined);
+    if (name === undefined) return new OutputHabits(context, isRetry);
     if (resume && output !== '-')
       throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
         hint: 'append the output with >> FILE in every run, or omit --joblog',
       });
     const path = name.replace(/^\+/, '');
-    const earlier = await readJoblog(path, context.io.cwd);
-    const kept = resume || isRetry || path !== name ? earlier : '';
-    const joblog = dryRun === true ? undefined : await JoblogFile.open(path, kept, context.io);
-    const marker = await JoblogMarker.find(path, context.io.cwd);
-    if (resume && earlier !== '') await marker?.check();
-    const skip = (resume || isRetry) && earlier !== '' ? findSkipped(earlier, resumeFailed || isRetry) : undefined;
-    return new OutputHabits(context, joblog, marker, skip);
+    const { isFile, text } = await readJoblog(path, context.io.cwd);
+    const continued = (resume || isRetry) && text !== undefined ? text : '';
+    const joblog =
+      dryRun === true ? undefined : await JoblogFile.open(path, path === name ? continued : (text ?? ''), context.io);
+    const toRanges = (repeatsFailed: boolean) =>
+      findSkipped(continued, repeatsFailed).map(([from, to]) => ({ from, to }));
+    const lostJobs = new Map<string, readonly string[]>();
+    const start: JoblogStart = {
+      path: resolve(context.io.cwd, path),
+      stamp: text === undefined ? undefined : toLogStamp(text),
+      isResumed: resume,
+      keepsFailed: !resumeFailed,
+      readNumbers: () => ({ succeeded: toRanges(true), ended: toRanges(false) }),
+      addLostJob: (job, results) => lostJobs.set(job, results),
+    };
+    return new OutputHabits(context, isRetry, joblog, continued, isFile ? start : undefined, lostJobs);
   }
 
   /** Returns the line of `--dry-run` for a command, or undefined if its item does not run. */
   preview(command: string, json: string, item: number, inputFiles: boolean): string | undefined {
-    if (this.#isLogged(item)) return undefined;
+    if (this.#hasNumber(item)) return undefined;
     return decodeExactly(
       Buffer.from(createTagger(this.decorate({ inputFiles }, json, item).tag)(encodeExactly(command))),
     );
@@ -67,14 +94,25 @@ export class OutputHabits implements HabitPrinting {
   }
 
   /** Learns the command of the job, and returns the fields that its submission needs. @throws UsageError. */
-  prepare(command: ItemCommand): Partial<CommandSpec> {
-    const { lineBuffer, resultsDir } = this.context.options;
+  prepare(command: ItemCommand, isInPlace: boolean): Partial<CommandSpec> {
+    const { lineBuffer, resultsDir, resumeFailed = false } = this.context.options;
     if (command.values?.count === 0 && resultsDir?.includes('{#}') === false)
       throw new UsageError('--results would write all items into one folder, because they have no values', {
         hint: `write --results '${resultsDir.replace(/\/$/, '')}/{#}/'`,
       });
     this.#command = command;
-    return { timed: true, live: resultsDir === undefined ? lineBuffer : undefined, skip: this.skip };
+    if (this.continued !== '')
+      this.#logged = isInPlace
+        ? { times: listLoggedTimes(this.continued) }
+        : { skip: findSkipped(this.continued, resumeFailed || this.isRetry) };
+    return { timed: true, live: resultsDir === undefined ? lineBuffer : undefined, skip: this.#logged.skip };
+  }
+
+  /** As in GNU parallel, `--resume` prints only the items that the joblog lacks. */
+  hideLogged(outcome: CommandOutcome): CommandOutcome {
+    return !this.isRetry && this.#isLogged(outcome)
+      ? { ...outcome, output: { ...outcome.output, skipped: true } }
+      : outcome;
   }
 
   decorate({ inputFiles }: Pick<JobView, 'inputFiles'>, json: string, item: number, slot?: number): Decoration {
@@ -90,48 +128,74 @@ export class OutputHabits implements HabitPrinting {
     };
   }
 
-  async writeFiles(
-    job: JobView,
-    batches: AsyncIterable<CommandOutcome[]>,
-    readItem: (item: number) => Promise<string>,
-    readObject: ReadObject,
-  ): Promise<void> {
-    const { io, clock, options } = this.context;
+  async writeFiles(job: JobView, readJob: (job: string) => JobReader, readObject: ReadObject): Promise<void> {
+    const { io, options } = this.context;
     const renderer = this.#getRenderer(job.inputFiles);
     try {
-      await this.marker?.set(job.id, this.context.note);
       await this.joblog?.begin();
+      await this.#addLostLines(job, readJob);
+      const { batches, readItem } = readJob(job.id);
       for await (const outcomes of batches) {
-        const entries = [];
-        for (const outcome of outcomes.filter(({ output }) => output.skipped !== true)) {
-          const [json, number] = [await readItem(outcome.item), outcome.item + 1];
-          if (options.resultsDir !== undefined)
-            await saveResult(
-              io.cwd,
-              this.#nameResult(options.resultsDir, renderer, json, number, outcome.output.slot),
-              outcome,
-              readObject,
-            );
-          if (this.joblog && !this.#isLogged(outcome.item))
-            entries.push(
-              toJoblogEntry(
-                outcome,
-                renderer.formatCommand(json, number, outcome.output.slot),
-                job.contact,
-                clock.now(),
-              ),
-            );
+        for (const outcome of options.resultsDir === undefined ? [] : outcomes) {
+          if (outcome.output.skipped === true) continue;
+          const [json, { item, output }] = [await readItem(outcome.item), outcome];
+          await saveResult(
+            io.cwd,
+            this.#nameResult(options.resultsDir!, renderer, json, item + 1, output.slot),
+            outcome,
+            readObject,
+          );
         }
-        await this.joblog?.append(entries);
+        await this.#log(job, outcomes, readItem);
       }
-      await this.marker?.clear();
     } finally {
       await this.joblog?.close();
     }
   }
 
-  #isLogged(item: number): boolean {
-    return this.skip?.some(([from, to]) => from <= item && item < to) === true;
+  /** The items of the job before can have left the input, for example if the command deletes them. */
+  async #addLostLines(job: JobView, readJob: (job: string) => JobReader): Promise<void> {
+    for (const [lost, results] of this.lostJobs) {
+      const { batches, readItem } = readJob(lost);
+      const add = async (outcomes: readonly CommandOutcome[]): Promise<void> => {
+        const timed = outcomes.filter(({ output }) => output.startedAt !== undefined);
+        for (const { startedAt, runMs } of await this.#log(job, timed, readItem))
+          this.#added.add(formatTimes(startedAt, runMs));
+      };
+      for await (const outcomes of batches) await add(outcomes);
+      await add(results.map(parseCommandOutcome));
+    }
+  }
+
+  /** Appends the lines that the joblog lacks, and returns them. */
+  async #log(
+    job: JobView,
+    outcomes: readonly CommandOutcome[],
+    readItem: JobReader['readItem'],
+  ): Promise<JoblogEntry[]> {
+    const entries: JoblogEntry[] = [];
+    for (const outcome of this.joblog === undefined ? [] : outcomes) {
+      const { startedAt = 0, runMs = 0, slot } = outcome.output;
+      if (this.#isLogged(outcome) || this.#added.has(formatTimes(startedAt, runMs))) continue;
+      const command = this.#getRenderer(job.inputFiles).formatCommand(
+        await readItem(outcome.item),
+        outcome.item + 1,
+        slot,
+      );
+      entries.push(toJoblogEntry(outcome, command, job.contact, this.context.clock.now()));
+    }
+    await this.joblog?.append(entries);
+    return entries;
+  }
+
+  /** An item that was skipped without times has not run in this series, so it gets no line. */
+  #isLogged({ item, output: { startedAt, runMs = 0, skipped } }: CommandOutcome): boolean {
+    if (startedAt === undefined) return skipped === true || this.#hasNumber(item);
+    return this.#logged.times?.has(formatTimes(startedAt, runMs)) ?? this.#hasNumber(item);
+  }
+
+  #hasNumber(item: number): boolean {
+    return this.#logged.skip?.some(([from, to]) => from <= item && item < to) === true;
   }
 
   #nameResult(given: string, renderer: ItemRenderer, json: string, number: number, slot?: number): ResultPaths {
@@ -151,7 +215,7 @@ export class OutputHabits implements HabitPrinting {
 }
 
 /** @throws UsageError. */
-function findSkipped(log: string, repeatsFailed: boolean): CommandSpec['skip'] {
+function findSkipped(log: string, repeatsFailed: boolean): Array<[number, number]> {
   let ranges;
   try {
     ranges = listLoggedRanges(log, repeatsFailed);

@@ -10,15 +10,14 @@ import { AttemptJournal, type JournalContext } from './attempt-journal.js';
 
 const node = parseNodeId('node-1');
 const start = (item: number) => ({ start: item, text: 'a' });
-const end = (item: number) => ({ end: item, key: 'k', result: item });
+const end = (item: number) => ({ end: item, result: { stdout: `${item}` } });
 const interrupted = 'item 2 was interrupted and runs again: a';
 let [folder, notes, runs] = [new JournalFolder(''), [] as string[], 0];
 
-async function createFolder(earlier?: Parameters<JournalFolder['create']>[0]): Promise<void> {
+beforeEach(async () => {
   [folder, notes] = [new JournalFolder(join(createTestFolder(), 'journals')), []];
-  await folder.create(earlier);
-}
-beforeEach(() => createFolder());
+  await folder.create();
+});
 
 function createAttempt({ boot = 'a', findNode = (): unknown => node } = {}): AttemptJournal {
   const context = {
@@ -127,29 +126,5 @@ describe('the end of an attempt', () => {
     journal.markReported();
     await commit(journal, 5);
     expect([(await runAttempt()).finished, notes.length, existsSync(replay!)]).toEqual([[], 1, false]);
-  });
-});
-
-describe('a job that continues another one', () => {
-  it('fences its journals, and takes their results', async () => {
-    const { fence } = await runKilled();
-    await createFolder({ folder, isRenumbered: false });
-    expect([statSync(fence).size, (await runAttempt()).finished, notes]).toEqual([1, [end(0)], [interrupted]]);
-  });
-
-  it('keeps the claims of results with other numbers', async () => {
-    await runKilled();
-    await createFolder({ folder, isRenumbered: true });
-    const findClaim = async () => join(folder.path, ((await runAttempt()).finished[0] as { claim: string }).claim);
-    writeFileSync(await findClaim(), '', { flag: 'wx' });
-    await createFolder({ folder, isRenumbered: false });
-    expect([existsSync(await findClaim()), notes]).toEqual([true, []]);
-  });
-
-  it('knows that journals were lost', async () => {
-    await folder.remove();
-    await createFolder({ folder, isRenumbered: false });
-    await runAttempt();
-    expect(notes).toEqual([expect.stringContaining('items 1-5 may have run')]);
   });
 });

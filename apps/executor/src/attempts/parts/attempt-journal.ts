@@ -48,7 +48,7 @@ export class AttemptJournal {
     private readonly findPlace: () => Promise<JournalPlace>,
     private readonly signal: AbortSignal,
   ) {
-    this.#name = `${assignment.from}-${assignment.to}.0.${context.createId()}`;
+    this.#name = `${assignment.from}-${assignment.to}.${context.createId()}`;
   }
 
   /**
@@ -71,9 +71,9 @@ export class AttemptJournal {
   }
 
   async #takeOver({ folder, boot }: JournalPlace): Promise<Opened> {
-    const { job, tries } = this.assignment;
+    const { tries } = this.assignment;
     const { isShared } = await (this.#folder = folder).prepare();
-    await folder.add(this.#name, formatJournal([{ head: { job, tries, boot: isShared ? undefined : boot } }]));
+    await folder.add(this.#name, formatJournal([{ head: { tries, boot: isShared ? undefined : boot } }]));
     const { journals: entries, isLost } = await folder.list();
     const journals: FoundJournal[] = [];
     for (const entry of entries.filter((one) => one.name !== this.#name && concernsPart(one, this.assignment))) {

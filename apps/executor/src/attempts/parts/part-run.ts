@@ -25,13 +25,11 @@ import {
 } from '@das/workers';
 import {
   type Commit,
-  type Inheritance,
   MapRows,
   PairRows,
   type RecordedPart,
   type Rows,
   StepRows,
-  toPartOutcome,
   toSharedCrashOutcome,
 } from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
@@ -112,13 +110,7 @@ export class PartRun extends PartCommits implements WorkSink {
   }
 
   /** Returns the commit with the results that another attempt has recorded. No worker runs. */
-  toRecoveredCommit(recovered: RecordedPart | Inheritance): Commit {
-    if ('lines' in recovered) {
-      for (const pieces of recovered.lines) (this.#rows as MapRows).add(1, Buffer.concat(pieces));
-      const { done } = toPartOutcome(this.part, this.part.from + recovered.lines.length);
-      return this.commit({ done, failures: [], unfinished: recovered.unfinished }, 0);
-    }
-    const { outcome, rows } = recovered;
+  toRecoveredCommit({ outcome, rows }: RecordedPart): Commit {
     this.output.addRows(rows);
     return outcome.fatal
       ? this.toFatalCommit(outcome.fatal)

@@ -10,10 +10,11 @@ import { parseCursor } from './cursor.js';
 /** Position in the partial results: the generation of the job, the last returned row, and the next line. */
 type PartialPosition = RowPosition & LinePosition & { readonly generation: number };
 
-/** The number of an item, and the JSON text of its result. */
+/** The number of an item, and the JSON text of its result or of its error. */
 export interface ItemResult {
   readonly item: number;
   readonly result: string;
+  readonly isFailure?: boolean;
 }
 
 const beginning: LinePosition = { item: 0, isOpen: false };
@@ -49,10 +50,10 @@ export class PartialResults {
     return { bytes: labelled.bytes, next };
   }
 
-  /** Yields the results of all items that have succeeded, page by page. @throws the faults of {@link readPage}. */
-  async *readAll(record: JobRecord): AsyncGenerator<ItemResult[], void> {
-    const pages = readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor, true));
-    for await (const lines of splitPages(pages)) yield lines.map(parseLine);
+  /** Yields the results of all items that have succeeded, page by page. `withFailed` adds the errors. @throws the faults of {@link readPage}. */
+  async *readAll(record: JobRecord, withFailed = false): AsyncGenerator<ItemResult[], void> {
+    const pages = readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor, !withFailed));
+    for await (const lines of splitPages(pages)) yield lines.map(parseResultLine);
   }
 }
 
@@ -65,9 +66,17 @@ export function checkItemResults({ job, functions }: JobRecord['spec'], field: s
     });
 }
 
-function parseLine(line: string): ItemResult {
-  const [head = '', item] = /^\{"item":(\d+),"value":/.exec(line) ?? [];
-  return { item: Number(item), result: line.slice(head.length, -1) };
+/** Parses a line `{"item":…,"value":…}` or `{"item":…,"error":…}`. The item is NaN for any other line. */
+export function parseResultLine(line: string): ItemResult {
+  // A pattern with groups would take a second for a million lines.
+  const comma = line.indexOf(',');
+  const isFailure = line.startsWith(',"error":', comma);
+  const isValid = line.startsWith('{"item":') && (isFailure || line.startsWith(',"value":', comma));
+  return {
+    item: isValid ? Number(line.slice('{"item":'.length, comma)) : NaN,
+    result: line.slice(comma + ',"value":'.length, -1),
+    isFailure,
+  };
 }
 
 /**

@@ -30,7 +30,7 @@ interface Earlier {
 export class Upload {
   #first: Block | undefined;
   #last: { readonly block: Block; readonly sentMs: number } | undefined;
-  #items = 0;
+  #items: number;
   #sent: Promise<void> = Promise.resolve();
   /**
    * The request that creates the job. Set when the request is sent. From then on, the job may exist, so it must be abandoned if the upload
@@ -48,8 +48,7 @@ export class Upload {
     private readonly creation: JobCreator,
     private readonly job: NewJob,
   ) {
-    const { input } = job.spec;
-    if (input.kind === 'range') this.#items = input.to - input.from;
+    this.#items = job.items ?? 0;
     const reserve = (): void => void this.#create();
     this.#unschedule = job.keyed === undefined ? () => undefined : clock.callAfter(apiLimits.keyReserveMs, reserve);
   }

@@ -5,6 +5,8 @@ import type { StoreClient } from '@das/store-client';
 /** Maximum size of a row (bytes). A request is sent when it has this size, so it never exceeds a page. */
 const rowBytesMax = limits.pageBytesMax / 2;
 const rowsPerRequestMax = 1_000;
+/** A character has at most three bytes, so this many fit into one row. */
+const runCharsMax = rowBytesMax / 4;
 
 /** Writes kept output to a job that has not started. The items may arrive in any order. */
 export class KeptRows {
@@ -20,16 +22,32 @@ export class KeptRows {
     private readonly source: JobId,
   ) {}
 
-  /** Adds the complete output of an item. Consecutive results share a row, and a large output gets several rows. */
-  async add(item: number, lines: string): Promise<void> {
+  /** Adds results, which have no line ends. Short results of consecutive items are encoded together, which is much faster. */
+  async addResults(results: readonly { readonly item: number; readonly result: string }[]): Promise<void> {
+    let [first, chars] = [0, 0];
+    let run: string[] = [];
+    for (const { item, result } of results) {
+      if (run.length > 0 && (item !== first + run.length || chars + result.length >= runCharsMax)) {
+        await this.add(first, `${run.join('\n')}\n`, run.length);
+        run = [];
+      }
+      if (run.length === 0) [first, chars] = [item, 0];
+      run.push(result);
+      chars += result.length + 1;
+    }
+    if (run.length > 0) await this.add(first, `${run.join('\n')}\n`, run.length);
+  }
+
+  /** Adds the complete output of `count` items. Consecutive results share a row, and a large output of one item gets several rows. */
+  async add(item: number, lines: string, count = 1): Promise<void> {
     const { kind } = this;
     const output = Buffer.from(lines);
     for (let seq = 0, at = 0; at < output.length; seq++) {
       const piece = output.subarray(at, (at = this.#findRowEnd(output, at)));
       const last = this.#rows.at(-1);
       const fits = last?.to === item && last.seq === 0 && last.bytes + output.length <= rowBytesMax;
-      if (kind === 'map' && fits) Object.assign(last, { to: item + 1, bytes: last.bytes + piece.length });
-      else this.#rows.push({ kind, bucket: 0, from: item, to: item + 1, seq, bytes: piece.length });
+      if (kind === 'map' && fits) Object.assign(last, { to: item + count, bytes: last.bytes + piece.length });
+      else this.#rows.push({ kind, bucket: 0, from: item, to: item + count, seq, bytes: piece.length });
       this.#chunks.push(piece);
       this.#bytes += piece.length;
       if (this.#bytes >= rowBytesMax || this.#rows.length >= rowsPerRequestMax) await this.send();

@@ -1,32 +1,28 @@
-import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import {
   Fault,
-  type FileItem,
-  type ItemOutput,
   type JobRecord,
   type JobSpec,
   type Range,
   type StoredOptions,
   getMode,
-  itemOutputSchema,
-  findPlaceholders,
   optionFields,
 } from '@das/contracts';
-import { formatMembers, listMembers } from '@das/input';
 
 /** Maximum number of items of a job that reuses results. The node keeps about 100 bytes in memory for each item. */
 export const reuseItemsMax = 1_000_000;
 /** The items without a result become about this number of parts. Their cost is unknown, so the parts must be small enough for many slots. */
 const gapPartsWanted = 1_000;
 
-/** Returns the error for the option, `resume` or `reuse`, with which a job asks for earlier results. */
+/** Returns the error for the field with which a job asks for earlier results. */
 export function createReuseFault(
-  { options }: JobSpec,
+  { options, retry }: JobSpec,
   reason: string,
-  hint = 'submit the job without this option to run all items',
+  hint = retry
+    ? `to run all items again, use das retry ${retry.of} --all`
+    : 'submit the job without this option to run all items',
 ): Fault {
-  const field = options.resume === true ? 'resume' : 'reuse';
+  const field = retry === undefined ? (options.resume === true ? 'resume' : 'reuse') : 'items';
   return new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint });
 }
 
@@ -46,7 +42,7 @@ const pickCode = ({ language, code, bundle, filename, commandText, command }: Jo
 export const hasSameCode = (one: JobSpec, other: JobSpec): boolean =>
   getMode(one) === getMode(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
 
-const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
+export const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
 
 /** Returns the values that determine the result of an item, by the names that a user knows. */
 function listCauses(spec: JobSpec): Record<string, unknown> {
@@ -87,7 +83,7 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
   return differences.length === 0 ? undefined : `job ${old.job} differs in ${differences.join(', and in ')}`;
 }
 
-/** Returns a note if the results can depend on data outside of the sandbox. For a job in place, the client says what it has compared. */
+/** Returns a note if the results can depend on data outside of the sandbox. */
 export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   const readsOutside = specs.some(
     (spec) =>
@@ -95,41 +91,6 @@ export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
       (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
   );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
-}
-
-/** Returns the output in the result of an item, if the job is a command that has one. */
-export const findItemOutput = ({ command }: JobSpec, result: string): ItemOutput | undefined =>
-  command?.results === 'text' && result.startsWith('{')
-    ? itemOutputSchema.safeParse(JSON.parse(result)).data
-    : undefined;
-
-/** Removes the time and the place of a file. A file in a pack equals the same file as an object. */
-function normalizeFile(text: string): string {
-  const { modifiedMs: _time, pack: _place, sha256, object = sha256, bytes, ...rest } = JSON.parse(text) as FileItem;
-  return JSON.stringify([object, bytes, rest]);
-}
-
-/** Normalizes an item that is a file, and sorts the fields of an object. */
-function normalizeItem(spec: JobSpec, item: string): string {
-  if (hasFiles(spec)) return normalizeFile(item);
-  const members = listMembers(item);
-  if (members === undefined) return item;
-  return formatMembers([...members].sort(([one], [other]) => (one < other ? -1 : 1)));
-}
-
-/**
- * Returns a function that gives equal keys to the items that have equal results. The time of a file does not count. The position counts
- * if a command can read it.
- */
-export function createItemKey(spec: JobSpec, codeText: string): (text: string, item: number) => string {
-  const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
-  const usesPosition = texts.some((text) =>
-    findPlaceholders(text, { values: spec.command?.values }, 'word').some(({ name }) => name === '#'),
-  );
-  return (text, item) => {
-    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${normalizeItem(spec, text)}`);
-    return hash.digest().toString('latin1', 0, 16);
-  };
 }
 
 /** Returns the parts for the items without a result before the last kept item. The leader divides the later items as usual. */

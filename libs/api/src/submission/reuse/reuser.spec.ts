@@ -1,5 +1,6 @@
 import { findObjects } from '@das/contracts';
 import type { NewJob } from '../job-creator.js';
+import { EarlierResults } from './earlier-results.js';
 import { Reuser } from './reuser.js';
 
 const createSpec = (job: string, from: number, reuse?: string) => ({
@@ -29,7 +30,8 @@ async function reuse(...listed: object[]) {
   };
   const results = { readAll: () => iterate([{ item: 5, result: '25' }]) };
   const files = { list: () => iterate(...listed.map((file) => ({ file: { item: 5, ...file } }))) };
-  const reuser = new Reuser(store as never, results as never, files as never, { haveEqualValues: () => true } as never);
+  const [earlier, variables] = [new EarlierResults(store as never), { haveEqualValues: () => true }];
+  const reuser = new Reuser(store as never, results as never, earlier, files as never, variables as never);
   const job = await reuser.plan({ spec: createSpec('j-new', 4, 'j-old') } as unknown as NewJob);
   await job.prepare?.(2);
   return kept;

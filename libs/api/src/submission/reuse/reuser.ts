@@ -1,39 +1,18 @@
 import { Injectable } from '@nestjs/common';
-import {
-  type JobRecord,
-  type JobSpec,
-  getMode,
-  getOwner,
-  keepResults,
-  listJobs,
-  listOutputObjects,
-} from '@das/contracts';
+import { type JobRecord, type JobSpec, getOwner, listJobs } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import type { SeriesMatch } from '@das/store';
 import { StoreClient } from '@das/store-client';
-import { readItemLines } from '../../jobs/item-texts.js';
 import { JobFiles } from '../../jobs/results/job-files.js';
-import { PartialResults } from '../../jobs/results/partial-results.js';
-import { apiLimits } from '../../shared/config.js';
+import { type ItemResult, PartialResults } from '../../jobs/results/partial-results.js';
 import type { NewJob } from '../job-creator.js';
 import { JobVariables } from '../job-variables.js';
-import { KeptRows } from './kept-rows.js';
-import {
-  checkReusingJob,
-  createItemKey,
-  createReuseFault,
-  findItemOutput,
-  findObstacle,
-  hasSameCode,
-  listGaps,
-  listReuseNotes,
-  reuseItemsMax,
-} from './reuse-rules.js';
+import { EarlierResults, findOutputWith } from './earlier-results.js';
+import { createSandboxKeys } from './item-keys.js';
+import { checkReusingJob, createReuseFault, findObstacle, hasSameCode, listReuseNotes } from './reuse-rules.js';
 
-type ItemKey = ReturnType<typeof createItemKey>;
 /** The numbers that the items of the earlier job have in the new job. */
 type Moves = Map<number, number>;
-
-const gapsPerRequestMax = 1_000;
 
 const amend = (spec: JobSpec, reuse: JobId | undefined, notes: readonly string[]): JobSpec => ({
   ...spec,
@@ -44,15 +23,10 @@ const amend = (spec: JobSpec, reuse: JobId | undefined, notes: readonly string[]
 /** Copies the results of equal items from an earlier job to a new one. The new job does not depend on the earlier one afterwards. */
 @Injectable()
 export class Reuser {
-  /** Repeats each request while the store is unavailable. */
-  readonly #patient: Pick<StoreClient, 'ask'> = {
-    ask: (operation, body, raw) =>
-      this.store.retry(apiLimits.storeAwayMaxMs, () => this.store.ask(operation, body, raw)),
-  };
-
   constructor(
     private readonly store: StoreClient,
     private readonly results: PartialResults,
+    private readonly earlier: EarlierResults,
     private readonly files: JobFiles,
     private readonly variables: JobVariables,
   ) {}
@@ -66,8 +40,6 @@ export class Reuser {
     const { reuse, resume = false } = spec.options;
     if (reuse === undefined && !resume) return job;
     checkReusingJob(spec);
-    // Only the client knows the variables and the files of a job in place, so it must name the earlier job.
-    if (reuse === undefined && getMode(spec) === 'inPlace') return job;
     const source = reuse === undefined || resume ? await this.#findSource(spec) : await this.#readSource(reuse, spec);
     if (typeof source === 'string')
       return { ...job, spec: amend(spec, undefined, [`all items run, because ${source}`]) };
@@ -118,60 +90,29 @@ export class Reuser {
 
   /** @throws Fault REQUEST_INVALID if the job has too many items; the store's faults. */
   async #copyResults(source: JobRecord, { spec, codeText }: NewJob, items: number): Promise<void> {
-    if (items > reuseItemsMax)
-      throw createReuseFault(spec, `the job has ${items} items, but the maximum is ${reuseItemsMax}`);
-    const { job, options } = spec;
-    const toKey = createItemKey(spec, codeText);
-    const moves = await this.#copyValues(source, job, await this.#indexItems(spec, items, toKey), toKey);
-    if (options.outputFiles === true) await this.#copyFiles(source, job, moves);
-    const isKept = new Uint8Array(items);
-    for (const item of moves.values()) isKept[item] = 1;
-    const gaps = listGaps(isKept, options.itemsPerPart);
-    for (let at = 0; at < gaps.length; at += gapsPerRequestMax)
-      await this.#patient.ask(keepResults, { job, gaps: gaps.slice(at, at + gapsPerRequestMax) });
-    await this.#patient.ask(keepResults, { job, totals: { kept: moves.size, cut: isKept.lastIndexOf(1) + 1 } });
+    const toKeys = createSandboxKeys(spec, codeText);
+    const match = await this.earlier.index({ spec, generation: 1, items }, toKeys);
+    await this.earlier.visitItems(source, (text, item) => match.claim(item, toKeys(text, item)));
+    const moves: Moves = new Map();
+    await this.earlier.copy(source, spec.job, this.#moveResults(source, match, moves));
+    if (spec.options.outputFiles === true) await this.#copyFiles(source, spec.job, moves);
+    await this.earlier.cutGaps(spec, match.listDone().isDone);
     // If the earlier job was deleted in the meantime, the objects of its files may be lost.
     await this.store.readJob(source.spec.job);
   }
 
-  /** Returns the numbers of the items of the new job by their keys, the last item first. */
-  async #indexItems(spec: JobSpec, items: number, toKey: ItemKey): Promise<Map<string, number[]>> {
-    const wanted = new Map<string, number[]>();
-    let item = 0;
-    for await (const text of readItemLines(this.store, { spec, generation: 1, items })) {
-      const key = toKey(text, item);
-      const equal = wanted.get(key);
-      if (equal === undefined) wanted.set(key, [item++]);
-      else equal.push(item++);
-    }
-    for (const equal of wanted.values()) equal.reverse();
-    return wanted;
-  }
-
-  async #copyValues(source: JobRecord, job: JobId, wanted: Map<string, number[]>, toKey: ItemKey): Promise<Moves> {
-    const rows = new KeptRows(this.#patient, job, 'map', source.spec.job);
-    const texts = readItemLines(this.store, source);
-    const moves: Moves = new Map();
-    let [next, text] = [0, ''];
-    for await (const page of this.results.readAll(source)) {
-      for (const { item, result } of page) {
-        for (; next <= item; next++) text = (await texts.next()).value ?? '';
-        const output = findItemOutput(source.spec, result);
-        if (output?.skipped === true) continue;
-        // Equal items can have different results, for example the repetitions of a random trial. So each result is used only once.
-        const target = wanted.get(toKey(text, item))?.pop();
-        if (target === undefined) continue;
-        moves.set(item, target);
-        await rows.add(target, `${result}\n`);
-        for (const object of output ? listOutputObjects(output) : []) await rows.addObject(object);
-      }
-      await rows.send();
-    }
-    return moves;
+  async *#moveResults(source: JobRecord, match: SeriesMatch, moves: Moves): AsyncGenerator<ItemResult[], void> {
+    for await (const page of this.results.readAll(source))
+      yield page.flatMap((found) => {
+        const hasRun = findOutputWith('skipped', source.spec, found.result) === undefined;
+        const item = hasRun ? match.finish(found.item) : undefined;
+        if (item !== undefined) moves.set(found.item, item);
+        return item === undefined ? [] : { ...found, item };
+      });
   }
 
   async #copyFiles(source: JobRecord, job: JobId, moves: Moves): Promise<void> {
-    const rows = new KeptRows(this.#patient, job, 'files', source.spec.job);
+    const rows = this.earlier.openRows(job, 'files', source.spec.job);
     // The lines of an item are added together, because its rows are numbered.
     let [target, lines] = [0, ''];
     for await (const { file } of this.files.list(source.spec.job)) {

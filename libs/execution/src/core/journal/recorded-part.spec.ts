@@ -1,32 +1,13 @@
-import { type RecordedPart, findInheritance } from './recorded-part.js';
+import { splitRecordedRows } from './recorded-part.js';
 
-function record(...rows: [from: number, to: number, seq: number, ...chunks: string[]][]): RecordedPart {
-  const filled = rows.map(([from, to, seq, ...chunks]) => ({
-    row: { kind: 'map' as const, bucket: 0, from, to, seq, bytes: chunks.join('').length },
-    chunks: chunks.map((chunk) => new TextEncoder().encode(chunk)),
-  }));
-  return { outcome: { done: [], failures: [], unfinished: [], busyMs: 0 }, rows: filled };
-}
-
-// Item 6 has failed, and the result of item 7 has two pages.
-const records = [record([3, 6, 0, 'c\nd', 'D\ne\n'], [7, 8, 0, 'g'], [7, 8, 1, 'G\n'])];
-
-it.each<[from: number, to: number, lines: string[], unfinished: string]>([
-  [4, 5, ['dD\n'], ''],
-  [3, 9, ['c\n', 'dD\n', 'e\n'], '6-9'],
-  [0, 9, [], '0-3 3-9'],
-  [6, 8, [], '6-7 7-8'],
-  [7, 8, ['gG\n'], ''],
-])('the part %i-%i takes the results %j, and leaves %j', (from, to, lines, unfinished) => {
-  const found = findInheritance({ from, to }, records)!;
-  const texts = found.lines.map((pieces) => pieces.map((piece) => new TextDecoder().decode(piece)).join(''));
-  expect([texts, found.unfinished.map((rest) => `${rest.from}-${rest.to}`).join(' ')]).toEqual([lines, unfinished]);
+const toRow = (from: number, to: number, seq: number, ...chunks: string[]) => ({
+  row: { kind: 'map' as const, bucket: 0, from, to, seq, bytes: chunks.join('').length },
+  chunks: chunks.map((chunk) => new TextEncoder().encode(chunk)),
 });
 
-it.each([
-  [0, 3],
-  [6, 7],
-  [8, 9],
-])('the part %i-%i has no recorded item, and runs', (from, to) => {
-  expect(findInheritance({ from, to }, records)).toBeUndefined();
+it('finds the result of each recorded item, also across chunks and rows', () => {
+  // Item 6 has failed, and the result of item 7 has two pages.
+  const found = splitRecordedRows([toRow(3, 6, 0, 'c\nd', 'D\ne\n'), toRow(7, 8, 0, 'g'), toRow(7, 8, 1, 'G\n')]);
+  const texts = [...found].map(([item, pieces]) => [item, pieces.map((one) => new TextDecoder().decode(one)).join('')]);
+  expect(Object.fromEntries(texts)).toEqual({ 3: 'c\n', 4: 'dD\n', 5: 'e\n', 7: 'gG\n' });
 });

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { type JournalRecord, formatJournal, listRemainingRecords, parseJournal } from './records.js';
 
-const head = { job: 'j-1', tries: 0, boot: 'a' };
+const head = { tries: 0, boot: 'a' };
 const start = (item: number) => ({ start: item, text: `é${item}` });
-const end = (item: number, isFailure?: true) => ({ end: item, key: 'k', isFailure, result: item });
+const end = (item: number, isFailure?: true) => ({ end: item, isFailure, result: { stdout: `${item}` } });
 const records: JournalRecord[] = [{ head }, start(0), end(0), start(1), end(1, true), start(2), start(3)];
 const text = formatJournal([...records, { unstarted: 3 }]);
 
@@ -43,7 +43,7 @@ describe('the records that remain after an attempt', () => {
   it('are those of the items that the store has not accepted', () => {
     const done = [{ from: 0, to: 1 }];
     expect(listRemainingRecords(parseJournal(text), { done, failed: [1] })).toEqual([
-      { head: { job: 'j-1', tries: 0, committed: done } },
+      { head: { tries: 0, committed: done } },
       start(2),
     ]);
   });

@@ -4,12 +4,11 @@
  * Each line has a CRC-32, a space and a record as ASCII JSON. The last line is a dot, which the next record overwrites. So a reader also
  * notices a file that was truncated between two records.
  */
-import type { Range } from '@das/contracts';
+import type { ItemEnding, Range } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 
 /** The first record. The executor writes it. */
 export interface JournalHead {
-  readonly job: string;
   readonly tries: number;
   /** The boot ID of the writer. Omitted if each record is flushed, so that a power cut loses none. */
   readonly boot?: string | undefined;
@@ -17,13 +16,18 @@ export interface JournalHead {
   readonly committed?: readonly Range[] | undefined;
 }
 
+/** How an item has ended. The streams are in Base64. */
+export interface JournalResult {
+  readonly stdout?: string;
+  readonly stderr?: string;
+  readonly ending?: ItemEnding;
+  readonly failure?: { readonly ending?: ItemEnding };
+}
+
 export interface EndRecord {
   readonly end: number;
-  /** A digest of the item, by which a job with other item numbers finds it. */
-  readonly key: string;
   readonly isFailure?: boolean | undefined;
-  /** The output and the exit code. Only workers interpret them. */
-  readonly result: unknown;
+  readonly result: JournalResult;
 }
 
 export type JournalRecord =
@@ -110,7 +114,7 @@ export function listRemainingRecords(journal: Journal, { done, failed }: Accepte
   const isAccepted = ({ end, isFailure }: EndRecord): boolean =>
     isInside(done, end) || (isFailure === true && failed.includes(end));
   return [
-    { head: { job: head.job, tries: head.tries, committed: done } },
+    { head: { tries: head.tries, committed: done } },
     ...[...started].flatMap(([start, text]) => (isInside(done, start) ? [] : { start, text })),
     ...[...ended.values()].filter((record) => !isAccepted(record)),
   ];

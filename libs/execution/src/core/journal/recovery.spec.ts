@@ -1,25 +1,22 @@
 import { type JournalHead, type JournalRecord, formatJournal, parseJournal } from './records.js';
-import { type Findings, type FoundJournal, listBegunItems, planRecovery } from './recovery.js';
+import { type Findings, type FoundJournal, findLeftovers, planRecovery } from './recovery.js';
 
-const part = { job: 'j-1', from: 0, to: 10, tries: 0, attempt: 2, items: 500 };
+const part = { from: 0, to: 10, tries: 0, attempt: 2, items: 500 };
 const start = (item: number) => ({ start: item, text: `file\n${item}` });
-const end = (item: number, isFailure?: true) => ({ end: item, key: 'k', isFailure, result: item });
+const end = (item: number, isFailure?: true) => ({ end: item, isFailure, result: {} });
 
 function find(records: JournalRecord[], more: Partial<FoundJournal> = {}, own?: Partial<JournalHead>): FoundJournal {
-  const head = { job: 'j-1', tries: 0, boot: 'a', ...own };
-  return { ...parseJournal(formatJournal([{ head }, ...records])), name: 'old', from: 0, to: 10, age: 0, ...more };
+  const head = { tries: 0, boot: 'a', ...own };
+  return { ...parseJournal(formatJournal([{ head }, ...records])), name: 'old', from: 0, to: 10, ...more };
 }
 
 function plan(journals: FoundJournal[], more: Partial<Findings> = {}, own: object = {}) {
   const findings = { journals, boot: 'a', isLost: false, ...more };
   const { finished, notes } = planRecovery({ ...part, ...own }, findings);
-  return {
-    finished: finished.map(({ end: item, claim }) => claim ?? item),
-    notes: notes.map(({ message }) => message),
-  };
+  return { finished: finished.map(({ end: item }) => item).sort(), notes: notes.map(({ message }) => message) };
 }
 
-const interrupted = (item: number, of = '') => `item ${item + 1}${of} was interrupted and runs again: file ${item}`;
+const interrupted = (item: number) => `item ${item + 1} was interrupted and runs again: file ${item}`;
 const uncertain = (items: string) =>
   `items ${items} may have run before and run again, because their journal is incomplete`;
 const killed = [start(0), end(0), start(1), end(1, true), start(2)];
@@ -34,9 +31,8 @@ describe('a later attempt', () => {
     expect(plan(others, {}, { from: 1, to: 2 })).toEqual({ finished: [1], notes: [] });
   });
 
-  it('runs a failed item again only in a further try or another job', () => {
+  it('runs a failed item again only in a further try', () => {
     expect(plan([find(killed)], {}, { tries: 1 }).finished).toEqual([0]);
-    expect(plan([find(killed)], {}, { job: 'j-2' }).finished).toEqual([0]);
   });
 
   it('does not name an item that a further attempt has finished or committed', () => {
@@ -84,42 +80,43 @@ describe('the items that may have run', () => {
   });
 });
 
-describe('after --resume', () => {
-  const of = ' of the earlier job';
-  const elsewhere = { job: 'j-2', from: 50, to: 60 };
+describe('the leftovers of an ended job', () => {
+  const read = (journals: FoundJournal[], items = 20, isLost = false) =>
+    findLeftovers({ journals, boot: 'a', isLost }, items);
 
-  it('any part can claim a result, and the notes have the old numbers', () => {
-    expect(plan([find(killed, { age: 1, isIntact: false })], {}, elsewhere)).toEqual({
-      finished: ['old.0'],
-      notes: [interrupted(2, of), uncertain(`4-10${of}`)],
+  it('count an item as interrupted if a later try has started it after its failure', () =>
+    expect(read([find([start(1), end(1, true)]), find([start(1)], {}, { tries: 1 })])).toMatchObject({
+      finished: [],
+      interrupted: [{ item: 1 }],
+    }));
+
+  it('are the results and the interrupted items of all parts and tries', () => {
+    const other = find([end(11), start(12)], { name: 'other', from: 10, to: 20, isIntact: false }, { tries: 1 });
+    const { finished, ...rest } = read([find(killed), other]);
+    expect(finished.toSorted((one, next) => one.end - next.end)).toEqual([end(0), end(1, true), end(11)]);
+    expect(rest).toMatchObject({
+      interrupted: [{ item: 2, text: 'file\n2' }, { item: 12 }],
+      uncertain: [
+        {
+          journal: 'other',
+          items: [
+            { from: 10, to: 11 },
+            { from: 13, to: 20 },
+          ],
+        },
+      ],
     });
   });
 
-  it('a committed result is not used for a further equal item', () => {
-    const later = find([], { age: 1 }, { committed: [{ from: 0, to: 1 }] });
-    expect(plan([find(killed, { age: 1 }), later], {}, elsewhere).finished).toEqual([]);
+  it('have the success of an item that has also failed, in each order of the journals', () => {
+    const journals = [find([end(1, true)]), find([end(1)], {}, { tries: 1 })];
+    expect([read(journals).finished, read(journals.toReversed()).finished]).toEqual([[end(1)], [end(1)]]);
   });
 
-  it('a further job keeps the results, and repeats no note', () => {
-    expect(plan([find(killed, { age: 2 })], {}, elsewhere)).toEqual({ finished: ['old.0'], notes: [] });
-  });
-});
-
-describe('the items that a new job must run in place', () => {
-  it('are those of its inherited journals', () => {
-    const journals = [find(killed, { from: 20, to: 30 }), find([]), find([start(2)], { age: 1, from: 2, to: 50 })];
-    expect(listBegunItems(journals)).toEqual([
-      { from: 0, to: 10 },
-      { from: 20, to: 30 },
-    ]);
+  it('omit the committed items', () => {
+    const committed = find([], {}, { committed: [{ from: 0, to: 3 }] });
+    expect(read([find(killed), committed])).toEqual({ finished: [], interrupted: [], uncertain: [] });
   });
 
-  it('are all items if a result has the number of another job', () => {
-    expect(listBegunItems([find(killed, { age: 1 })])).toEqual([{ from: 0, to: Number.MAX_SAFE_INTEGER }]);
-  });
-
-  it('fit into a submission, which omits none', () => {
-    const ranges = listBegunItems(Array.from({ length: 300 }, (_, at) => find([], { from: 2 * at, to: 2 * at + 1 })));
-    expect([ranges.length, ranges.at(-1)]).toEqual([256, { from: 510, to: 599 }]);
-  });
+  it('have no uncertain item if the job has none', () => expect(read([], 0, true).uncertain).toEqual([]));
 });

@@ -9,20 +9,13 @@
  *   5. For each unfinished item, its worker appends the start, tests the fence, runs the item, and appends the end.
  * A successor begins only after step 3 has stopped succeeding, so it finds the journal of step 1. Either it reads the start of an item, or
  * the worker finds the fence. A journal is deleted only after a commit, and step 3 then fails for every other attempt of that part.
- *
- * The notes have these forms. Items count from 1, and a range includes both ends. `das` prints `note: ` before them.
- *   item 11 was interrupted and runs again: TEXT
- *   items 5-40, 43 may have run before and run again, because their journal is incomplete
- * After `--resume`, the numbers are those of the earlier job, and ` of the earlier job` follows them. `items` is also used for one number.
  */
-import { type Assignment, type Range, limits } from '@das/contracts';
+import { type Assignment, type Range, describeInterrupted, describeUncertain } from '@das/contracts';
 import type { EndRecord, Journal } from './records.js';
 
 /** The journal of another attempt, with the items that its part had. */
 export interface FoundJournal extends Journal, Range {
   readonly name: string;
-  /** 0 if the items have the numbers of this job. 1 if `--resume` has changed the numbers for this job, and more if it did so before. */
-  readonly age: number;
 }
 
 /** What an attempt knows about the folder of the journals. */
@@ -41,95 +34,79 @@ export interface RepeatNote {
   readonly items: readonly Range[];
 }
 
-/** A result that the worker reports without running the item. */
-export interface FinishedItem extends EndRecord {
-  /** Set if `end` is a number of another job. An equal item may then use the result once, by creating the file with this name. */
-  readonly claim?: string;
-}
-
 export interface Recovery {
-  readonly finished: readonly FinishedItem[];
+  /** The results that the worker reports without running their items. */
+  readonly finished: readonly EndRecord[];
   readonly notes: readonly RepeatNote[];
 }
 
-type Part = Pick<Assignment, 'from' | 'to' | 'tries' | 'items'> & { readonly job: string };
+/** The items for which the journals have no commit. */
+export interface Leftovers {
+  readonly finished: readonly EndRecord[];
+  readonly interrupted: readonly { readonly journal: string; readonly item: number; readonly text: string }[];
+  /** The items that can have run, because their records can be missing. */
+  readonly uncertain: readonly { readonly journal: string; readonly items: readonly Range[] }[];
+}
 
-/** Maximum number of ranges in one note. The last one covers all further ones. */
-const rangesMax = 50;
+type Part = Pick<Assignment, 'from' | 'to' | 'tries' | 'items'>;
 
 /** Returns whether an attempt must fence and read a journal. */
-export const concernsPart = (journal: Range & { readonly age: number }, part: Range): boolean =>
-  journal.age > 0 || (journal.from < part.to && part.from < journal.to);
+export const concernsPart = (journal: Range, part: Range): boolean => journal.from < part.to && part.from < journal.to;
 
 const toRange = (item: number): Range => ({ from: item, to: item + 1 });
-const describeAge = (age: number): string => (age === 0 ? '' : ' of the earlier job');
 
 /** Returns the results that an attempt takes over, and the notes that it must publish before it starts an item. */
 export function planRecovery(part: Part, findings: Findings): Recovery {
-  const { items = part.to } = part;
   const journals = findings.journals.filter((journal) => concernsPart(journal, part));
-  const recoveries = [...new Set(journals.map(({ age }) => age))].map((age) => {
-    const peers = journals.filter((journal) => journal.age === age);
-    return recoverFrom(peers, age, part, findings.boot);
-  });
-  return {
-    finished: recoveries.flatMap(({ finished }) => finished),
-    notes: [
-      ...recoveries.flatMap(({ notes }) => notes),
-      ...(findings.isLost ? noteUncertain(`lost-${items}`, 0, [{ from: 0, to: items }]) : []),
-    ],
-  };
+  // A failure counts only for its own try. The person has asked for any further one.
+  const isSameTry = ({ head }: Journal): boolean => head?.tries === part.tries;
+  const found = findLeftovers({ ...findings, journals }, part.items ?? part.to, isSameTry);
+  const isOwn = (item: number): boolean => concernsPart(toRange(item), part);
+  const interrupted = found.interrupted.flatMap(({ journal, item, text }) =>
+    isOwn(item)
+      ? { topic: `${journal}-${item}`, message: describeInterrupted(item, text, true), items: [toRange(item)] }
+      : [],
+  );
+  const uncertain = found.uncertain.map(({ journal, items }) => ({
+    topic: journal,
+    message: describeUncertain(items, true),
+    items,
+  }));
+  return { finished: found.finished.filter(({ end }) => isOwn(end)), notes: [...interrupted, ...uncertain] };
 }
 
-/** All `journals` have the same `age`, so their numbers mean the same items. */
-function recoverFrom(journals: readonly FoundJournal[], age: number, part: Part, boot: string): Recovery {
+/** Reads the journals of a job with this number of `items`. `countsFailures` selects the journals whose failures are results. */
+export function findLeftovers(
+  { journals, boot, isLost }: Findings,
+  items: number,
+  countsFailures: (journal: Journal) => boolean = () => true,
+): Leftovers {
   const committed = journals.flatMap(({ head }) => head?.committed ?? []);
-  const results = new Map(journals.flatMap((journal) => listResults(journal, part)).map((one) => [one.end, one]));
-  const isOpen = (item: number): boolean =>
-    concernsPart({ ...toRange(item), age }, part) && !committed.some(({ from, to }) => item >= from && item < to);
-  const finished = [...results.values()].filter(({ end }) => isOpen(end));
-  // The job that has changed the numbers has named these items.
-  if (age > 1) return { finished, notes: [] };
-  const notes = journals.flatMap(({ name, started, ended, head, isIntact, from, to }) => {
-    const interrupted = [...started].filter(([item]) => isOpen(item) && !results.has(item));
-    const named = interrupted.map(([item, text]) => noteInterrupted(name, age, item, text));
-    if (isIntact && (head?.boot ?? boot) === boot) return named;
+  const isOpen = (item: number): boolean => !committed.some(({ from, to }) => item >= from && item < to);
+  const isRepeated = ({ head }: Journal, item: number): boolean =>
+    journals.some((later) => later.started.has(item) && (later.head?.tries ?? 0) > (head?.tries ?? 0));
+  const ends = journals.flatMap((journal) =>
+    [...journal.ended.values()].filter(
+      ({ end, isFailure }) => isFailure !== true || (countsFailures(journal) && !isRepeated(journal, end)),
+    ),
+  );
+  // A success is the last try of an item, so it is newer than each failure.
+  ends.sort((one, other) => Number(other.isFailure === true) - Number(one.isFailure === true));
+  const results = new Map(ends.map((record) => [record.end, record]));
+  const interrupted = journals.flatMap(({ name: journal, started }) =>
+    [...started].flatMap(([item, text]) => (isOpen(item) && !results.has(item) ? { journal, item, text } : [])),
+  );
+  const uncertain = journals.flatMap(({ name: journal, started, ended, head, isIntact, from, to }) => {
+    if (isIntact && (head?.boot ?? boot) === boot) return [];
     const known = [...committed, ...[...results.keys(), ...ended.keys(), ...started.keys()].map(toRange)];
-    return [...named, ...noteUncertain(name, age, subtractRanges({ from, to }, known))];
+    return { journal, items: subtractRanges({ from, to }, known) };
   });
-  return { finished, notes };
-}
-
-/** A failure counts only for its own try. The person has asked for any further one, by `--retries`, `das retry` or `--resume`. */
-function listResults({ name, age, head, ended }: FoundJournal, part: Part): FinishedItem[] {
-  const isSameTry = head?.job === part.job && head.tries === part.tries;
-  const valid = [...ended.values()].filter(({ isFailure }) => isSameTry || isFailure !== true);
-  return age === 0 ? valid : valid.map((record) => ({ ...record, claim: `${name}.${record.end}` }));
-}
-
-/** Returns the items that a new job must run in place, because only a node in place reads the journals and the records that the job has inherited. */
-export function listBegunItems(journals: readonly FoundJournal[], records: readonly Range[] = []): Range[] {
-  // The result of a renumbered item can belong to any part.
-  if (journals.some(({ age, ended }) => age > 0 && ended.size > 0)) return [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
-  const ranges = [...journals.filter(({ age }) => age === 0), ...records].map(({ from, to }) => ({ from, to }));
-  ranges.sort((one, other) => one.from - other.from);
-  const rest = ranges.splice(limits.begunRangesMax - 1);
-  return rest.length === 0 ? ranges : [...ranges, { from: rest[0]!.from, to: Math.max(...rest.map(({ to }) => to)) }];
-}
-
-function noteInterrupted(journal: string, age: number, item: number, text: string): RepeatNote {
-  const shown = text.replace(/\p{Cc}/gu, ' ');
-  const message = `item ${item + 1}${describeAge(age)} was interrupted and runs again: ${shown}`;
-  return { topic: `${journal}-${item}`, message, items: [toRange(item)] };
-}
-
-function noteUncertain(topic: string, age: number, all: readonly Range[]): RepeatNote[] {
-  const last = all.at(-1);
-  if (last === undefined) return [];
-  const items = all.slice(0, rangesMax).map((range, at) => (at === rangesMax - 1 ? { ...range, to: last.to } : range));
-  const numbers = items.map(({ from, to }) => (to - from === 1 ? `${to}` : `${from + 1}-${to}`)).join(', ');
-  const message = `items ${numbers}${describeAge(age)} may have run before and run again, because their journal is incomplete`;
-  return [{ topic, message, items }];
+  if (isLost && items > 0) uncertain.push({ journal: `lost-${items}`, items: [{ from: 0, to: items }] });
+  return {
+    finished: [...results.values()].filter(({ end }) => isOpen(end)),
+    interrupted,
+    uncertain: uncertain.filter((found) => found.items.length > 0),
+  };
 }
 
 /** Returns the items of a range that are in none of the others. */

@@ -27,7 +27,7 @@ import { selectLines } from './conditions/added-items.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { noteFailures } from './failed-items.js';
-import { findPin, mayHaveRunInPlace } from './fit/reports.js';
+import { mayHaveRunInPlace } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
@@ -56,7 +56,7 @@ export function addPart(
     live: new Map(),
     lostOn: open.lostOn,
     copy: open.copy,
-    pin: findPin(job, open),
+    pin: open.pin,
   };
   job.parts.set(part.part, part);
   countSuspicion(job, part, 1);

@@ -1,3 +1,4 @@
+import { endlessGraceMs } from '@das/contracts';
 import { Scenario, createJobRecord } from '../../testing/assigner.scenario.js';
 
 const { options } = createJobRecord('x', 1).spec;
@@ -33,6 +34,15 @@ describe('a job that ends early', () => {
     expect(cluster.wait(100).load(cancel(2_000)).drops).toEqual([]);
     expect(cluster.load(cancel(0, 2)).drops).toMatchObject([{ graceMs: 0 }]);
     expect(cluster.wait(500).do({ kind: 'tick' }).drops).toMatchObject([{ graceMs: 0 }]);
+  });
+
+  it('lets its running items take any time after a patient cancellation, and 10 s after a further one', () => {
+    const { cluster } = startJob();
+    expect(cluster.load(cancel(endlessGraceMs)).drops).toMatchObject([{ graceMs: endlessGraceMs }]);
+    expect(cluster.wait(100_000).do({ kind: 'tick' })).toMatchObject({ attempts: [], advances: [] });
+    expect(cluster.wait(100).load(cancel(2_000, 2))).toMatchObject({ drops: [{ graceMs: 2_000 }], advances: [] });
+    expect(cluster.wait(9_500).do({ kind: 'tick' }).advances).toEqual([]);
+    expect(cluster.wait(500).do({ kind: 'tick' }).advances).toMatchObject([{ to: 'cancelled' }]);
   });
 
   it.each([

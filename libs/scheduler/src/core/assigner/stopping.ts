@@ -1,4 +1,4 @@
-import { type AttemptRef, stopGraceMs } from '@das/contracts';
+import { type AttemptRef, endlessGraceMs, stopGraceMs } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { isHalted } from './failed-items.js';
 import type { NextStep } from './next-step.js';
@@ -13,17 +13,15 @@ import type { AssignerState, LiveAttempt, TrackedJob } from './state.js';
 const repeatMs = 500;
 /** Maximum time for which the end of a job waits for an attempt that still runs, and for one that sends its output (ms). */
 const waitMsMax = { running: 10_000, committing: 60_000 };
-/** With `halt: soon`, running items may take as long as a timer can wait (ms). */
-const endlessMs = 2 ** 31 - 1;
 
 /** Returns whether the next step of the job must wait for running parts. Asks their nodes to commit the finished items. */
 export function awaitFinishedItems(state: AssignerState, job: TrackedJob, next: NextStep, now: number): boolean {
   const before = job.stopping;
   const isPatient = next.kind === 'none' && isHalted(job);
-  const graceMs = isPatient ? endlessMs : (job.record.spec.cancelling?.graceMs ?? stopGraceMs);
-  const sinceMs = before === undefined || before.graceMs === endlessMs ? now : before.sinceMs;
+  const graceMs = isPatient ? endlessGraceMs : (job.record.spec.cancelling?.graceMs ?? stopGraceMs);
+  const sinceMs = before === undefined || before.graceMs === endlessGraceMs ? now : before.sinceMs;
   const isAwaited = ({ committing }: LiveAttempt): boolean =>
-    isPatient || now - sinceMs < waitMsMax[committing ? 'committing' : 'running'];
+    graceMs === endlessGraceMs || now - sinceMs < waitMsMax[committing ? 'committing' : 'running'];
   const awaited = isPatient || endsEarly(next) ? listItemAttempts(job).filter(isAwaited) : [];
   if (awaited.length === 0) job.stopping = undefined;
   else if (before === undefined || now >= before.repeatAt || graceMs < before.graceMs) {

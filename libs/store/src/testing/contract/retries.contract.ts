@@ -26,7 +26,7 @@ export function retryRules(given: NewScenario): void {
       const s = await given();
       const spec = createJobSpec({ input: { kind: 'range', from: 0, to: 6 }, options: { reuse: createJobSpec().job } });
       const { job } = spec;
-      expect((await s.store.createJob({ spec, codeText: code }, none)).job.state).toBe('submitted');
+      expect((await s.store.createJob({ spec, codeText: code, awaitsSeal: true }, none)).job.state).toBe('submitted');
       const rows = [0, 3].map((from) => ({ kind: 'map' as const, bucket: 0, from, to: from + 1, seq: 0, bytes: 2 }));
       const request = { job, rows, gaps: [{ from: 1, to: 3 }], totals: { kept: 2, cut: 4 } };
       const keep = () => s.store.keepResults(request, Buffer.from('0\n3\n'));

@@ -26,12 +26,12 @@ export class CommandWork implements Work {
 
   constructor(private readonly run: AttemptRun) {
     const { cluster, plan, assignment, executor } = run;
-    const { job, tries, from } = assignment;
+    const { tries, from } = assignment;
     // The other nodes in place reach the files over a network file system.
     const isFlushed = executor.process.name !== submitterNode;
     this.#workspace = cluster.site.openWorkspace(plan);
     this.#journal = this.#workspace.journals.create(toAttemptKey(assignment), assignment, isFlushed);
-    this.#journal.append({ head: { job, tries, boot: isFlushed ? undefined : cluster.site.boot } });
+    this.#journal.append({ head: { tries, boot: isFlushed ? undefined : cluster.site.boot } });
     this.#rows = new MapRows(from);
     this.#item = from;
   }
@@ -102,7 +102,7 @@ export class CommandWork implements Work {
     this.#runAfter(plan.msPerItem, () => {
       const isFailure = (plan.raises.get(item) ?? 0) > assignment.tries;
       this.#workspace.end(item, isFailure);
-      this.#journal.append({ end: item, key: '', isFailure, result: 0 });
+      this.#journal.append({ end: item, isFailure, result: {} });
       this.#addResult(isFailure);
       this.#startItem();
     });

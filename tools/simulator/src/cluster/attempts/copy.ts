@@ -5,7 +5,6 @@ import {
   type Failure,
   type JobSpec,
   getMode,
-  hasBegunItems,
 } from '@das/contracts';
 import type { JobPlan } from '../../workload.js';
 import type { Environment } from '../environment.js';
@@ -35,20 +34,16 @@ const large = { gap: 7, factor: 25 };
 const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount a view' },
   copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
-  begun: { code: 'WORKSPACE_UNAVAILABLE', message: 'the earlier job has begun its items' },
   home: { code: 'COPY_REFUSED', message: 'an item reads a private file' },
 } as const;
 /** One of this many items of a command sends its part home. */
 const privateItemGap = 97;
 
 /** Returns the reason for which the node of an attempt returns it at once. */
-export function findRefusal({ cluster, executor, spec, plan, assignment }: CopyAttempt): Failure | undefined {
+export function findRefusal({ cluster, executor, spec, assignment }: CopyAttempt): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
   if (getMode(spec) === 'sandbox' || kind === 'inPlace') return undefined;
-  if (kind === 'unable' || assignment.copy === undefined) return refusals[kind];
-  if (!hasBegunItems(spec.workspace, assignment)) return undefined;
-  cluster.site.openWorkspace(plan).suspects.add(executor.process.name);
-  return refusals.begun;
+  return kind === 'unable' || assignment.copy === undefined ? refusals[kind] : undefined;
 }
 
 export const runsOnCopy = ({ cluster, executor, spec }: CopyAttempt): boolean =>

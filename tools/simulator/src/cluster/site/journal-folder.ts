@@ -5,7 +5,6 @@ import {
   type JournalRecord,
   concernsPart,
   formatJournal,
-  listBegunItems,
   listRemainingRecords,
   parseJournal,
 } from '@das/execution';
@@ -41,13 +40,15 @@ export class JournalFolder {
 
   /** Returns the other journals that can contain items of `own`. */
   listRivals(own: JournalFile): JournalFile[] {
-    return [...this.#files].filter((file) => file !== own && concernsPart({ ...file.range, age: 0 }, own.range));
+    return [...this.#files].filter((file) => file !== own && concernsPart(file.range, own.range));
   }
 
-  /** Fences all journals, as the client of a retry does. Returns the items that must run in place. */
-  inherit(recorded: readonly Range[]): Range[] {
-    for (const file of this.#files) file.isFenced = true;
-    return listBegunItems([...this.#files].map(readJournal), recorded);
+  /** Fences and reads all journals, as the client of a retry does. The retry begins without journals. */
+  takeAll(): FoundJournal[] {
+    const files = [...this.#files];
+    this.#files.clear();
+    for (const file of files) file.isFenced = true;
+    return files.map(readJournal);
   }
 
   /** Removes the records that the store has accepted, and the journal if nothing else remains. */
@@ -71,5 +72,4 @@ export const readJournal = ({ name, range, text }: JournalFile): FoundJournal =>
   ...parseJournal(text),
   ...range,
   name,
-  age: 0,
 });

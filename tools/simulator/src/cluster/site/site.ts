@@ -1,4 +1,5 @@
-import type { Assignment, AttemptRef, Range } from '@das/contracts';
+import type { Assignment, AttemptRef } from '@das/contracts';
+import { findLeftovers } from '@das/execution';
 import type { JobId, NodeId, Rng } from '@das/kernel';
 import { findLiveNode } from '@das/store';
 import { type JobPlan, submitterNode } from '../../workload.js';
@@ -72,14 +73,23 @@ export class Site {
     return workspace;
   }
 
-  /** Prepares the retry of a job. Returns the items that must run in place. */
-  continueWorkspace(plan: JobPlan): Range[] {
+  /**
+   * Names the interrupted items of an ended job for its retry. Returns false if journals or records have results that the store lacks. The
+   * API copies these before the retry starts, which the simulator does not model.
+   */
+  continueWorkspace(plan: JobPlan): boolean {
     const workspace = this.openWorkspace(plan);
     const isOpen = ({ job, part }: Assignment): boolean =>
       !['committed', 'failed', undefined].includes(this.cluster.store.data.jobs.get(job)?.parts.get(part)?.state);
-    const recorded = workspace.records.inherit(isOpen);
-    for (const range of recorded) workspace.bind(range);
-    return workspace.journals.inherit(recorded);
+    const findings = { journals: workspace.journals.takeAll(), boot: this.boot, isLost: false };
+    const { finished, interrupted, uncertain } = findLeftovers(findings, plan.items, () => false);
+    const named = [
+      ...interrupted.map(({ item }) => ({ from: item, to: item + 1 })),
+      ...uncertain.flatMap(({ items }) => items),
+    ];
+    workspace.prepareNote(named)();
+    workspace.bound.clear();
+    return finished.length === 0 && !workspace.records.list().some(isOpen);
   }
 
   forget(job: JobId): void {

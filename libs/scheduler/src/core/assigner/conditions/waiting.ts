@@ -2,7 +2,14 @@ import { calculateStartGapMs, explainPause, formatList, waitingJobsMax, type Wai
 import { formatBytes, formatDuration, type JobId } from '@das/kernel';
 import { countOnce, type AssignerState, type TrackedJob, type TrackedNode } from '../state.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
-import { describeMissingFiles, describeReturn, explainNoneSuitable, lacksFiles } from '../fit/sentences.js';
+import {
+  describeMissingClient,
+  describeMissingFiles,
+  describeReturn,
+  explainNoneSuitable,
+  lacksClient,
+  lacksFiles,
+} from '../fit/sentences.js';
 import { isHeld } from '../fit/transitions.js';
 import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
 import { listAttemptsOn, listCopies } from './outlook.js';
@@ -74,6 +81,8 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
+  if (job.fits.inPlace.size === 0 && [...job.fits.limited.values()].some(lacksClient))
+    return { code: 'client', text: describeMissingClient(job) };
   if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (liveAttempts >= getAttemptsMax(job)) return explainLimit(job);

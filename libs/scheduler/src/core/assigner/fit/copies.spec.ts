@@ -78,13 +78,6 @@ function startTrial(record = createRecord()): void {
 describe('a part that may have begun in place', () => {
   const command = { run: 'words', words: ['x'], perItem: true, items: 'text', results: 'text' } as const;
 
-  it('stays in place if an earlier job has begun it', () => {
-    const record = createRecord(4);
-    const workspace = { ...record.spec.workspace!, begunItems: [{ from: 1, to: 3 }] };
-    start({ own: 1, lab: 3 }, { ...record, spec: { ...record.spec, workspace } });
-    expect(listSent(waitForCopies())).toEqual(['lab map:3-4 trial']);
-  });
-
   it('waits for the node of the submitter that a new leader has only known as lost', () => {
     const open = openPart('map', 0, 1, { lastAttempt: 1, live: [{ attempt: 1, node: parseNodeId('own') }] });
     lose('own');
@@ -402,7 +395,7 @@ describe('a part that goes home', () => {
 });
 
 describe('a file service that is unavailable', () => {
-  const text = 'waiting for files from own. On that machine, run: das results j';
+  const text = 'waiting for files from own. On that machine, run: das job resume j';
 
   it('lets the job wait without a limit, with one note, and one part tests the service', () => {
     start({ lab: 2 }, createRecord(2));
@@ -424,6 +417,25 @@ describe('a file service that is unavailable', () => {
     startTrial();
     giveBack('lab', away);
     expect([listNotes(), findWaiting()?.code]).toEqual([[text], 'slots']);
+  });
+});
+
+describe('a job whose client is absent', () => {
+  const absent = { code: 'CLIENT_ABSENT', message: 'no contact' };
+  const text = 'It starts no item without contact to its client. If that has ended, run das retry j on its machine.';
+
+  it('waits without a limit and without a note, and continues when the client is back', () => {
+    start({ own: 2 }, createRecord(3));
+    giveBack('own', absent);
+    for (let round = 0; round < 2 * cluster.state.config.returnsMax; round++) {
+      giveBack('own', absent);
+      expect([listLive('own'), findWaiting()]).toEqual([[], { code: 'client', text }]);
+      cluster.wait(3_000);
+      expect(listSent(report('own'))).toHaveLength(1);
+    }
+    expect([listNotes(), findFailure()]).toEqual([[], undefined]);
+    commit('own');
+    expect([listLive('own').length, findWaiting()]).toEqual([2, undefined]);
   });
 });
 

@@ -3,10 +3,8 @@ import {
   type Failure,
   type NodeAttempt,
   type NodeFit,
-  type OpenPart,
   type Pin,
   getMode,
-  hasBegunItems,
   namesNodes,
   limits,
   temporaryLabel,
@@ -65,7 +63,7 @@ export function recordArrival(state: AssignerState, node: NodeId, epoch: string,
 }
 
 /** A node that cannot start a worker or read its first file returns the attempt within 60 s. It waits as long for the file service. */
-const provenAfterMs = { files: 120_000, storage: 60_000, returns: 60_000, refusal: 0 };
+const provenAfterMs = { files: 120_000, storage: 60_000, client: 10_000, returns: 60_000, refusal: 0 };
 
 /** Returns whether an attempt in a heartbeat shows that its node runs the job. It must be past the wait for the cause of a pause. */
 export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, attempt: NodeAttempt): boolean {
@@ -131,6 +129,10 @@ export function ignoresCopyUse({ copy, ref }: LiveAttempt, { code }: Failure): b
 }
 
 const copyCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
+const pauseCauses: Partial<Record<string, 'storage' | 'client'>> = {
+  OBJECTS_UNAVAILABLE: 'storage',
+  CLIENT_ABSENT: 'client',
+};
 
 /** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way. */
 export function recordRefusal(
@@ -146,8 +148,7 @@ export function recordRefusal(
     apply({ kind: 'lackedWorkspace', reason });
     return job.fits.isCopy(node) ? {} : undefined;
   }
-  if (!copyCodes.includes(code))
-    return apply({ kind: 'blocked', cause: code === 'OBJECTS_UNAVAILABLE' ? 'storage' : 'refusal', reason });
+  if (!copyCodes.includes(code)) return apply({ kind: 'blocked', cause: pauseCauses[code] ?? 'refusal', reason });
   if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
   apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
@@ -159,10 +160,6 @@ export function recordRefusal(
 
 const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>
   spec.workspace?.mayCopy === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
-
-/** A part also stays in place if an earlier job has begun its items there. */
-export const findPin = ({ record }: TrackedJob, part: Pick<OpenPart, 'from' | 'to' | 'pin'>): Pin | undefined =>
-  part.pin ?? (hasBegunItems(record.spec.workspace, part) ? {} : undefined);
 
 /** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
 export const mayHaveRunInPlace = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>

@@ -50,7 +50,12 @@ export const describeStrikes = ({ message, hint }: Failure): Failure => ({
 export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';
 
 export const describeMissingFiles = (job: TrackedJob): string =>
-  `waiting for files from ${listOwnNodes(job)[0] ?? "the submitter's machine"}. On that machine, run: das results ${job.record.spec.job}`;
+  `waiting for files from ${listOwnNodes(job)[0] ?? "the submitter's machine"}. On that machine, run: das job resume ${job.record.spec.job}`;
+
+export const lacksClient = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'client';
+
+export const describeMissingClient = ({ record }: TrackedJob): string =>
+  `It starts no item without contact to its client. If that has ended, run das retry ${record.spec.job} on its machine.`;
 
 /** Returns the note for a transition that is about to happen, if users must know it. */
 export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): string | undefined {
@@ -59,6 +64,8 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
   if (isHeld(after)) {
     const { cause, returns, reason } = after;
     if (cause === 'files') return others.some(lacksFiles) ? undefined : describeMissingFiles(job);
+    // Only the absent client would read a note.
+    if (cause === 'client') return undefined;
     if (cause !== 'returns') return isHeld(before) ? undefined : `${node} cannot run this job: ${reason.message}`;
     const isThird = returns === returnsMax && before.kind === 'paused';
     return isThird ? `${node} could not run its items ${returns} times in a row: ${reason.message}` : undefined;

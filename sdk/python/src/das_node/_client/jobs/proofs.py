@@ -1,7 +1,8 @@
 """The proofs of jobs in place. A proof is a private file that shows the nodes of this user who wants the job.
 
 Only `das` knows the format. One process of `das keep-proofs` writes the proofs of this program, and serves the files
-of its jobs to other machines. libs/workspace/src/proofs/schema.ts defines the requests.
+of its jobs to other machines. It cancels them when this program ends. libs/workspace/src/proofs/schema.ts defines the
+requests.
 """
 
 from __future__ import annotations
@@ -41,7 +42,6 @@ class Proof:
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the proof is valid for no other job."""
         self._writer.ask('bind', key=self._key, job=job)
-        self._writer.jobs[self._key] = job
 
     def grant(self, texts: Iterable[str]) -> None:
         """Permits other machines to use the paths that items name. Must be called before the items are sent."""
@@ -51,12 +51,10 @@ class Proof:
 
     def end(self) -> None:
         """Erases the key and the variables of a job that has ended. A note remains, with which `das` can retry it."""
-        self._writer.jobs.pop(self._key, None)
         self._try('end', END_PATIENCE)
 
     def remove(self) -> None:
         """Deletes the proof without keeping a note."""
-        self._writer.jobs.pop(self._key, None)
         self._try('remove', END_PATIENCE)
 
     def _try(self, action: str, patience: float | None = None, **fields: object) -> None:
@@ -72,14 +70,13 @@ class _ProofWriter:
         assert process.stdin is not None and process.stdout is not None
         # Why the process answers no further request.
         self.failure: str | None = None
-        # The jobs whose files the process serves, by the key of their proof.
-        self.jobs: dict[str, str] = {}
         self._process = process
         self._requests, self._output = process.stdin, process.stdout
         self._numbers = count()
         self._replies: dict[int, Future[dict[str, Any]]] = {}
         self._sending = threading.Lock()
-        threading.Thread(target=self._read, name='das-proofs', daemon=True).start()
+        self._reader = threading.Thread(target=self._read, name='das-proofs', daemon=True)
+        self._reader.start()
 
     def ask(self, action: str, patience: float | None = None, **fields: object) -> dict[str, Any]:
         """Returns the reply to a request. Raises `DasError`, and `TimeoutError` after `patience` seconds."""
@@ -119,20 +116,16 @@ class _ProofWriter:
         for reply in self._replies.values():
             reply.set_result({'error': self.failure})
         if code and not self._replies:
-            # A proof has no job until the cluster accepts its submission.
-            jobs = list(self.jobs.values()) or ['JOB']
-            remedy = ' and '.join(f'`das results {job}`' for job in jobs)
-            self._show(f'other machines get no more files: {self.failure}. To serve them again, run {remedy}')
+            self._show(f'the jobs of this program are cancelled, because `das keep-proofs` has ended: {self.failure}')
 
     def _show(self, note: str) -> None:
         run_without_raising(partial(show_notes, self, [note]))
 
     def leave(self) -> None:
-        """Waits for the end of the process, unless it must serve a job that outlives this program."""
-        with suppress(DasError, TimeoutError, subprocess.TimeoutExpired):
-            is_serving = self.ask('leave', END_PATIENCE)['isServing']
+        """Waits for the end of the process, which cancels the jobs that have not ended."""
+        with self._sending:
             self._requests.close()
-            self._process.wait(0 if is_serving else END_PATIENCE)
+        self._reader.join(END_PATIENCE)
 
     def abandon(self, reason: str) -> None:
         """Closes the pipes. Further requests fail with this reason."""

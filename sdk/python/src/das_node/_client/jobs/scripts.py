@@ -23,7 +23,7 @@ POLL_PAUSE_MAX = 0.5
 
 @publish
 class Job:
-    """A job of the cluster. It continues if this process exits, and `Cluster.job(id)` finds it again."""
+    """A job of the cluster. In place, it ends with this program. `Cluster.job(id)` finds it again."""
 
     def __init__(self, connection: Connection, view: JobView, *, is_own: bool, proof: Proof | None = None) -> None:
         self.id = view['id']

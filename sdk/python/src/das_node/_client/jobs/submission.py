@@ -55,10 +55,12 @@ def submit_job(
     return view
 
 
-def find_last_job(connection: Connection) -> JobView:
-    """Returns the newest job of the current folder, or else the newest of all. Raises `Refused` if there is none."""
-    jobs = connection.call('GET', f'/v1/jobs?limit=1&folder={quote(_to_unicode(os.getcwd()), safe="")}')['jobs']
-    view: JobView = jobs[0] if jobs else connection.call('GET', '/v1/jobs/last')
+def find_job(connection: Connection, id: str) -> JobView:
+    """Returns a job. `'last'` is the newest job of the current folder, or else of all. Raises `Refused` without one."""
+    jobs = []
+    if id == 'last':
+        jobs = connection.call('GET', f'/v1/jobs?limit=1&folder={quote(_to_unicode(os.getcwd()), safe="")}')['jobs']
+    view: JobView = jobs[0] if jobs else connection.call('GET', f'/v1/jobs/{quote(id, safe="")}')
     return view
 
 

@@ -74,8 +74,16 @@ class Launcher:
 
     def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
+        # The item of another token could forge the outcomes that this process unpickles.
+        source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
+        spec = {**self.describe_job(), 'input': source, 'keep': False}
+        if self.max_workers == 1:
+            spec['params']['pool'] = self._id
+        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+
+    def describe_job(self) -> dict[str, Any]:
+        """Returns the fields of a submission that describe the calls. The keywords replace them."""
         self._inspect_nodes()
-        # The keywords replace these fields.
         spec: dict[str, Any] = {
             'name': _get_program_name(),
             # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
@@ -85,17 +93,12 @@ class Launcher:
             # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
             'retries': 1,
             'params': {'retries': self.keywords.get('retries', 0)},
-            # The item of another token could forge the outcomes that this process unpickles.
-            'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}},
-            'keep': False,
         }
-        if self.max_workers == 1:
-            spec['params']['pool'] = self._id
         if self._initializer:
             self.objects.restore(self._initializer.objects)
             spec['params']['initializer'] = self._initializer.text
             spec['objects'] = list(self._initializer.objects)
-        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+        return spec
 
     def _inspect_nodes(self) -> None:
         """Adapts to the size of the cluster."""

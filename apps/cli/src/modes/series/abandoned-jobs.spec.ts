@@ -1,0 +1,61 @@
+import { type ClusterClient, ProblemError } from '@das/api-client';
+import { api } from '@das/contracts';
+import { FakeClock } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import { type Proof, ProofFolder, readPlace, toWorkspaceId } from '@das/workspace';
+import { view } from '../../testing/stub-cluster.js';
+import { stopAbandonedJobs } from './abandoned-jobs.js';
+
+interface Case {
+  readonly proof?: Partial<Proof>;
+  readonly job?: object;
+  readonly hasClient?: boolean;
+  /** The job succeeds just before the cancellation. */
+  readonly isLate?: boolean;
+}
+
+const key = 'a'.repeat(64);
+const workspace = toWorkspaceId(key);
+
+/** Returns a client of a cluster with one job, and the changes that it has been asked for. */
+function createCluster({ job: fields, isLate }: Case) {
+  const [job, changes] = [view('running', { workspace, ...fields }), [] as string[]];
+  async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
+    if (operation === api.getJobDefaults) return { cluster: 'c', user: 'ann' };
+    if (operation === api.listJobs) return { jobs: [job] };
+    if (operation === api.setJobOptions) changes.push(`concurrency ${concurrency}`);
+    if (operation !== api.cancelJob) return job;
+    changes.push('cancel');
+    job.state = isLate === true ? 'succeeded' : 'cancelled';
+    if (isLate === true) throw new ProblemError({ type: 't', title: 't', status: 409, detail: 'd', code: 'JOB_ENDED' });
+    return job;
+  }
+  return { client: { call, clock: new FakeClock() } as unknown as ClusterClient, changes };
+}
+
+it.each<[string, Case, string[], string]>([
+  ['has its client', { hasClient: true }, [], 'proof of j-1'],
+  ['has lost its client', {}, ['cancel'], 'note of j-1'],
+  ['ends before its cancellation', { isLate: true }, ['cancel'], 'complete j-1'],
+  ['has ended without its client', { job: { state: 'succeeded' } }, [], 'complete j-1'],
+  ['is detached', { proof: { isDetached: true } }, ['concurrency 0'], 'proof of j-1'],
+  ['is detached and paused', { proof: { isDetached: true }, job: { waiting: { code: 'paused' } } }, [], 'proof of j-1'],
+  ['only has the ID of that in the proof', { job: { workspace: 'other' } }, [], 'proof of j-1'],
+  ['was accepted after the death of its client', { proof: { job: undefined } }, ['cancel'], 'note of j-1'],
+  ['was never accepted', { proof: { job: undefined }, job: { workspace: 'other' } }, [], 'nothing'],
+  ['was sent to another cluster', { proof: { job: undefined, cluster: 'other' } }, [], 'proof of undefined'],
+])('a job that %s', async (_, given, expected, remains) => {
+  const [proofs, { client, changes }] = [new ProofFolder({ HOME: createTestFolder() }), createCluster(given)];
+  const proof: Proof = {
+    ...{ key, cluster: 'c', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
+    ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
+    code: { language: 'python', filename: 'a.py', digest: 'd' },
+    ...given.proof,
+  };
+  const release = await proofs.create(proof, client.clock);
+  if (given.hasClient !== true) release();
+  await stopAbandonedJobs({ client, proofs }).finally(release);
+  const [note, isOpen] = [await proofs.readNote(workspace), (await proofs.readProof(workspace)) !== undefined];
+  const kind = isOpen ? 'proof of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
+  expect([changes, note === undefined ? 'nothing' : `${kind} ${note.job}`]).toEqual([expected, remains]);
+});

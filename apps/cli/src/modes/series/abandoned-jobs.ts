@@ -1,0 +1,73 @@
+/* A job in place runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
+import { type ClusterClient, ProblemError } from '@das/api-client';
+import { type JobView, api, isJobEnded } from '@das/contracts';
+import { ClientWatch, type Ending, type Proof, type ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
+import { hasCode } from '../../errors.js';
+
+/** A client that was killed during its submission has not stored the ID of its job. It is searched among this many new jobs. */
+const searchedJobsMax = 200;
+
+export interface OwnJobs {
+  readonly client: ClusterClient;
+  readonly proofs: ProofFolder;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Describes a job that has ended. `now` is in ms since 1970. */
+export const toEnding = ({ state, items }: JobView, now: number): Ending => ({
+  at: now,
+  isComplete: state === 'succeeded' && items.failed === 0,
+});
+
+/** Returns undefined if the job was deleted, or belongs to another cluster or user. @throws the errors of requests. */
+export const findJob = ({ client, signal }: Omit<OwnJobs, 'proofs'>, job: string): Promise<JobView | undefined> =>
+  client.call(api.getJob, { job }, { signal }).catch((thrown: unknown) => {
+    if (hasCode(thrown, 'JOB_NOT_FOUND')) return undefined;
+    throw thrown;
+  });
+
+/** Returns the proofs of all jobs that may still run. @throws file system errors. */
+export async function readOpenProofs(proofs: ProofFolder): Promise<Proof[]> {
+  const found = await Promise.all((await proofs.list('open')).map(({ id }) => proofs.readProof(id)));
+  return found.filter((proof) => proof !== undefined);
+}
+
+/** Stops each job whose client has exited. Sends no request unless there is one. @throws file system errors, and the errors of requests. */
+export async function stopAbandonedJobs(own: OwnJobs): Promise<void> {
+  const watch = new ClientWatch(own.proofs, own.client.clock);
+  const all = await readOpenProofs(own.proofs);
+  await Promise.all(all.map(async (proof) => (await watch.observe(proof)) === 'gone' && stopAbandonedJob(own, proof)));
+}
+
+/** Stops a job whose client has exited, and waits up to 15 s for its end. @throws file system errors, and the errors of requests. */
+export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void> {
+  const { client, proofs, signal } = own;
+  const id = toWorkspaceId(proof.key);
+  let view = proof.job === undefined ? await bindProof(own, proof) : await findJob(own, proof.job);
+  if (view?.workspace !== id) return;
+  const job = view.id;
+  if (!isJobEnded(view.state) && !(proof.isDetached === true && view.waiting?.code === 'paused')) {
+    const stopping = proof.isDetached
+      ? client.call(api.setJobOptions, { job, concurrency: 0 }, { signal })
+      : client.call(api.cancelJob, { job }, { signal });
+    // The job can have ended in the meantime, and a job without items has no pause. Its node starts nothing in either case.
+    view = await stopping.catch((thrown: unknown) => {
+      if (thrown instanceof ProblemError && thrown.status < 500) return findJob(own, job);
+      throw thrown;
+    });
+  }
+  if (view !== undefined && isJobEnded(view.state)) await endProof(proofs, id, toEnding(view, client.clock.now()));
+}
+
+/** Adds the ID of its job to a proof, or deletes the proof if its cluster has no such job. */
+async function bindProof({ client, proofs, signal }: OwnJobs, proof: Proof): Promise<JobView | undefined> {
+  const id = toWorkspaceId(proof.key);
+  const { cluster, user } = await client.call(api.getJobDefaults, {}, { signal });
+  if (cluster !== proof.cluster || user !== (proof.user ?? user)) return undefined;
+  const lists = [false, true].map((sample) =>
+    client.call(api.listJobs, { sample, limit: searchedJobsMax }, { signal }),
+  );
+  const view = (await Promise.all(lists)).flatMap(({ jobs }) => jobs).find(({ workspace }) => workspace === id);
+  await (view === undefined ? proofs.remove(id) : proofs.replace({ ...proof, job: view.id }));
+  return view;
+}

@@ -1,0 +1,112 @@
+/* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
+import { type Series, type SeriesJob, jobIdSchema } from '@das/contracts';
+import { type Proof, type SeriesPlace, isOwnLog, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
+import pMap from 'p-map';
+import { formatCount, formatNumber } from '../../core/format.js';
+import type { JoblogStart } from '../../output/items/log-stamp.js';
+import type { Draft } from '../mode.js';
+import { findJob } from './abandoned-jobs.js';
+import { listInterrupted, sendLeftovers } from './leftovers.js';
+import { type FoundMember, type MemberContext, SeriesMembers } from './members.js';
+
+const uploadsAtOnce = 4;
+
+/** The place of the job, and the fields of its submission. */
+export interface Joined {
+  readonly place: SeriesPlace;
+  readonly fields: { readonly series?: Series; readonly resume?: true | undefined };
+}
+
+/** `retried` is the workspace of the job that a retry continues. @throws file system errors, and the errors of requests. */
+export async function joinSeries(
+  context: MemberContext,
+  proof: Proof,
+  given: SeriesPlace,
+  draft: Draft,
+  retried?: string,
+): Promise<Joined> {
+  const { number, earlier } = await context.proofs.getSeries(given.key).add(toWorkspaceId(proof.key));
+  const [members, place] = [new SeriesMembers(context, given.key, earlier), { ...given, number }];
+  const { spec, joblog } = draft;
+  if (retried !== undefined && spec['items'] !== 'all')
+    return { place, fields: { series: await continueJob(context, members, retried) } };
+  const isResumed = spec['resume'] === true || joblog?.isResumed === true;
+  const found = isResumed ? await members.readAll() : await members.readCurrent();
+  const isNewLog = retried === undefined && joblog !== undefined && isNew(joblog, found);
+  if (isResumed && !isNewLog) return resume(context, place, found, joblog);
+  if (isResumed) context.note('the joblog is missing or empty, so all items run');
+  if (retried === undefined) await noteUnfinished(context, found[0]);
+  const jobs = selectRivals(found).map((member) => toRival(member, draft));
+  return { place: { ...place, isFirst: isNewLog }, fields: jobs.length === 0 ? {} : { series: { jobs } } };
+}
+
+/** A crash can leave an empty log. But if the newest job has left lines, the person has removed them. */
+const isNew = ({ stamp }: JoblogStart, [newest]: readonly FoundMember[]): boolean =>
+  stamp === undefined || (stamp.bytes === 0 && (newest === undefined || (newest.log?.bytes ?? 0) > 0));
+
+/** A job can feed the next one of its series through a pipe. It has then succeeded before that input ends. */
+function toRival({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJob {
+  const mayFeedPipe = close !== undefined && (isOpen || note?.ending?.isComplete === true);
+  return { job: jobIdSchema.parse(job), isOpen: !mayFeedPipe };
+}
+
+async function resume(
+  context: MemberContext,
+  place: SeriesPlace,
+  found: readonly FoundMember[],
+  joblog?: JoblogStart,
+): Promise<Joined> {
+  const [memory, keepsFailed] = [selectMemory(found), joblog?.keepsFailed];
+  if (joblog?.stamp === undefined || isOwnLog(joblog.stamp, memory))
+    return {
+      place,
+      fields: { resume: true, series: { jobs: await describeJobs(context, memory, joblog), keepsFailed } },
+    };
+  context.note('another program has written the joblog, so its items are skipped by their numbers');
+  const jobs = await describeJobs(
+    context,
+    found.filter(({ isOpen }) => isOpen),
+  );
+  return {
+    place: { ...place, isFirst: true },
+    fields: { resume: true, series: { jobs, keepsFailed, logged: joblog.readNumbers() } },
+  };
+}
+
+/** The retried job is missing in the series if Python has submitted it, or if its log has begun again. */
+async function continueJob(context: MemberContext, members: SeriesMembers, retried: string): Promise<Series> {
+  const memory = selectMemory(await members.readAll());
+  const own = memory.some(({ workspace }) => workspace === retried) ? undefined : await members.read(retried);
+  return { jobs: await describeJobs(context, own ? [...memory, own] : memory) };
+}
+
+/** `joblog` learns about the newest job, unless that has written all its lines. Each job adds the lost lines of its predecessor. */
+function describeJobs(
+  context: MemberContext,
+  members: readonly FoundMember[],
+  joblog?: JoblogStart,
+): Promise<SeriesJob[]> {
+  const describe = async ({ job, isOpen, workspace, note, log }: FoundMember, at: number): Promise<SeriesJob> => {
+    const id = jobIdSchema.parse(job);
+    if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
+    const { lines = [], ...fields } =
+      note.ending?.isComplete === true ? {} : await sendLeftovers(context, workspace, note);
+    const isLogged = note.ending?.isComplete === true && (log?.bytes ?? Infinity) <= (joblog?.stamp?.bytes ?? 0);
+    if (at === 0 && !isLogged) joblog?.addLostJob(job, lines);
+    return { job: id, ...fields };
+  };
+  return pMap(members, describe, { concurrency: uploadsAtOnce });
+}
+
+/** The person may have forgotten `--resume`, and can still press Ctrl-C. */
+async function noteUnfinished(context: MemberContext, newest: FoundMember | undefined): Promise<void> {
+  if (newest?.note === undefined || newest.isOpen || newest.hasJustRun || newest.note.ending?.isComplete === true)
+    return;
+  const view = await findJob(context, newest.job);
+  if (view === undefined || view.items.committed === view.items.total) return;
+  const [{ committed, total }, interrupted] = [view.items, await listInterrupted(context.proofs, view)];
+  if (committed + interrupted.length === 0) return;
+  const done = `${formatNumber(committed)} of ${formatCount(total, 'item')} done`;
+  context.note(`job ${view.id} of this command is unfinished, with ${done}. Without --resume, all given items run`);
+  for (const message of interrupted) context.note(`in that job, ${message}`);
+}

@@ -1,0 +1,126 @@
+/* The journals and the records of an ended job can have items that the cluster lacks (ADR 121). */
+import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import {
+  type JobView,
+  type OutputBytes,
+  type Range,
+  type SeriesJob,
+  describeInterrupted,
+  describeUncertain,
+  isJobEnded,
+  seriesEntriesMax,
+} from '@das/contracts';
+import {
+  type EndRecord,
+  type FoundJournal,
+  decodeResults,
+  findLeftovers,
+  parseJournal,
+  splitRecordedRows,
+} from '@das/execution';
+import { tryOr } from '@das/kernel';
+import { type JobNote, type ProofFolder, readPlace } from '@das/workspace';
+import { uploadObject } from '../../client/upload-object.js';
+import { type OwnJobs, findJob } from './abandoned-jobs.js';
+
+/** Returns whether the nodes write journals for a job. */
+export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
+
+/** A node that is cut off can still run the job. So each journal is fenced first, and its worker starts no further item. */
+async function readJournals(proofs: ProofFolder, id: string, items: number) {
+  const folder = proofs.getJournals(id);
+  const { journals: entries, isLost } = await folder.list();
+  const journals: FoundJournal[] = [];
+  for (const entry of entries) {
+    const text = await folder.fenceAndRead(entry.name);
+    if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
+  }
+  const { finished, interrupted, uncertain } = findLeftovers(
+    { journals, isLost, boot: (await readPlace('/')).boot },
+    items,
+  );
+  return {
+    finished,
+    interrupted: [...new Map(interrupted.map(({ item, text }) => [item, { item, text }])).values()].sort(
+      (one, other) => one.item - other.item,
+    ),
+    uncertain: uncertain.flatMap((found) => found.items).sort((one, other) => one.from - other.from),
+  };
+}
+
+/** Returns a note for each interrupted item of an ended job of this user. @throws file system errors. */
+export async function listInterrupted(proofs: ProofFolder, { workspace, state, items }: JobView): Promise<string[]> {
+  const note =
+    workspace !== undefined && isJobEnded(state) && state !== 'succeeded'
+      ? await proofs.readNote(workspace)
+      : undefined;
+  if (note === undefined || !hasJournals(note)) return [];
+  const { interrupted, uncertain } = await readJournals(proofs, workspace!, items.total);
+  const named = interrupted.map(({ item, text }) => describeInterrupted(item, text, false));
+  return uncertain.length === 0 ? named : [...named, describeUncertain(uncertain, false)];
+}
+
+/**
+ * Returns the fields with which the cluster completes an ended job. `lines` are the uploaded results.
+ * @throws file system errors, and the errors of requests.
+ */
+export async function sendLeftovers(
+  own: OwnJobs,
+  id: string,
+  note: JobNote & { readonly job: string },
+): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
+  const found = hasJournals(note) ? await readJournals(own.proofs, id, Number.MAX_SAFE_INTEGER) : undefined;
+  const { finished = [], interrupted = [], uncertain = [] } = found ?? {};
+  const isJson = finished.length > 0 && (await findJob(own, note.job))?.outputFormat === 'json';
+  const recorded = await readRecords(own.proofs, id);
+  const lines = [
+    ...recorded.lines,
+    ...finished.flatMap((record) => formatEnd(record, isJson, note.grants.variables.length > 0)),
+  ];
+  const ranges = [...uncertain, ...recorded.broken].slice(0, seriesEntriesMax);
+  return {
+    lines,
+    ...(lines.length > 0 && {
+      finished: await upload(own, Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))),
+    }),
+    ...(interrupted.length > 0 && { interrupted: interrupted.slice(0, seriesEntriesMax) }),
+    ...(ranges.length > 0 && { uncertain: ranges }),
+  };
+}
+
+async function upload({ client, signal = new AbortController().signal }: OwnJobs, content: Buffer): Promise<string> {
+  const sha256 = createHash('sha256').update(content).digest('hex');
+  await uploadObject(client, { content, sha256, bytes: content.length }, signal);
+  return sha256;
+}
+
+/** Returns the results of the parts that copies have returned, and the parts of which only some changes were made. */
+async function readRecords(proofs: ProofFolder, id: string): Promise<{ lines: string[]; broken: Range[] }> {
+  const [lines, broken] = [[] as string[], [] as Range[]];
+  for (const { record, part, from, to } of await proofs.getRecords(id).list()) {
+    if (!part.startsWith('map:')) continue;
+    const [outcome, { results }] = [await record.readOutcome(), await record.read()];
+    const rows = outcome && tryOr(() => decodeResults(results, outcome.failure).rows, undefined);
+    if (rows === undefined) broken.push({ from, to });
+    for (const [item, pieces] of splitRecordedRows(rows ?? []))
+      lines.push(`{"item":${item},"value":${Buffer.concat(pieces).toString().trimEnd()}}`);
+  }
+  return { lines, broken };
+}
+
+/** Only a node can hide the values of `--env` in standard error. So with `hasSecrets`, that stream stays on this machine. */
+function formatEnd({ end: item, isFailure, result }: EndRecord, isJson: boolean, hasSecrets: boolean): string[] {
+  const [stdout, stderr] = [result.stdout, hasSecrets ? '' : result.stderr].map(toOutputBytes);
+  const failure = { code: 'COMMAND_FAILED', message: 'the command has failed' };
+  if (isFailure === true)
+    return [JSON.stringify({ item, error: { ...failure, output: { stdout, stderr, ...result.failure?.ending } } })];
+  if (!isJson) return [JSON.stringify({ item, value: { stdout, stderr, ...result.ending } })];
+  // The worker has checked that the text is JSON, in which a line end can only be white space.
+  return typeof stdout === 'string' ? [`{"item":${item},"value":${stdout.replaceAll(/[\r\n]/g, ' ').trim()}}`] : [];
+}
+
+function toOutputBytes(base64 = ''): OutputBytes {
+  const bytes = Buffer.from(base64, 'base64');
+  return isUtf8(bytes) ? bytes.toString() : { $bytes: bytes.length, base64 };
+}

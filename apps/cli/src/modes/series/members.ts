@@ -1,0 +1,117 @@
+/* Reads the earlier jobs of a series from the private folder of the user (ADR 121). */
+import { isJobEnded, seriesEntriesMax } from '@das/contracts';
+import { sleep } from '@das/platform/basics';
+import { ClientWatch, type JobNote, type Member, type Proof, endProof, toWorkspaceId } from '@das/workspace';
+import pMap from 'p-map';
+import { type OwnJobs, findJob, readOpenProofs, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
+
+/** Interval at which a command looks whether an earlier one has submitted its job (ms). */
+const pollMs = 20;
+/** Time after which the person learns the reason of that wait (ms). */
+const explainAfterMs = 3_000;
+const readsAtOnce = 16;
+/** A retry can add its own job to the list. */
+const membersMax = seriesEntriesMax - 1;
+
+/** `workspace` and `note` are missing for a job that this cluster does not know. */
+export interface FoundMember extends Member {
+  readonly workspace?: string;
+  readonly note?: JobNote & { readonly job: string };
+}
+
+export interface MemberContext extends OwnJobs {
+  readonly signal: AbortSignal;
+  readonly note: (message: string) => void;
+  /** The time at which the person has started this command (ms since 1970). */
+  readonly startedAt: number;
+}
+
+/** The jobs before a new one. All methods throw file system errors and the errors of requests, and list the newest job first. */
+export class SeriesMembers {
+  readonly #watch: ClientWatch;
+
+  /** `numbers` are the numbers of the earlier jobs. */
+  constructor(
+    private readonly context: MemberContext,
+    private readonly key: string,
+    private readonly numbers: readonly number[],
+  ) {
+    this.#watch = new ClientWatch(context.proofs, context.client.clock);
+  }
+
+  async readAll(): Promise<FoundMember[]> {
+    if (this.numbers.length > membersMax)
+      this.context.note(`only the newest ${membersMax} jobs of this command say which items are done`);
+    const found = await pMap(this.numbers.slice(0, membersMax), (number) => this.#readEntry(number), {
+      concurrency: readsAtOnce,
+    });
+    return found.filter((member) => member !== undefined);
+  }
+
+  /** Returns the newest job and the open ones, so that a long series costs no more. The newest has waited until all others had their IDs. */
+  async readCurrent(): Promise<FoundMember[]> {
+    let newest: FoundMember | undefined;
+    for (const number of this.numbers) if ((newest = await this.#readEntry(number)) !== undefined) break;
+    if (newest === undefined) return [];
+    const isEarlier = ({ job, series }: Proof): boolean =>
+      series?.key === this.key && job !== undefined && job !== newest.job && (series.number ?? 0) <= this.numbers[0]!;
+    const open = (await readOpenProofs(this.context.proofs)).filter(isEarlier);
+    const others = await pMap(open, ({ key }) => this.read(toWorkspaceId(key)), { concurrency: readsAtOnce });
+    return [newest, ...others.filter((member) => member !== undefined)];
+  }
+
+  async #readEntry(number: number): Promise<FoundMember | undefined> {
+    const entry = await this.context.proofs.getSeries(this.key).read(number);
+    if (entry === undefined) return undefined;
+    return 'workspace' in entry ? this.read(entry.workspace) : { job: entry.deleted, isOpen: false, hasJustRun: false };
+  }
+
+  /** Returns undefined if the cluster has not accepted the job. Stops a job whose client has exited. */
+  async read(workspace: string): Promise<FoundMember | undefined> {
+    const { proofs, startedAt } = this.context;
+    const state = await this.#settle(workspace);
+    const note = await proofs.readNote(workspace);
+    if (note?.job === undefined) return undefined;
+    const { job, series, ending } = note;
+    // The job can run on another cluster, so its journals must stay as they are.
+    if (state === 'unknown') return { job, isOpen: false, hasJustRun: false };
+    const isOpen = state === 'open';
+    // After a reboot, the job ends only now, but no item has run.
+    const hasJustRun =
+      (ending?.at ?? 0) >= startedAt && (await proofs.getJournals(workspace).readChangeTime()) >= startedAt;
+    return { job, isOpen, hasJustRun, isFirst: series?.isFirst, log: ending?.log, workspace, note: { ...note, job } };
+  }
+
+  /** Returns the state of a job. If it has ended, no copy changes a file for it afterwards. */
+  async #settle(workspace: string): Promise<'open' | 'ended' | 'unknown'> {
+    const { client, proofs } = this.context;
+    const proof = await this.#awaitSubmission(workspace);
+    if (proof === undefined) return 'ended';
+    if ((await this.#watch.observe(proof)) === 'gone') await stopAbandonedJob(this.context, proof);
+    const job = (await proofs.readProof(workspace))?.job;
+    if (job === undefined) return 'ended';
+    const view = await findJob(this.context, job);
+    if (view === undefined) return 'unknown';
+    if (!isJobEnded(view.state)) return 'open';
+    await endProof(proofs, workspace, toEnding(view, client.clock.now()));
+    return 'ended';
+  }
+
+  /** Waits while another command submits the job, because only then are its items known. Returns its proof, unless it has ended. */
+  async #awaitSubmission(workspace: string): Promise<Proof | undefined> {
+    const { client, proofs, signal, note } = this.context;
+    const cancelNote = client.clock.callAfter(explainAfterMs, () =>
+      note('waiting until another run of this command has sent its items'),
+    );
+    try {
+      for (; ; await sleep(client.clock, pollMs, signal)) {
+        signal.throwIfAborted();
+        const proof = await proofs.readProof(workspace);
+        if (proof === undefined || proof.job !== undefined || (await this.#watch.observe(proof)) !== 'present')
+          return proof;
+      }
+    } finally {
+      cancelNote();
+    }
+  }
+}

@@ -1,0 +1,56 @@
+// @tier ci
+// A job is interrupted, and the person types the next command. more-commands.spec.ts has the rarer cases.
+import { machineForTests } from '../pages/machine.js';
+import { HeldSeries, edit, held, interrupted, pack, runsAgain, toLine } from './held-series.js';
+
+const openTerminal = machineForTests('das up --nodes 1 --detach');
+
+it('Ctrl-C lets the running item finish, and a retry keeps what the same line has done since', async () => {
+  using person = await HeldSeries.create(openTerminal());
+  const first = await person.hold(toLine(pack));
+  expect(await person.pressCtrlC(first)).toMatchObject({ code: 130 });
+  expect(person.listStarts()).toEqual(['a.txt', 'b.txt', held]);
+
+  expect(await person.run(toLine(pack))).toMatchObject({ code: 0 });
+  await person.run(`das retry ${person.firstJob}`);
+
+  person.expectOnce(pack);
+});
+
+it('a second Ctrl-C names its item, and --resume keeps the others after a new file, a variable and a smaller run', async () => {
+  using person = await HeldSeries.create(openTerminal());
+  const stopped = await person.pressCtrlCTwice(await person.hold(toLine(edit)));
+  expect(stopped).toMatchObject({ code: 130, stderr: expect.stringContaining(interrupted) });
+
+  expect(await person.run(toLine(edit, '--resume', 'e.txt'), 'touch new; export NEW=1')).toMatchObject({ code: 0 });
+  const { code, stderr } = await person.finish(toLine(edit, '--resume'));
+
+  expect([code, stderr, stderr]).toEqual([
+    0,
+    expect.stringMatching(/resumed 3 of 5 items/),
+    expect.stringMatching(runsAgain),
+  ]);
+  person.expectOnce(edit, [held]);
+});
+
+it('a job ends with its terminal, so the same line packs the rest', async () => {
+  using person = await HeldSeries.create(openTerminal());
+  const first = await person.hold(toLine(pack));
+  first.signal('SIGHUP');
+  expect(await first.ended).toMatchObject({ code: 129, stderr: expect.stringContaining(interrupted) });
+
+  expect(await person.finish(toLine(pack))).toMatchObject({ code: 0 });
+
+  person.expectOnce(pack, [held]);
+});
+
+it('a reboot ends a job, so the same line packs the rest', async () => {
+  using person = await HeldSeries.create(openTerminal());
+  await person.hold(toLine(pack));
+  await person.reboot();
+
+  expect(await person.finish(toLine(pack))).toMatchObject({ code: 0 });
+
+  expect((await person.run(`das job ${person.firstJob}`)).stdout).toMatch(new RegExp(`cancelled[^]*${interrupted}`));
+  person.expectOnce(pack, [held]);
+});

@@ -1,0 +1,178 @@
+import { type JobSpec, getJob, keepResults, readItems } from '@das/contracts';
+import { inlineBlocks } from '../cut-blocks.js';
+import type { NewJob } from '../job-creator.js';
+import { EarlierResults } from '../reuse/earlier-results.js';
+import { SeriesPlanner } from './series-planner.js';
+
+interface Stored {
+  /** `+` marks an item that has succeeded, and `-` one that has failed. An item with commas is a group. */
+  readonly items: string;
+  readonly state?: string;
+  readonly values?: object;
+  readonly entry?: object;
+  readonly finished?: string;
+}
+
+const toSpec = (job: string, values: object = {}, more: object = {}) =>
+  ({
+    job,
+    functions: { map: true },
+    input: { kind: 'blocks' },
+    options: {},
+    command: { words: [], perItem: true, results: 'text', values },
+    ...more,
+  }) as unknown as JobSpec;
+const toTexts = ({ items, values }: Stored): string[] =>
+  items
+    .split(' ')
+    .map((word) => word.replace(/[+-]/, ''))
+    .map((word) => JSON.stringify(values && 'perLine' in values ? word.split(',') : word));
+
+async function* iterate<T>(...pages: T[]): AsyncGenerator<T> {
+  yield* pages;
+}
+
+/** Submits a job after the earlier ones, newest first. A missing one was deleted. Returns the items that run, and what is kept. */
+async function submit(own: Stored, earlier: (Stored | undefined)[], { codeText = '', spec = {}, series = {} } = {}) {
+  const texts = new Map(earlier.map((job, at) => [`j-${at}`, job ? toTexts(job) : []]));
+  const [kept, notes] = [new Map<number, string>(), [] as string[]];
+  const find = (id: string) => earlier[Number(id.slice(2))];
+  const ask = async (
+    operation: unknown,
+    { job, rows = [] }: { job: string; rows?: { from: number; to: number }[] },
+    raw = '',
+  ) => {
+    const [stored, items] = [find(job), texts.get(job)?.length];
+    const record = stored && {
+      spec: toSpec(job, stored.values),
+      state: stored.state ?? 'cancelled',
+      items,
+      createdAt: 0,
+    };
+    if (operation === getJob)
+      return { body: { job: record, counts: { committed: Number(/[+-]/.test(stored?.items ?? '')), failed: 0 } } };
+    if (operation === readItems) return { body: { to: items }, raw: Buffer.from(`${texts.get(job)!.join('\n')}\n`) };
+    const lines = operation === keepResults ? String(raw).split('\n') : [];
+    for (const { from, to } of rows) for (let item = from; item < to; item++) kept.set(item, lines.shift()!);
+    return { body: {} };
+  };
+  const store = { ask, readJob: async () => ({}), retry: (_: number, send: () => unknown) => send() } as never;
+  const readAll = ({ spec: { job } }: { spec: JobSpec }, withFailed: boolean) =>
+    iterate(
+      find(job)!
+        .items.split(' ')
+        .flatMap((word, item) => {
+          if (word.endsWith('-'))
+            return withFailed ? { item, result: '{"output":{"exitCode":3}}', isFailure: true } : [];
+          return word.endsWith('+') ? { item, result: `"${job} ${word}"` } : [];
+        }),
+    );
+  const objects = {
+    open: () => ({
+      get: async (job: string) => ({ job, bytes: 1 }),
+      read: ({ job }: { job: string }) => iterate(Buffer.from(find(job)!.finished!)),
+    }),
+  };
+  const events = { append: async ({ message }: { message: string }) => notes.push(message) };
+  const planner = new SeriesPlanner(
+    { now: () => 60_000 } as never,
+    events as never,
+    store,
+    { readAll } as never,
+    new EarlierResults(store),
+    objects as never,
+  );
+  const jobs = earlier.map((job, at) => ({
+    job: `j-${at}`,
+    ...job?.entry,
+    ...(job?.finished && { finished: `j-${at}` }),
+  }));
+  const job: NewJob = { spec: toSpec('j-new', own.values, { options: { resume: true }, ...spec }), codeText };
+  const submission = {
+    job,
+    blocks: inlineBlocks(toTexts(own)),
+    series: { jobs, ...series },
+    caller: { user: 'admin', scopes: ['admin'] },
+  };
+  const record = await planner.submit(submission as never, async (planned, blocks) => {
+    const lines = [...(blocks as ReturnType<typeof inlineBlocks>)]
+      .flat()
+      .map(({ bytes }) => Buffer.from(bytes).toString());
+    texts.set('j-new', lines.join('').split('\n').slice(0, -1));
+    await planned.prepare?.(texts.get('j-new')!.length);
+    return { spec: planned.spec } as never;
+  });
+  const runs = texts.get('j-new')!.flatMap((text, item) => (kept.has(item) ? [] : String(JSON.parse(text))));
+  return {
+    runs: runs.join(' '),
+    kept: [...kept].sort(([one], [other]) => one - other).map(([, line]) => line),
+    notes: [...(record.spec.notes ?? []), ...notes],
+  };
+}
+
+const retryOf = (of: string) => ({ spec: { options: {}, retry: { of, items: 'failed' } } });
+const grouped = { perLine: 1 };
+
+it('keeps the newest result of each item, and says from when they are', async () =>
+  expect(await submit({ items: 'a b c d' }, [{ items: 'b c+' }, { items: 'a+ b+ c+' }])).toEqual({
+    runs: 'b d',
+    kept: ['"j-1 a+"', '"j-0 c+"'],
+    notes: [expect.stringMatching(/^resumed 2 of 4 items from 2 jobs, the oldest started 1 min/)],
+  }));
+
+it('takes results from the journals, and names the interrupted items by their new numbers', async () => {
+  const entry = { interrupted: [{ item: 2, text: 'c' }], uncertain: [{ from: 0, to: 9 }] };
+  const { runs, notes } = await submit({ items: 'b c d' }, [
+    { items: 'a+ b c d', entry, finished: '{"item":1,"value":1}\n' },
+  ]);
+  expect([runs, notes.slice(1)]).toEqual([
+    'c d',
+    ['item 2 was interrupted and runs again: c', expect.stringMatching(/^items 2-3 may have run/)],
+  ]);
+});
+
+it('lets a later job decide the items of a retry', async () =>
+  expect((await submit({ items: 'a b c' }, [{ items: 'b+' }, { items: 'a+ b c' }], retryOf('j-1'))).runs).toBe('c'));
+
+it('copies nothing for a retry of the newest job, and for a job without results to keep', async () => {
+  expect((await submit({ items: 'a b' }, [{ items: 'a+ b' }, { items: 'b+' }], retryOf('j-0'))).kept).toEqual([]);
+  expect((await submit({ items: 'a' }, [])).notes).toEqual([
+    expect.stringMatching(/^all items run, because no earlier job/),
+  ]);
+});
+
+it('runs only the lines of a group that are not done, and keeps the output of whole groups', async () => {
+  const { runs, kept } = await submit({ items: 'x,a b,c d,e', values: grouped }, [
+    { items: 'a,b+ y,c+ d', values: grouped },
+  ]);
+  expect([runs, kept]).toEqual(['x d,e', ['"j-0 a,b+"', '{"stdout":"","stderr":"","skipped":true}']]);
+});
+
+it('skips failed items and logged numbers only as a job log asks', async () => {
+  const logged = { succeeded: [{ from: 0, to: 1 }], ended: [{ from: 0, to: 2 }] };
+  const cases = [{}, { keepsFailed: true }, { logged }, { logged, keepsFailed: true }];
+  const found = await Promise.all(cases.map((series) => submit({ items: 'a b c' }, [{ items: 'c- b+' }], { series })));
+  expect(found.map(({ runs }) => runs)).toEqual(['a c', 'a', 'b c', 'c']);
+  expect(found[1]!.kept[1]).toBe('{"stdout":"","stderr":"","exitCode":3,"skipped":true}');
+});
+
+it('runs beside an open job that has other items, or has finished the shared ones', async () => {
+  const open = { items: 'a+ b', state: 'running' };
+  expect((await submit({ items: 'c' }, [open], { spec: { options: {} } })).runs).toBe('c');
+  expect((await submit({ items: 'a c' }, [open])).runs).toBe('c');
+});
+
+it.each([
+  ['an unfinished item of an open job', [{ items: 'a', state: 'running' }], {}, /has not ended/],
+  [
+    'an item of a job that has just run',
+    [{ items: 'a+', entry: { isOpen: true } }],
+    { spec: { options: {} } },
+    /when you started/,
+  ],
+  ['a deleted newest job', [undefined, { items: 'a+' }], {}, /was deleted/],
+  ['an item that has moved, with {#}', [{ items: 'b+ a' }], { codeText: 'cp {} {#}' }, /no longer in its place/],
+  ['a journal that is no JSON', [{ items: 'a', finished: '{"item":0,"value":x}\n' }], {}, /not valid/],
+])('refuses %s', (_, earlier, more, message) =>
+  expect(submit({ items: 'a b' }, earlier, more)).rejects.toThrow(message),
+);

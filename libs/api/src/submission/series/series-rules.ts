@@ -1,0 +1,101 @@
+/* The refusals and the notes of a series (ADR 121). */
+import {
+  Fault,
+  type ItemOutput,
+  type JobRecord,
+  type JobSpec,
+  type Range,
+  hasOutput,
+  isJobEnded,
+} from '@das/contracts';
+import { formatDuration, tryOr } from '@das/kernel';
+import type { ItemResult } from '../../jobs/results/partial-results.js';
+import { findOutputWith } from '../reuse/earlier-results.js';
+import { createReuseFault } from '../reuse/reuse-rules.js';
+
+/** The error for a job that would run an item of `rival`. */
+export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
+  if (!isJobEnded(state))
+    return new Fault('JOB_UNFINISHED', `job ${job} runs the same command for some of these items, and has not ended`, {
+      hint: `das retry ${job} continues it and prints its result; das cancel ${job} ends it`,
+    });
+  const next = state === 'succeeded' ? `das results ${job} prints its result` : `das retry ${job} finishes it`;
+  return new Fault(
+    'JOB_UNFINISHED',
+    `job ${job} still ran the same command for some of these items when you started this one`,
+    {
+      hint: `${next}; or check your items, and run your line again`,
+    },
+  );
+}
+
+export const createDeletedFault = (spec: JobSpec, job: string): Fault =>
+  createReuseFault(spec, `job ${job} has run this command, but it was deleted, so its finished items are unknown`);
+
+export const createMovedFault = (spec: JobSpec, job: string, item: number): Fault =>
+  createReuseFault(
+    spec,
+    `the position of an item matters for this command, but item ${item + 1} of job ${job} is no longer in its place`,
+    spec.retry ? undefined : `give the items in their old order, or finish that job with das retry ${job}`,
+  );
+
+export const createMixedFault = (spec: JobSpec, item: number): Fault =>
+  createReuseFault(
+    spec,
+    `another job has finished only some lines of item ${item + 1}`,
+    'run your line again with --resume',
+  );
+
+/** @throws Fault REQUEST_INVALID if the results of the earlier job have another form. */
+export function checkFormat(spec: JobSpec, earlier: JobSpec): void {
+  const [now, before] = [spec, earlier].map(({ command }) => command?.results ?? 'json');
+  if (now !== before)
+    throw createReuseFault(spec, `job ${earlier.job} has ${before} results, but this one would have ${now} results`);
+}
+
+/** Returns whether the lines of an item cannot be compared, so that a changed item can repeat some of them. */
+export const hasOpaqueItems = ({ command }: JobSpec): boolean =>
+  command?.values?.blocks !== undefined || command?.values?.perLine === 'varies';
+
+/** Returns the result of an item that does not run, although it has no result to keep. */
+export const formatSkipped = (spec: JobSpec, output?: Partial<ItemOutput>): string =>
+  hasOutput(spec) ? JSON.stringify({ stdout: '', stderr: '', ...output, skipped: true }) : 'null';
+
+/** Returns the result that a new job keeps, or undefined if the item must run. A skipped failure keeps an exit code, so it stays a failure. */
+export function toKeptResult(
+  spec: JobSpec,
+  { result, isFailure }: ItemResult,
+  keepsFailed: boolean,
+): string | undefined {
+  if (isFailure !== true) return keepsFailed || !findOutputWith('skipped', spec, result)?.exitCode ? result : undefined;
+  const output = tryOr(() => (JSON.parse(result) as { output?: ItemOutput }).output, undefined);
+  return keepsFailed ? formatSkipped(spec, { ...output, exitCode: output?.exitCode || 1 }) : undefined;
+}
+
+/** Yields each item below `end` that is in one of the ranges, once and in order. */
+export function* listItems(ranges: readonly Range[], end: number): Generator<number, void> {
+  let item = 0;
+  for (const { from, to } of ranges.toSorted((one, other) => one.from - other.from))
+    for (item = Math.max(item, from); item < Math.min(to, end); item++) yield item;
+}
+
+/** Joins ascending numbers. */
+export function toRanges(items: readonly number[]): Range[] {
+  const ranges: { from: number; to: number }[] = [];
+  for (const item of items) {
+    const last = ranges.at(-1);
+    if (last?.to === item) last.to += 1;
+    else ranges.push({ from: item, to: item + 1 });
+  }
+  return ranges;
+}
+
+/** Says what a job has kept. `sources` are the jobs with results for it, newest first, and `now` is in ms since 1970. */
+export function describeKept(kept: number, items: number, sources: readonly JobRecord[], now: number): string {
+  const counts = `resumed ${kept} of ${items} ${items === 1 ? 'item' : 'items'}`;
+  const oldest = sources.at(-1);
+  if (oldest === undefined) return counts;
+  const jobs = sources.length === 1 ? `job ${oldest.spec.job},` : `${sources.length} jobs, the oldest`;
+  const age = formatDuration(Math.max(0, now - oldest.createdAt));
+  return `${counts} from ${jobs} started ${age} ago. Only the items were compared, not your files`;
+}

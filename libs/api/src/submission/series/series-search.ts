@@ -1,0 +1,165 @@
+import {
+  Fault,
+  type JobRecord,
+  type JobSpec,
+  type Series,
+  type SeriesJob,
+  getJob,
+  getOwner,
+  splitPages,
+} from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import type { ObjectClient } from '@das/objects';
+import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isRival } from '@das/store';
+import type { StoreClient } from '@das/store-client';
+import type { StoredItems } from '../../jobs/item-texts.js';
+import { type ItemResult, type PartialResults, parseResultLine } from '../../jobs/results/partial-results.js';
+import type { NewJob } from '../job-creator.js';
+import type { EarlierResults } from '../reuse/earlier-results.js';
+import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
+import {
+  checkFormat,
+  createDeletedFault,
+  createMovedFault,
+  createRivalFault,
+  hasOpaqueItems,
+  toKeptResult,
+} from './series-rules.js';
+
+/** Maximum size of the results that only the journals of one job have (bytes). */
+const finishedBytesMax = 256 * 1024 * 1024;
+
+/** An earlier job that counts for the new one. */
+export interface Source extends EarlierFacts {
+  readonly entry: SeriesJob;
+  readonly record: JobRecord;
+}
+
+export interface SearchContext {
+  readonly store: StoreClient;
+  readonly results: PartialResults;
+  readonly earlier: EarlierResults;
+  /** The objects of the caller. */
+  readonly objects: ObjectClient;
+  /** Returns whether the caller may see the jobs of this user. */
+  readonly maySee: (owner: string) => boolean;
+}
+
+/** Reads the earlier jobs of one submission. All methods throw the faults of the store. */
+export class SeriesSearch {
+  /** The deleted job at which the search has stopped. */
+  stoppedAt: string | undefined;
+  readonly #spec: JobSpec;
+
+  constructor(
+    private readonly context: SearchContext,
+    private readonly job: NewJob,
+    private readonly series: Series,
+  ) {
+    this.#spec = job.spec;
+  }
+
+  /** Returns undefined if the job was deleted, or belongs to another user. */
+  async read(entry: SeriesJob): Promise<Source | undefined> {
+    const { job: record, counts } = (await this.context.store.ask(getJob, { job: entry.job })).body;
+    const isUsable = record !== undefined && record.isUnreadable !== true && this.context.maySee(getOwner(record.spec));
+    return isUsable ? { entry, record, counts } : undefined;
+  }
+
+  /** Yields the jobs that can decide items, newest first. @throws Fault REQUEST_INVALID if a deleted job would decide. */
+  async *listSources(): AsyncGenerator<Source, void> {
+    const retried = this.#spec.retry?.of;
+    let search = { hasSource: false, awaitsRetried: retried !== undefined };
+    for (const entry of this.series.jobs) {
+      const source = await this.read(entry);
+      const step = decideSearch(source, search);
+      if (step === 'refuse') throw createDeletedFault(this.#spec, entry.job);
+      if (step === 'stop') return void (this.stoppedAt = entry.job);
+      if (step === 'read') yield source!;
+      const isRetried = entry.job === retried;
+      // The retried job contains all items.
+      if (step === 'read' && isRetried) return;
+      search = {
+        hasSource: search.hasSource || step === 'read' || isRetried,
+        awaitsRetried: search.awaitsRetried && !isRetried,
+      };
+    }
+  }
+
+  /** Lets a job decide the items that no newer one contains. @throws Fault REQUEST_INVALID if they have moved, or have another form. */
+  async claim(match: SeriesMatch, { record }: Source): Promise<void> {
+    const [toKeys, isOpaque] = [createSeriesKeys(record.spec), hasOpaqueItems(this.#spec)];
+    const isNumbered = isOpaque || usesPosition(this.#spec, this.job.codeText);
+    match.beginJob();
+    const claim = (text: string, earlier: number): void => {
+      const item = match.claim(earlier, toKeys(text, earlier));
+      const hasMoved = item === undefined ? isOpaque && match.isUndecided(earlier) : isNumbered && item !== earlier;
+      if (hasMoved) throw createMovedFault(this.#spec, record.spec.job, earlier);
+    };
+    await this.context.earlier.visitItems(record, claim, () => match.isComplete);
+    if (match.hasClaims) checkFormat(this.#spec, record.spec);
+  }
+
+  /**
+   * Records the items that a job has finished, and yields the results that the new job keeps, with its numbers.
+   * @throws Fault JOB_UNFINISHED if the job is open, and has not finished an item of the new one.
+   */
+  async *finish(match: ItemMatch, source: Source): AsyncGenerator<ItemResult[], void> {
+    const { keepsFailed = false } = this.series;
+    for await (const page of this.#readResults(source)) {
+      const kept: ItemResult[] = [];
+      for (const found of page) {
+        const result = toKeptResult(source.record.spec, found, keepsFailed);
+        const item = result === undefined ? undefined : match.finish(found.item);
+        if (item !== undefined) kept.push({ item, result: result! });
+      }
+      yield kept;
+    }
+    if (isRival(source) && match instanceof SeriesMatch && match.findUnfinished() !== undefined)
+      throw createRivalFault(source.record);
+  }
+
+  async *#readResults({ record, entry: { finished } }: Source): AsyncGenerator<ItemResult[], void> {
+    const { results, objects } = this.context;
+    yield* results.readAll(record, this.series.keepsFailed);
+    if (finished === undefined) return;
+    const object = await objects.get(finished);
+    if (object.bytes > finishedBytesMax) throw createJournalFault(`at most ${finishedBytesMax} bytes`);
+    for await (const lines of splitPages(objects.read(object))) yield lines.map(parseJournalLine);
+  }
+
+  /** For a job that runs all its items. @throws Fault JOB_UNFINISHED if an open job has one of them. */
+  async checkRivals(own: StoredItems): Promise<void> {
+    for (const entry of this.series.jobs) {
+      const source = await this.read(entry);
+      if (source !== undefined && isRival(source) && (await this.sharesItem(own, source.record)))
+        throw createRivalFault(source.record);
+    }
+  }
+
+  /** Only the smaller job must fit into memory. */
+  async sharesItem(one: StoredItems, other: StoredItems): Promise<boolean> {
+    const [small, large] = one.items <= other.items ? [one, other] : [other, one];
+    const match = await this.context.earlier.index(small, createSeriesKeys(small.spec));
+    const toKeys = createSeriesKeys(large.spec);
+    await this.context.earlier.visitItems(
+      large,
+      (text, item) => match.claim(item, toKeys(text, item)),
+      () => match.hasClaims,
+    );
+    return match.hasClaims;
+  }
+}
+
+const createJournalFault = (expected: string): Fault =>
+  new Fault('REQUEST_INVALID', 'the results from the journals are not valid', {
+    field: 'series.jobs.finished',
+    expected,
+  });
+
+function parseJournalLine(line: string): ItemResult {
+  const found = parseResultLine(line);
+  if (Number.isSafeInteger(found.item) && tryOr(() => JSON.parse(found.result) as unknown, undefined) !== undefined)
+    return found;
+  throw createJournalFault('lines of the form {"item":0,"value":…}');
+}

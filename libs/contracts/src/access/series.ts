@@ -1,0 +1,58 @@
+/* A client lists the earlier jobs that have the same folder, command and parameters (ADR 121). */
+import { z } from 'zod';
+import { count, digestSchema, jobIdSchema } from '../values/ids.js';
+
+/** Maximum length of each list. A submission with that many jobs stays below the size limit of a specification. */
+export const seriesEntriesMax = 10_000;
+
+const rangesSchema = z
+  .array(z.strictObject({ from: count('first item'), to: count('end of the range (exclusive)') }))
+  .max(seriesEntriesMax)
+  .readonly();
+type Ranges = z.infer<typeof rangesSchema>;
+
+const seriesJobSchema = z.strictObject({
+  job: jobIdSchema,
+  isOpen: z.boolean().optional().describe('the job counts as open even if it has ended, because it ran a moment ago'),
+  finished: digestSchema
+    .optional()
+    .describe('object with results that only journals and records have, as lines of the partial results'),
+  interrupted: z
+    .array(z.strictObject({ item: count('number of the item'), text: z.string().max(200) }))
+    .max(seriesEntriesMax)
+    .readonly()
+    .optional()
+    .describe('items that have started, but not ended'),
+  uncertain: rangesSchema.optional().describe('items whose journal is incomplete'),
+});
+export type SeriesJob = z.infer<typeof seriesJobSchema>;
+
+export const seriesSchema = z
+  .strictObject({
+    jobs: z.array(seriesJobSchema).max(seriesEntriesMax).readonly().describe('the earlier jobs, newest first'),
+    keepsFailed: z.boolean().optional().describe('`resume` also skips the items that have failed'),
+    logged: z
+      .strictObject({ succeeded: rangesSchema, ended: rangesSchema })
+      .optional()
+      .describe('the numbers in a job log of another program; `resume` then skips these items and no others'),
+  })
+  .describe(
+    'for a job with a workspace: with `resume` and in a retry, the newest job that contains an item decides whether it is done. The job is refused if it would run an item of an open job',
+  );
+export type Series = z.infer<typeof seriesSchema>;
+
+/** Names an item that has started, but not ended. `item` counts from 0. */
+export const describeInterrupted = (item: number, text: string, runsAgain: boolean): string =>
+  `item ${item + 1} was interrupted${runsAgain ? ' and runs again' : ''}: ${text.replace(/\p{Cc}/gu, ' ')}`;
+
+/** Maximum number of ranges in one note. The last one covers all further ones. */
+const shownRangesMax = 50;
+
+/** Names the items whose journal is incomplete. The text counts from 1, and its ranges include both ends. */
+export function describeUncertain(all: Ranges, runsAgain: boolean): string {
+  const numbers = all.slice(0, shownRangesMax).map(({ from, to: end }, at) => {
+    const to = at === shownRangesMax - 1 ? all.at(-1)!.to : end;
+    return to - from === 1 ? `${to}` : `${from + 1}-${to}`;
+  });
+  return `items ${numbers.join(', ')} may have run${runsAgain ? ' before and run again' : ''}, because their journal is incomplete`;
+}

@@ -1,0 +1,47 @@
+/* Decides which earlier jobs of a series count for a new one (ADR 121). */
+import { type JobCounts, type JobRecord, type JobSpec, type SeriesJob, getOpenInput, isJobEnded } from '@das/contracts';
+
+/** An earlier job, as its client and the store know it. */
+export interface EarlierFacts {
+  readonly entry: Omit<SeriesJob, 'job'>;
+  readonly record: Pick<JobRecord, 'state' | 'cut'> & {
+    readonly spec: Pick<JobSpec, 'input' | 'command'> & {
+      readonly options: Pick<JobSpec['options'], 'secondAttempts'>;
+    };
+  };
+  readonly counts: Pick<JobCounts, 'committed' | 'failed'> | undefined;
+}
+
+/** Returns whether a new job must run no item of this one. A live pipe gets its items later, so it is exempt. */
+export const isRival = ({ entry, record }: EarlierFacts): boolean =>
+  (entry.isOpen === true || !isJobEnded(record.state)) && getOpenInput(record.spec) === undefined;
+
+/** Returns whether the client has found items in the journals or the records of a job. */
+export const hasLeftovers = ({ finished, interrupted, uncertain }: EarlierFacts['entry']): boolean =>
+  (finished ?? interrupted ?? uncertain) !== undefined;
+
+/** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
+export function hasBegun({ entry, record: { spec, cut }, counts }: EarlierFacts): boolean {
+  const hasJournals = spec.command?.perItem === true && spec.options.secondAttempts !== true;
+  return (counts?.committed ?? 0) + (counts?.failed ?? 0) > 0 || hasLeftovers(entry) || (!hasJournals && cut > 0);
+}
+
+/** The search through the earlier jobs, newest first. */
+export interface Search {
+  /** Whether a newer job has had its say. */
+  readonly hasSource: boolean;
+  /** Whether the job that the new one retries is still to come. */
+  readonly awaitsRetried: boolean;
+}
+
+/**
+ * Returns what to do with the next job. `facts` is undefined if it was deleted. The items of such a job are unknown, so no older result
+ * counts. If it would have decided first, running all items would surprise the person.
+ */
+export function decideSearch(
+  facts: EarlierFacts | undefined,
+  { hasSource, awaitsRetried }: Search,
+): 'read' | 'skip' | 'stop' | 'refuse' {
+  if (facts !== undefined) return isRival(facts) || hasBegun(facts) ? 'read' : 'skip';
+  return awaitsRetried || !hasSource ? 'refuse' : 'stop';
+}

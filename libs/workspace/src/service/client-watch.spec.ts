@@ -1,0 +1,85 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import type { Cancel } from '@das/kernel';
+import { FakeClock, until } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import type { Proof } from '../core/proof.js';
+import { readPlace } from '../machine/read-place.js';
+import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import { createProof, place as otherHost } from '../testing/proofs.js';
+import { ClientWatch } from './client-watch.js';
+
+const hourMs = 3_600_000;
+const id = toWorkspaceId(createProof().key);
+let proofs: ProofFolder;
+let proof: Proof;
+let watch: ClientWatch;
+let release: Cancel;
+/** The clocks of the client and of its observer. */
+let [ofClient, clock] = [new FakeClock(), new FakeClock()];
+
+beforeEach(async () => {
+  // The path of the socket is longer than the kernel permits.
+  proofs = new ProofFolder({ HOME: join(createTestFolder(), 'long'.repeat(30)) });
+  [ofClient, clock] = [new FakeClock(), new FakeClock()];
+  [proof, watch] = [createProof({ place: await readPlace('/') }), new ClientWatch(proofs, clock)];
+  release = await proofs.create(proof, ofClient);
+});
+afterEach(() => release());
+
+const observeAfter = (ms: number) => (clock.advance(ms), watch.observe(proof));
+
+describe('a client on this machine', () => {
+  it('is present without any heartbeat, and gone when it has ended its role', async () => {
+    expect(await observeAfter(hourMs)).toBe('present');
+    release();
+    expect(await observeAfter(100)).toBe('gone');
+  });
+
+  it('is present after another process has taken over', async () => {
+    const releaseFirst = release;
+    release = await proofs.getClientSigns(id).hold(ofClient);
+    releaseFirst();
+    expect(await observeAfter(hourMs)).toBe('present');
+  });
+
+  it('is present while it is paused, even with a full queue, and gone after a kill', async () => {
+    rmSync(join(proofs.path, `${id}.client`));
+    const listen = `net.createServer().listen({ path: '${id}.client', backlog: 1 }, () => console.log('ready'))`;
+    const child = spawn(process.execPath, ['-e', listen], { cwd: proofs.path, stdio: ['ignore', 'pipe', 'inherit'] });
+    const closed = once(child, 'close');
+    try {
+      await once(child.stdout, 'data');
+      child.kill('SIGSTOP');
+      for (let turn = 0; turn < 10; turn += 1) expect(await observeAfter(hourMs)).toBe('present');
+    } finally {
+      child.kill('SIGKILL');
+      await closed;
+    }
+    expect(await observeAfter(100)).toBe('gone');
+  });
+
+  it('is never gone if its file system has no sockets', async () => {
+    rmSync(join(proofs.path, `${id}.client`));
+    expect([await observeAfter(0), await observeAfter(hourMs)]).toEqual(['present', 'silent']);
+  });
+});
+
+describe('a client on another host', () => {
+  beforeEach(() => void (proof = { ...proof, place: otherHost }));
+
+  it('is silent 15 s after its last heartbeat, but never gone', async () => {
+    release();
+    expect([await observeAfter(14_000), await observeAfter(1_000)]).toEqual(['present', 'silent']);
+  });
+
+  it('is present while its heartbeat changes, even if its clock is wrong', async () => {
+    expect(await observeAfter(hourMs)).toBe('silent');
+    ofClient.advance(2_000);
+    await until(async () => (await proofs.getClientSigns(id).readHeartbeat()) === ofClient.now());
+    expect([await observeAfter(3_000), await observeAfter(15_000)]).toEqual(['present', 'silent']);
+  });
+});

@@ -1,0 +1,48 @@
+import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
+import { type Place, isSameMachine } from '../core/places.js';
+import type { Proof } from '../core/proof.js';
+import { readPlace } from '../machine/read-place.js';
+import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+
+/** `gone`: the client has certainly ended. `silent`: this machine cannot observe it, and it gives no sign. */
+export type Presence = 'present' | 'gone' | 'silent';
+
+/** A client without a sign for this time is silent (ms). */
+const contactMs = 15_000;
+/** Short parts share one observation for this time (ms). */
+const trustMs = 100;
+const jobsMax = 64;
+
+interface Observation {
+  readonly atMs: number;
+  readonly heartbeat?: number | undefined;
+  readonly presence: Presence;
+}
+
+/** Observes the clients of the jobs of this user (ADR 121). */
+export class ClientWatch {
+  readonly #last = new LRUCache<string, Observation>({ max: jobsMax });
+  #place: Promise<Place> | undefined;
+
+  constructor(
+    private readonly proofs: Pick<ProofFolder, 'getClientSigns'>,
+    private readonly clock: Clock,
+  ) {}
+
+  /** @throws file system errors. */
+  async observe({ key, place }: Proof): Promise<Presence> {
+    const [last, atMs] = [this.#last.get(key), this.clock.monotonic()];
+    if (last?.presence === 'present' && atMs - last.atMs < trustMs) return 'present';
+    const signs = this.proofs.getClientSigns(toWorkspaceId(key));
+    const isHere = isSameMachine(place, await (this.#place ??= readPlace('/')));
+    const isListening = isHere ? await signs.isListening() : undefined;
+    const heartbeat = isListening === undefined ? await signs.readHeartbeat() : undefined;
+    // The clocks of two hosts can differ. A change of the heartbeat then shows the client.
+    const hasChanged = last !== undefined && last.heartbeat !== heartbeat && atMs - last.atMs < contactMs;
+    const isHeard = heartbeat === undefined || hasChanged || Math.abs(this.clock.now() - heartbeat) < contactMs;
+    const presence = isListening === false ? 'gone' : isHeard ? 'present' : 'silent';
+    this.#last.set(key, { atMs, heartbeat, presence });
+    return presence;
+  }
+}
