@@ -39,7 +39,7 @@ export class MovingJob {
     await this.#startJob(`run '${createCommand(this.quickItems)}' ::: $(${list} | sed s,^,log/,)`);
   }
 
-  /** Ends the client with a signal, and retries its job. */
+  /** Terminates the client with a signal, and retries its job. */
   async interrupt(signal: NodeJS.Signals): Promise<void> {
     signalAll([this.client], signal);
     await this.#retry();

@@ -156,7 +156,7 @@ END`);
   });
 });
 
-describe('a job goes on', () => {
+describe('a job continues', () => {
   it('under nohup, with --detach, and while its client is paused', async () => {
     using immune = await createPerson();
     using detached = await createPerson();

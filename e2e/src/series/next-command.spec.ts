@@ -44,7 +44,7 @@ it('a job ends with its terminal, so the same line packs the rest', async () => 
   person.expectOnce(pack, [held]);
 });
 
-it('a reboot ends a job, so the same line packs the rest', async () => {
+it('a reboot stops a job, so the same line packs the rest', async () => {
   using person = await HeldSeries.create(openTerminal());
   await person.hold(toLine(pack));
   await person.reboot();

@@ -87,7 +87,7 @@ async function finish(person: Person, words: string): Promise<void> {
 }
 
 it.each(Array.from({ length: seriesCount }, (_, index) => index))(
-  'each input is processed once, unless das names it or the person asks again (series %d)',
+  'each input is processed once, unless das names it or the person repeats it (series %d)',
   async (index) => {
     const [person, rng] = [new Person(openTerminal()), createRng(testSeed + index)];
     const words = `${choose(['', '', '--joblog log'], rng)} ${index % 2 === 0 ? commands.pack : commands.edit}`;

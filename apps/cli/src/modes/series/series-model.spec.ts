@@ -51,7 +51,7 @@ class World {
   /** Newest first. */
   readonly jobs: Job[] = [];
   readonly done = new Map<string, number>();
-  /** The interrupted items that nobody has named yet. */
+  /** The interrupted items that no command has named yet. */
   readonly unnamed = new Set<string>();
   hasLog = true;
   #runs = 0;
@@ -125,7 +125,7 @@ class World {
     this.jobs.unshift({ ...facts, job: `j-${this.jobs.length}`, items, results, journal: [] });
   }
 
-  /** Starts the next item of a job, or ends the running one. */
+  /** Starts the next item of a job, or completes the running item. */
   advance(job: Job, isCommitted: boolean): void {
     if (!job.isOpen || !job.hasClient) return;
     if (job.running !== undefined) return this.#finish(job, job.running, isCommitted);

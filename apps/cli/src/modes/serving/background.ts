@@ -40,7 +40,7 @@ export async function startBackgroundService(
   }
 }
 
-/** Continues an open job that waits: starts its background process if this machine has submitted it, and ends its pause. */
+/** Resumes an open job that waits. If this machine has submitted the job, its background process starts again. */
 export async function continueOpenJob(context: Context, client: ClusterClient, view: JobView): Promise<JobView> {
   const { id: job, workspace, state, options, functions } = view;
   if (workspace !== undefined && !isJobEnded(state))
@@ -48,7 +48,7 @@ export async function continueOpenJob(context: Context, client: ClusterClient, v
       context.note(formatStartFailure(job, error)),
     );
   if (workspace !== undefined && !functions.map && !isJobEnded(state)) return view;
-  // A paused job keeps its concurrency, and setting that value again ends the pause.
+  // A paused job keeps its concurrency. The job resumes when that value is set again.
   return client.call(api.setJobOptions, { job, concurrency: options?.concurrency ?? null });
 }
 

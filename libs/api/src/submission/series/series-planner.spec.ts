@@ -5,7 +5,7 @@ import { EarlierResults } from '../reuse/earlier-results.js';
 import { SeriesPlanner } from './series-planner.js';
 
 interface Stored {
-  /** `+` marks an item that has succeeded, and `-` one that has failed. An item with commas is a group. */
+  /** `+` marks an item that has succeeded, and `-` marks an item that has failed. An item with commas is a group. */
   readonly items: string;
   readonly state?: string;
   readonly values?: object;
