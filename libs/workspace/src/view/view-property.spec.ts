@@ -15,7 +15,7 @@ type Run = (folder: string, operations: readonly Operation[]) => Promise<unknown
 
 const args = ['-I', '-S', '-c', readFileSync(join(__dirname, '../testing/file_operations.py'), 'utf8')];
 const changing = 'create replace append append patch truncate chmod touch unlink mkdir rmdir rename rename'.split(' ');
-const frequent = [...changing, 'read', 'list', 'stat', 'attributes', 'symlink'];
+const frequent = [...changing, 'read', 'list', 'stat', 'attributes'];
 const common = ['a', 'large', 'd', 'd/a', 'empty', 'n', 'n/a', 'n/n', 'm', 'm/a', 'shared/n'];
 const path = fc.constantFrom(...common, ...common, ...common, 'twin', 'shared/twin', 'shared/n/a');
 const listOperations = (names: readonly string[], maxLength: number) =>
@@ -83,7 +83,7 @@ afterAll(async () => {
 
 it('operations in a view and a replay that crashes equal those in a real folder, unless the view refuses', async () => {
   const runPart = await startView();
-  const operations = listOperations([...frequent, ...frequent, ...frequent, 'link', 'label'], 20);
+  const operations = listOperations([...frequent, ...frequent, ...frequent, 'symlink', 'link', 'label'], 20);
   const parts = fc.array(fc.tuple(operations, fc.option(fc.nat(30), { freq: 2 })), { minLength: 3, maxLength: 3 });
   let replayed = 0;
   const property = fc.asyncProperty(parts, (all) =>
@@ -95,6 +95,7 @@ it('operations in a view and a replay that crashes equal those in a real folder,
         const outcome = await bench.replay.apply(changes, (plan) => calls !== null && bench.replay.crash(plan, calls));
         // An ordinary user cannot prepare a write into a file that the part first makes writable.
         if (typeof outcome === 'object' && outcome.detail === 'EACCES') return;
+        if (typeof outcome === 'object' && /^(makes|moves) a link/.test(outcome.detail ?? '')) return;
         expect(outcome).toBeUndefined();
         await expectEqualTrees(copy, original);
         replayed += changes.length;
@@ -138,7 +139,7 @@ it('a replay is completed after a crash at each of its calls', async () => {
     ['rename', 'd', 'n/d'],
     ['unlink', 'n/d/a'],
     ['create', 'n/d/a'],
-    ['symlink', 'd', 'a'],
+    ['symlink', 'd', 'n/d/a'],
     ['rmdir', 'empty'],
     ['chmod', 'n', '', 0, 0o700],
   ];

@@ -105,6 +105,15 @@ export class DryRun {
     });
   }
 
+  /** Returns whether the target of a link is an entry that the log has created. Only real folders may lead there, and `..` must come first. */
+  leadsToNew(link: string, target: string): boolean {
+    const names = listNamesBelow('', target).filter((name) => name !== '.');
+    const start = target.startsWith('/') ? [] : listNamesBelow('/', getParent(link));
+    for (; names[0] === '..'; names.shift()) start.pop();
+    const found = [...start, ...names].reduce<Entry | undefined>((at, name) => at?.children.get(name), this.#root);
+    return found !== undefined && found.origin === undefined;
+  }
+
   /** Checks the right to change a file, or the names in a folder. */
   checkRight({ origin, path }: Entry): void {
     const detail = origin && this.disk.findDenial(origin);

@@ -16,6 +16,8 @@ const entries: Record<string, Partial<DiskEntry>> = {
   '/p/e/config': {},
   '/p/empty': folder,
   '/p/link': { kind: 'link' },
+  '/p/links': folder,
+  '/p/links/a': { kind: 'link' },
   '/p/pipe': { kind: 'other' },
   '/p/twin': { links: 2 },
   '/p/setuid': { mode: 0o4755 },
@@ -51,6 +53,7 @@ const content = { set: {}, dataBytes: 1, bytes: 1, keptBytes: 0, attributes: [] 
 const change = (kind: FileChange['kind'], name: string, more: object = {}) =>
   ({ kind, path: toPath(name), mode: 0o755, isFolder: false, ...content, ...more }) as FileChange;
 const rename = (from: string, to: string) => change('rename', to, { from: toPath(from) });
+const symlink = (name: string, target: string) => change('symlink', name, { target });
 const rmdir = (name: string) => change('remove', name, { isFolder: true });
 const plan = (log: FileChange[], host?: string): Step[] =>
   planReplay(log, disk, (index, best) => ({ path: `${host ?? best}/.s${index}`, ranges: [[0, 1]] }));
@@ -86,6 +89,26 @@ it.each<[string, FileChange[], string | undefined]>([
   ['renames a folder over an empty one', [rename('e', 'empty'), change('remove', 'empty/config')], undefined],
   ['renames across devices', [rename('a', 'mount/a')], 'EXDEV'],
   ['creates a folder on a full disk', [change('folder', 'mount/n')], 'ENOSPC'],
+  ['replaces an input with a link to a key', [symlink('a', '/home/a')], 'unsupported'],
+  ['makes a link to an old file of the work', [symlink('n', 'd/key')], 'unsupported'],
+  ['makes a link to a missing file', [symlink('n', 'm')], 'unsupported'],
+  ['makes a link to a file that it has only moved', [rename('a', 'm'), symlink('n', 'm')], 'unsupported'],
+  ['makes a link to an old folder that it claims to create', [change('folder', 'd'), symlink('n', 'd')], 'unsupported'],
+  ['makes a link that leaves through an old link', [change('create', 'm'), symlink('n', 'link/../m')], 'unsupported'],
+  [
+    'makes a link that leaves a folder which a later part can replace',
+    [change('folder', 'f'), change('create', 'm'), symlink('n', 'f/../m')],
+    'unsupported',
+  ],
+  ['makes links to its own file', [symlink('e/n', '../m'), symlink('m', '/p/o'), change('create', 'o')], undefined],
+  ['makes a link to its own folder', [change('folder', 'm'), symlink('n', './m/')], undefined],
+  [
+    'moves its link away from its target',
+    [change('folder', 'e/n'), change('create', 'e/a'), symlink('e/n/s', '../a'), rename('e/n', 'n')],
+    'unsupported',
+  ],
+  ['moves a link', [rename('link', 'a')], 'unsupported'],
+  ['moves a folder with a link', [rename('links', 'empty/n')], 'unsupported'],
   ['writes through a link', [change('create', 'link/n')], 'changed'],
   ['writes through its own link', [change('symlink', 'n', { target: '/home' }), change('create', 'n/a')], 'changed'],
   ['writes into a link', [change('write', 'link')], 'changed'],
@@ -146,7 +169,7 @@ it.each<[string, FileChange[], number[]]>([
 it('a failure names the remaining steps and their staged files', () => {
   const steps = plan([
     change('folder', 'n'),
-    rename('link', 'm'),
+    rename('theirs', 'm'),
     change('remove', 'twin'),
     change('create', 'f'),
     change('write', 'a'),

@@ -25,10 +25,14 @@ const conflict = (path: string): RefusalError => new RefusalError({ kind: 'chang
  */
 export function planReplay(log: readonly FileChange[], disk: Disk, findStaged: FindStaged): Step[] {
   const planner = new Planner(log, new DryRun(disk), findStaged);
-  return log.flatMap((change, index) => planner.plan(change, index) ?? []);
+  const steps = log.flatMap((change, index) => planner.plan(change, index) ?? []);
+  planner.checkLinks();
+  return steps;
 }
 
 class Planner {
+  /** The target of each new link. */
+  readonly #targets = new Map<Entry, string>();
   #moves = 0;
 
   constructor(
@@ -57,6 +61,12 @@ class Planner {
       case 'attributes':
         return this.#setAttributes(change);
     }
+  }
+
+  /** Items in place follow a link with all rights of the submitter. So a link may lead only to what its part has created. */
+  checkLinks(): void {
+    for (const [{ path }, target] of this.#targets)
+      if (!this.run.leadsToNew(path, target)) throw refuse('makes a link to a file that it has not created', path);
   }
 
   /** The version of a folder changes with the files of other parts, so it does not count. */
@@ -93,6 +103,7 @@ class Planner {
   #move(entry: Entry, path: string): void {
     if ((this.#moves += 1) > movesMax) throw refuse('changes too many files at once', path);
     for (const one of [entry.origin ?? path, path]) this.run.inspectWork(one);
+    if (entry.old?.kind === 'link') throw refuse('moves a link', entry.path);
     const inner = entry.kind === 'folder' ? this.run.list(entry) : [];
     entry.path = path;
     for (const one of inner) this.#move(one, `${path}/${getName(one.path)}`);
@@ -119,7 +130,9 @@ class Planner {
       throw refuse('creates a hard link to an existing file', path);
     if (change.kind !== 'link') checkMode(change, 'file');
     if (entry !== undefined) this.#checkRemoval(entry, false);
-    this.#setName(folder, path, { kind: 'file', device: folder.device, path, children: new Map(), isFinal: true });
+    const placed: Entry = { kind: 'file', device: folder.device, path, children: new Map(), isFinal: true };
+    if (change.kind === 'symlink') this.#targets.set(placed, change.target);
+    this.#setName(folder, path, placed);
     return { kind: 'place', path, staged: this.#stage(index, path).staged, replaced: entry?.old?.identity };
   }
 
