@@ -42,11 +42,10 @@ it.each([
   expect(Object.keys(tree)).not.toContain('project/made');
 });
 
-it('a retry keeps the grants of its items, and das job lists the other folders that a node has read', async () => {
+it('a retry keeps the grants of its items, and das job lists what a node has read', async () => {
   const output =
     await site.run(`mkdir -p ~/retry/{p,data,refs}; cd ~/retry/p; echo a > ../data/a; echo b > ../refs/b.bib
 das run --node lab-2 --include '../ref*' 'test -e go && cat {} && cd .. && cat refs/b.bib' ::: ../data/a
 touch go; das retry last; das job last`);
-  expect(output).toMatch(/^a\nb\n[^]*^has read +lab-2: .*\/retry\/refs/m);
-  expect(output).not.toMatch(/has read.*retry\/(data|p)/);
+  expect(output).toMatch(/^a\nb\n[^]*^has read +lab-2: .*\/retry\/data\/a .*\/retry\/refs/m);
 });

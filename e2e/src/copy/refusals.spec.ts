@@ -59,6 +59,19 @@ it('grep stays on the copy, although it answers with an exit code', async () => 
   expect([stdout, stderr]).toEqual([`${items - 1}\n`, expect.not.stringContaining('left the job')]);
 });
 
+it('a node deletes a permitted secret with the job, also if its last worker has ended long before', async () => {
+  const secret = createId();
+  const isOnNode = (): boolean => spawnSync('grep', ['-rqF', '-D', 'skip', '-e', secret, site.lab.home]).status === 0;
+  await site.run(`mkdir -p ~/kept; cd ~/kept; echo GITHUB_PAT=${secret} > ~/.Renviron; echo x > ~/diary`);
+  // The node looks for idle jobs at each heartbeat, and nothing shows that it has.
+  const items = 'echo a; until grep -qs failed ~/kept.log; do sleep 0.1; done; sleep 6';
+  const run = `das run --follow --node lab-2 --include ~/.Renviron 'cd; wc -l .Renviron diary; : {}'`;
+  const ended = site.terminal.shell(`cd ~/kept; (${items}) | ${run} 2> ~/kept.log`);
+  await until('the node has the file', async () => isOnNode());
+  await ended;
+  await until('the node has deleted it', async () => !isOnNode());
+});
+
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
   const secret = createId();
   const home = {

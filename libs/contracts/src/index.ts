@@ -18,6 +18,7 @@ export * from './nodes/version.js';
 export * from './nodes/local-report.js';
 export * from './nodes/new-options.js';
 export * from './values/node-limits.js';
+export * from './values/item-values.js';
 export * from './values/placeholders.js';
 export * from './values/hosts.js';
 export * from './values/placement.js';

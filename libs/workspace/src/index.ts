@@ -43,6 +43,7 @@ export { JournalFolder } from './proofs/journal-folder.js';
 export { type ProofRequest, proofRequestSchema } from './proofs/schema.js';
 export { ItemPaths } from './proofs/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
+export { readSavedIncludes } from './machine/saved-includes.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
 export { Returns, endProof } from './service/returns.js';
 export { tidyProofs } from './service/tidy-proofs.js';

@@ -14,6 +14,7 @@ import {
   endProof,
   proofRequestSchema,
   readPlace,
+  readSavedIncludes,
   toWorkspaceId,
 } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
@@ -97,11 +98,13 @@ class ProofWriter {
     if (request.action === 'create') return this.#create(request);
     const kept = this.#kept.get(request.key);
     if (kept === undefined) return;
-    if (request.action === 'grant') return kept.paths.add(request.texts);
+    if (request.action === 'grant') return kept.paths.addWords(request.texts);
     return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
   }
 
   async #create({ fields, isSession }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
+    // Only the file service uses these paths, but a wrong line must stop the submission.
+    readSavedIncludes(this.#proofs.home);
     const proof = { ...fields, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
     const release = await this.#proofs.create(proof, this.context.clock);
     const paths = new ItemPaths(proof, this.#proofs.getGrants(toWorkspaceId(proof.key)));

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { decodeExactly, decodeSource } from '@das/bundles';
 import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
 import { toPlainJson } from '@das/input';
-import { findShellProgram } from '@das/platform/basics';
+import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import {
   type JobNote,
   type Proof,
@@ -12,6 +12,7 @@ import {
   describeSeries,
   readPlace,
   readProcessSettings,
+  readSavedIncludes,
 } from '@das/workspace';
 import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
@@ -39,6 +40,8 @@ export async function createProof({ spec, program, joblog }: Draft, source: Proo
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
   const { code, codeFolder, shellText } = describeProgram(program, earlier);
+  // Only the file service uses these paths, but a wrong line must stop the submission.
+  readSavedIncludes(getUserFolder(io.env));
   const included = await Promise.all(source.include.map((path) => expandInclude(path, io)));
   const include = [...(earlier?.grants.include ?? []), ...included.flat()];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];

@@ -15,7 +15,7 @@ import { createCodeParts } from '../input/code.js';
 import type { CommandOptions, Program } from '../input/program.js';
 import { readLogStamp } from '../output/items/log-stamp.js';
 import { type ProofSource, createProof } from './create-proof.js';
-import { grantItems, listItemTexts, readPathItems } from './item-grants.js';
+import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { toEnding } from './series/abandoned-jobs.js';
@@ -52,7 +52,7 @@ export class InPlaceMode implements JobMode {
   }
 
   grantItem(json: string): void {
-    this.#itemPaths?.add(listItemTexts(json));
+    this.#itemPaths?.addItems([json]);
   }
 
   resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {

@@ -1,8 +1,8 @@
-/* Stores the paths that the items of a job name, before the cluster gets the items (ADR 105). */
+/* Stores the paths that the items of a job name, before the cluster gets the items (ADR 122). */
 import { statSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { type FileItem, limits } from '@das/contracts';
-import { type FormatOptions, InputSummary, readItems } from '@das/input';
+import { type CommandSpec, type FileItem, limits } from '@das/contracts';
+import { type FormatOptions, type ReadOptions, InputSummary, formatGridItems, parseGrid, readItems } from '@das/input';
 import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { type ItemPaths, toStamp } from '@das/workspace';
@@ -14,31 +14,36 @@ import type { Draft } from './mode.js';
 
 /** Items beyond this much input grant nothing (bytes), so that a large input is not parsed twice. Their parts run in place. */
 const inputBytesMax = 128 * 1024 * 1024;
-/** Matches a JSON string. The group is set for a key. */
-const jsonString = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?/g;
+/** Later items of a range or a grid grant nothing, because there can be billions of them. */
+const generatedMax = 100_000;
 
-/** Returns the texts in the JSON of items. */
-export function listItemTexts(json: string): string[] {
-  const texts: string[] = [];
-  for (const [text, key] of json.matchAll(jsonString))
-    if (key === undefined)
-      texts.push(text.includes('\\') ? tryOr(() => JSON.parse(text) as string, '') : text.slice(1, -1));
-  return texts;
+type InputSpec = Omit<FormatOptions, 'format'> & {
+  readonly format?: FormatOptions['format'] | 'files';
+  readonly grid?: readonly string[];
+  readonly range?: readonly [from: number, to: number];
+};
+
+function listGenerated({ range: [from, to] = [0, 0], grid }: InputSpec, isCommand: boolean): string[] {
+  const items = Array.from({ length: isCommand ? Math.min(to - from, generatedMax) : 0 }, (_, at) => `${from + at}`);
+  // The cluster reports a grid that is not valid.
+  const axes = grid ? tryOr(() => parseGrid(grid, isCommand, limits.itemBytesMax), []) : [];
+  for (const item of formatGridItems(axes)) if (items.push(item) === generatedMax) break;
+  return items;
 }
 
-/** Stores the paths of the files and the grid of a job. Returns its input, which stores its paths while it is read. @throws file system errors. */
+/** Stores the files, the range and the grid of a job. Returns its input, which stores its items while it is read. @throws file system errors. */
 export function grantItems({ spec, list, input, program }: Draft, paths: ItemPaths): Draft['input'] {
-  const options = (spec['input'] ?? {}) as Omit<FormatOptions, 'format'> & {
-    readonly format?: FormatOptions['format'] | 'files';
-    readonly grid?: readonly string[];
-  };
-  paths.addFolders(list?.folders ?? []);
-  paths.add(list?.files.map(({ typed }) => typed) ?? []);
-  paths.add(options.grid?.flatMap((axis) => axis.slice(axis.indexOf('=') + 1).split(',')) ?? []);
+  const options = (spec['input'] ?? {}) as InputSpec;
+  const command = program?.spec['command'] as Partial<CommandSpec> | undefined;
+  const files = list?.files.map(({ typed }) => typed) ?? [];
+  paths.addWords([...(list?.folders ?? []), ...files]);
+  if (command !== undefined) paths.addItems(files.map((typed) => JSON.stringify(typed)));
+  paths.addItems(listGenerated(options, command !== undefined));
   const { format = 'auto' } = options;
   if (format === 'files') return input;
-  const command = program?.spec['command'] as { readonly values?: { readonly fields?: string } } | undefined;
-  const readsLines = command !== undefined && command.values?.fields === undefined;
+  const text = command && [new TextDecoder().decode(program?.code.bytes), ...(command.words ?? [])].join(' ');
+  const readsLines = command !== undefined && command.items !== 'json';
+  const isNamedField = (field: string): boolean => text?.includes(`{${field}`) === true;
   let bytesLeft = inputBytesMax;
   async function* watch({ name, open }: InputPart): AsyncGenerator<Uint8Array, void> {
     const chunks: Uint8Array[] = [];
@@ -49,7 +54,7 @@ export function grantItems({ spec, list, input, program }: Draft, paths: ItemPat
     // The cluster reports an input that is not valid.
     await grantInput(
       { name, chunks, isWhole: bytesLeft >= 0 },
-      { ...options, format: format as FormatOptions['format'], readsLines },
+      { ...options, format: format as FormatOptions['format'], readsLines, isNamedField },
       paths,
     ).catch(() => undefined);
   }
@@ -59,13 +64,14 @@ export function grantItems({ spec, list, input, program }: Draft, paths: ItemPat
 /** Reads the items of a file as the cluster does. The job starts only after its whole input has arrived. */
 async function grantInput(
   { name, chunks, isWhole }: { readonly name: string; readonly chunks: Uint8Array[]; readonly isWhole: boolean },
-  options: FormatOptions & { readonly readsLines: boolean },
+  options: FormatOptions & Pick<ReadOptions, 'readsLines' | 'isNamedField'>,
   paths: ItemPaths,
 ): Promise<void> {
   const files = Readable.from([{ name, bytes: Readable.from(chunks) }]);
   const all = { ...options, itemBytesMax: limits.itemBytesMax, summary: new InputSummary() };
   for await (const { format, lines } of readItems(files, all)) {
-    const add = (text: string): void => paths.add(format === 'lines' ? text.split(/\r?\n/) : listItemTexts(text));
+    const toJson = (line: string): string => (format === 'lines' ? JSON.stringify(line) : line);
+    const add = (text: string): void => paths.addItems(text.split(/\r?\n/).slice(0, -1).map(toJson).filter(Boolean));
     let [rest, bytes] = [Buffer.of(), 0];
     for await (const chunk of lines) {
       const joined = Buffer.concat([rest, chunk]);
@@ -75,7 +81,7 @@ async function grantInput(
       // A compressed file grows. A cut line would name another path, so it is dropped.
       if ((bytes += chunk.length) > inputBytesMax || rest.length > limits.itemBytesMax) return;
     }
-    if (isWhole) add(rest.toString());
+    if (isWhole && rest.length > 0) add(`${rest.toString()}\n`);
   }
 }
 

@@ -102,7 +102,7 @@ export const indentTraceback = (traceback = ''): string[] =>
 interface JobExtras {
   readonly repeats?: readonly string[];
   readonly interrupted?: readonly string[];
-  /** The folders outside the work and the software that each copy has read. */
+  /** The places outside the software that each copy has read. */
   readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
 }
 

@@ -79,11 +79,12 @@ export class ExecutorShell {
     return this.attemptContext.pools.hasIdle(job) && !this.#copied.has(job);
   }
 
-  /** Cancels the subscriptions for jobs that have neither an attempt nor a worker here. */
+  /** Cancels the subscriptions for jobs that have no attempt, no worker and no files here. */
   forgetIdleJobs(): void {
     const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
-      if (active.has(job) || this.attemptContext.pools.hasIdle(job)) continue;
+      if (active.has(job) || this.attemptContext.pools.hasIdle(job) || this.attemptContext.copies.keepIdle(job))
+        continue;
       this.#jobs.delete(job);
       this.#copied.delete(job);
       cancel();

@@ -40,6 +40,8 @@ export class CopyJob {
   edition = 0;
   profile = new Profile();
   hasBegun = false;
+  /** The monotonic time since which the job has had no part and no worker here (ms). */
+  idleSince: number | undefined;
   #settings: CopySettings | undefined;
   #describing: Promise<FileReply> | undefined;
   #software: Software | undefined;

@@ -23,8 +23,8 @@ export interface CopiesContext extends OwnContext {
   readonly openCache: () => Promise<ExtentCache>;
 }
 
-/** The end of a job can go unnoticed. */
-const idleJobsMax = 16;
+/** The end of a job can go unnoticed. So a node forgets a job that has had no part and no worker here for this time (ms). */
+const idleMsMax = 60_000;
 /** A node that cannot mount a view tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
@@ -33,6 +33,7 @@ export class Copies implements Environments {
   readonly #jobs = new Map<JobId, CopyJob>();
   readonly #profiles = new Profiles();
   readonly #software: SoftwareViews;
+  #deleting = Promise.resolve();
   #cache: Promise<ExtentCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
@@ -62,15 +63,22 @@ export class Copies implements Environments {
 
   /** Drops the variables of a job that has ended, and its files other than software. */
   forget(job: JobId): void {
-    void this.#jobs.get(job)?.close();
+    this.#deleting = Promise.all([this.#deleting, this.#jobs.get(job)?.close()]).then(() => undefined);
     this.#jobs.delete(job);
     this.#software.release(job);
   }
 
-  /** Closes all streams at once. Resolves when the views of software have exited too. */
-  close(): Promise<void> {
+  /** Must be called regularly for a job that has no part and no worker here. Returns whether the node still has data of it. */
+  keepIdle(id: JobId): boolean {
+    const [job, now] = [this.#jobs.get(id), this.context.clock.monotonic()];
+    if (job !== undefined && now - (job.idleSince ??= now) >= idleMsMax) this.forget(id);
+    return this.#jobs.has(id);
+  }
+
+  /** Closes all streams at once. Resolves when the files are deleted, and the views of software have exited. */
+  async close(): Promise<void> {
     for (const job of this.#jobs.keys()) this.forget(job);
-    return this.#software.close();
+    await Promise.all([this.#deleting, this.#software.close()]);
   }
 
   async #probe(): Promise<string | undefined> {
@@ -123,8 +131,7 @@ export class Copies implements Environments {
     const shared = { cache: await this.#openCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
     const job = this.#jobs.get(spec.job) ?? new CopyJob({ ...shared, clock, link: createLink(spec) });
     this.#jobs.set(spec.job, job);
-    const idle = [...this.#jobs].filter(([, other]) => other !== job && other.link.isIdle);
-    for (const [old] of idle.slice(0, -idleJobsMax)) this.forget(old);
+    job.idleSince = undefined;
     return new CopyPart({
       spec,
       assignment,

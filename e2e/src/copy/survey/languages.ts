@@ -130,6 +130,7 @@ export const languagePrograms: Program[] = [
     },
     command: 'make -s {} && ./{}',
     prints: /^a 3\nb 3\n$/,
+    expected: 'hint',
   },
   {
     title: 'Java',

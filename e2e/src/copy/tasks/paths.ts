@@ -10,15 +10,15 @@ const files = {
 
 export const pathTasks: Task[] = [
   {
-    title: 'sed -i edits items behind a link',
+    title: 'sed -i edits items behind a link outside the project',
     files,
-    setup: 'ln -s ../texts link',
-    serial: 'for f in link/*.txt; do sed -i s/ou/o/ $f; done; cat link/*.txt',
-    das: 'das run sed -i s/ou/o/ ::: link/*.txt && cat link/*.txt',
+    setup: 'ln -s texts ../link',
+    serial: 'for f in ../link/*.txt; do sed -i s/ou/o/ $f; done; cat ../link/*.txt',
+    das: 'das run sed -i s/ou/o/ ::: ../link/*.txt && cat ../link/*.txt',
     prints: /^color one\ncolor two\n$/,
   },
   {
-    title: 'the items of a stream grant their siblings, and a word with a placeholder its folder',
+    title: 'the items of a stream grant their siblings, and a word with a placeholder its path',
     files: { ...files, 'out/old': '' },
     serial: 'for n in a b; do cat ~/texts/$n.title ~/texts/$n.txt > ../out/$n.txt; done; cat ../out/*',
     das: `ls ~/texts/*.txt | das run --follow 'cat {.}.title {} > ../out/{/}' && cat ../out/*`,

@@ -40,8 +40,8 @@ const shareLock: RefusedTask = {
 
 const moveIntoCache: RefusedTask = {
   title: 'the items move their files into ~/.cache',
-  setup: 'mkdir -p ~/.cache/done; for n in 0 1 2 3 4 5; do echo $n > $n.txt; done',
-  ...repeat(6, '(cd; mv project/{}.txt .cache/done/)', 'cat ~/.cache/done/*'),
+  setup: 'mkdir -p ~/.cache/torch; for n in 0 1 2 3 4 5; do echo $n > $n.txt; done',
+  ...repeat(6, '(cd; mv project/{}.txt .cache/torch/)', 'cat ~/.cache/torch/*'),
   prints: /^0\n1\n2\n3\n4\n5\n$/,
   reason: /an item moves a file of the work/,
 };

@@ -1,5 +1,6 @@
 /* An item can have several values. A group is the part of shell text that is written once for each of them. */
-import { type Placeholder, meansAllValues } from './placeholders.js';
+import { meansAllValues } from '@das/contracts';
+import type { Placeholder } from './placeholders.js';
 import type { Quoting } from './shell-uses.js';
 
 /** A placeholder in its place in shell text. */

@@ -1,4 +1,4 @@
-import { type PlaceholderMeaning, type PlaceholderRules, findPlaceholders, runPlaceholders } from '@das/contracts';
+import { type PlaceholderMeaning, type PlaceholderRules, findPlaceholders } from '@das/contracts';
 
 /** One occurrence of a placeholder in a command. */
 export interface Placeholder extends PlaceholderMeaning {
@@ -36,10 +36,6 @@ export function parseWords(
     return [...pieces, word.slice(end)];
   });
 }
-
-/** Returns whether a placeholder stands for each value of the item. */
-export const meansAllValues = ({ name, field, position }: PlaceholderMeaning): boolean =>
-  (field ?? position) === undefined && !runPlaceholders.includes(name);
 
 /** Returns whether a value can be the bound of a sequence. Such a value is written into the text, where it cannot run anything. */
 export const isBound = (value: string): boolean => /^(?:-?\d+|[A-Za-z])$/.test(value);

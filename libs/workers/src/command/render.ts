@@ -1,14 +1,16 @@
 /* Writes the command of an item as one text for bash. Workers never run this text, but it does the same (python/das_worker/item_values.py). */
 import {
   type CommandSpec,
+  type ItemValues,
   type PlaceholderMeaning,
   type PlaceholderRules,
   findPlaceholders,
+  findValue,
+  meansAllValues,
   runsItems,
 } from '@das/contracts';
-import { trimTrailingSlashes } from '@das/kernel';
 import { type Group, type Slot, formatReference } from './groups.js';
-import { type Placeholder, type WordTemplate, isBound, meansAllValues, parseWords } from './placeholders.js';
+import { type Placeholder, type WordTemplate, isBound, parseWords } from './placeholders.js';
 import { compileShell } from './shell-template.js';
 
 /** The command of a job. `text` is shell text, or the path of the program for `run: 'file'`. */
@@ -17,12 +19,7 @@ export interface RenderedCommand extends PlaceholderRules, Pick<CommandSpec, 'ru
   readonly words?: readonly string[] | undefined;
 }
 
-/** The values of an item. A byte that is not UTF-8 is a lone surrogate. */
-export interface RenderedItem {
-  readonly values: readonly string[];
-  readonly fields?: ReadonlyMap<string, string> | undefined;
-  /** The values of the placeholders that describe the run, such as `#`. */
-  readonly run: Readonly<Record<string, string>>;
+export interface RenderedItem extends ItemValues {
   readonly isFile?: boolean | undefined;
 }
 
@@ -132,19 +129,4 @@ function quote(value: string): string {
 function findArgument(placeholder: Placeholder, item: RenderedItem, at: number): string | undefined {
   const value = findValue(placeholder, item, at);
   return item.isFile === true && placeholder.use === 'argument' && value?.startsWith('-') ? `./${value}` : value;
-}
-
-function findValue({ name, field, position }: PlaceholderMeaning, item: RenderedItem, at: number): string | undefined {
-  if (Object.hasOwn(item.run, name)) return item.run[name];
-  const index = position === undefined ? at : position - Number(position > 0);
-  const value = field === undefined ? item.values.at(index) : item.fields?.get(field);
-  return value === undefined ? undefined : modify(value, name.slice(field?.length));
-}
-
-function modify(text: string, modifier: string): string {
-  const dropName = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1);
-  if (modifier === '//')
-    return trimTrailingSlashes(dropName(trimTrailingSlashes(text))) || (text.startsWith('/') ? '/' : '.');
-  const name = modifier.startsWith('/') ? text.slice(text.lastIndexOf('/') + 1) : text;
-  return modifier.endsWith('.') ? name.replace(/\.[^/.]*$/, '') : name;
 }

@@ -1,24 +1,29 @@
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
-import { credentialPlaces, isCredential } from '../core/copies/credentials.js';
+import { credentialPlaces, isCredential, searchedBytesMax } from '../core/copies/credentials.js';
 import { findSystemFolder } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
 import { tryRead } from './try-read.js';
 import { resolveLinks } from './resolve-links.js';
 
-/** A file up to this size is searched whole (bytes). A larger one is data. */
-export const searchedBytesMax = 128 * 1024;
 const movedFolders = { '.config': 'XDG_CONFIG_HOME', '.cache': 'XDG_CACHE_HOME', '.local/share': 'XDG_DATA_HOME' };
 const placeVariables = ['GNUPGHOME', 'KUBECONFIG', 'NETRC', 'PGPASSFILE', 'HISTFILE', 'XAUTHORITY', 'DOCKER_CONFIG'];
+
+/** Returns the paths of entries of the home, also those to which the variables of XDG move them. */
+export function locateInHome(names: readonly string[], env: Env): string[] {
+  const moved = Object.entries(movedFolders).flatMap(([folder, variable]) =>
+    names.flatMap((name) =>
+      env[variable] && name.startsWith(`${folder}/`) ? env[variable] + name.slice(folder.length) : [],
+    ),
+  );
+  return [...names.map((name) => join(getUserFolder(env), name)), ...moved.filter(isAbsolute)];
+}
 
 /** Returns the places with the credentials of a user. The `sealed` ones belong to `das`. @throws file system errors. */
 export async function findCredentials(env: Env): Promise<Record<'sealed' | 'credential', string[]>> {
   const home = getUserFolder(env);
-  const moved = Object.entries(movedFolders).flatMap(([folder, variable]) =>
-    credentialPlaces.map((name) => name.replace(`${folder}/`, `${env[variable] ?? ''}/`)).filter(() => env[variable]),
-  );
-  const listed = [...credentialPlaces.map((name) => join(home, name)), ...moved];
+  const listed = locateInHome(credentialPlaces, env);
   const own = [
     ...(await listPrivatePlaces(env)).filter((place) => !listed.includes(place)),
     env['DAS_TOKEN_FILE'] ?? '',

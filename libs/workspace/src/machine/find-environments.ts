@@ -1,83 +1,118 @@
-import { type Dirent, readFileSync, readdirSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { getUserFolder } from '@das/platform/basics';
+import { type Dirent, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { parsePlaces, softwarePlaces } from '../core/copies/home-places.js';
+import { findSystemFolder } from '../core/copies/zones.js';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
-import { findPythons, isEnvironment, isPython, listModulePaths } from './find-software.js';
+import { locateInHome } from './find-credentials.js';
+import { askPythons } from './find-software.js';
 import { tryRead } from './try-read.js';
-import { type LinkResolver, isFolder, resolveLinks } from './resolve-links.js';
 
 /** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */
 const searchPaths =
-  `LD_LIBRARY_PATH CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH PKG_CONFIG_PATH CLASSPATH JAVA_HOME NODE_PATH PERL5LIB
-  PYTHONPATH VIRTUAL_ENV CONDA_PREFIX RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE GOPATH GOROOT RUSTUP_HOME TEXINPUTS
-  BIBINPUTS TEXMFHOME OCTAVE_PATH LOCPATH TESSDATA_PREFIX`.split(/\s+/);
-/** These count even if they are missing, because programs would run what a node has created there. */
-const inHome = ['R', 'texmf', 'go', 'bin', 'node_modules', '.local/lib', '.rustup', '.fonts', '.local/share/fonts'];
+  parsePlaces(`PATH LD_LIBRARY_PATH CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH PKG_CONFIG_PATH
+  CLASSPATH JAVA_HOME NODE_PATH PERL5LIB PYTHONPATH VIRTUAL_ENV CONDA_PREFIX RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE
+  GOPATH GOROOT RUSTUP_HOME TEXINPUTS BIBINPUTS TEXMFHOME OCTAVE_PATH LOCPATH TESSDATA_PREFIX PHPRC`);
+/** An installer has made the whole folder that has one of these. */
+const markers = parsePlaces('conda-meta pyvenv.cfg lib/jrt-fs.jar pkg/tool tlpkg Cellar nvvm shims update-hashes');
+/** `make install` leaves these in a prefix. A person can keep other things there, so only its usual folders are software. */
+const prefixMarkers = parsePlaces('lib/{pkgconfig,cmake,node_modules,perl5} lib64/{pkgconfig,cmake} share/man');
+const prefixFolders = parsePlaces('bin sbin lib lib64 libexec include share etc');
 /** The search in a project reaches `.pixi/envs/default`, and stays short in a project with much data. */
 const search = { depthMax: 3, foldersMax: 2_000 };
 
 const listEntries = (folder: string): Dirent[] => tryRead(() => readdirSync(folder, { withFileTypes: true })) ?? [];
-const isInstallation = (folder: string): boolean => basename(folder) === 'node_modules' || isEnvironment(folder);
+const hasAny = (folder: string, names: readonly string[]): boolean =>
+  names.some((name) => existsSync(join(folder, name)));
+const isEnvironment = (folder: string): boolean =>
+  folder.endsWith('/node_modules') || hasAny(folder, markers.slice(0, 2));
+const isInstallation = (folder: string): boolean =>
+  /\/(node_modules|(site|dist)-packages)$/.test(folder) || hasAny(folder, markers);
 /** TeX Live has its programs in a folder such as `bin/x86_64-linux`. */
-const findPrefix = (folder: string): string[] =>
-  /^(.+)\/(?:s?bin|shims|condabin)(?:\/\w+-linux)?$/.exec(folder)?.slice(1) ?? [];
-/** Relative entries grant nothing, because they depend on the folder of each program. */
-const selectAbsolute = (paths: readonly string[]): string[] => paths.filter(isAbsolute).map((path) => resolve(path));
+const findPrefix = (path: string): string[] =>
+  /^(.+)\/(?:s?bin|shims|condabin)(?:\/[^/]+){0,2}$/.exec(path)?.slice(1) ?? [];
+const readMode = (path: string): number => tryRead(() => statSync(path))?.mode ?? 0;
+const isOwnerOnly = (path: string): boolean => (readMode(path) & 0o44) === 0;
 
-/** Returns the folders, without links, that contain the software of a job. Some can be too wide for a grant. @throws file system errors. */
-export async function findEnvironments(
-  proof: Proof,
-  project: string | undefined,
-  links: LinkResolver,
-): Promise<string[]> {
-  const follow = (path: string): string[] => [links.resolve(path)?.path ?? []].flat();
-  const split = (name: string): string[] => selectAbsolute((proof.variables[name] ?? '').split(':'));
-  const pythons = findPythons(proof, ['python3']);
-  const interpreters = selectAbsolute([proof.interpreter ?? '', ...pythons]);
-  const programFolders = [...split('PATH'), ...interpreters.map(dirname)].flatMap(follow);
-  const isOutside = (path: string): boolean => project === undefined || !contains(project, path);
-  const linkedFolders = [...new Set(programFolders)].filter(isOutside).flatMap(listLinkedFolders);
-  const above = [proof.folder, proof.codeFolder ?? '/'].flatMap(listAncestors);
-  const modules = above.map((folder) => join(folder, 'node_modules'));
-  const found = [
-    ...programFolders,
-    ...[...programFolders, ...new Set(linkedFolders)].flatMap(findPrefix),
-    ...searchPaths.flatMap(split),
-    ...selectAbsolute([...(await listModulePaths(pythons, proof)), ...(proof.modulePath ?? [])]),
-    // A Python script also imports from its own folder.
-    ...(proof.code.language === 'python' ? selectAbsolute([proof.codeFolder ?? '']) : []),
-    ...modules.filter((path) => isFolder(path) && isInstallation(resolveLinks(path))),
-    ...inHome.map((name) => join(getUserFolder(proof.variables), name)),
-    ...(project === undefined ? [] : listInstallations(project)),
-  ].flatMap(follow);
-  const roots = [...new Set(found)].filter((path) => isOutside(path) || isInstallation(path));
-  return [...roots, ...roots.flatMap(findBase).map(resolveLinks).filter(isOutside)];
+interface Search {
+  readonly words: readonly string[];
+  /** The project. */
+  readonly root: string | undefined;
+  /** Resolves links, and omits the paths that lead through one of the project. */
+  readonly follow: (paths: readonly string[]) => string[];
+  readonly isNarrow: (path: string) => boolean;
 }
 
-/** Returns the folders into which the links of a folder lead. */
-const listLinkedFolders = (folder: string): string[] =>
-  listEntries(folder)
-    .filter((entry) => entry.isSymbolicLink())
-    .map(({ name }) => dirname(resolveLinks(join(folder, name))));
+/** Returns the installations of a job. The other folders that its programs search are data, and `named`. @throws file system errors. */
+export async function findEnvironments(proof: Proof, { words, root, follow, isNarrow }: Search) {
+  const { variables, folder, codeFolder = '', interpreter = '', modulePath = [] } = proof;
+  const isOutside = (path: string): boolean => root === undefined || !contains(root, path);
+  // Relative entries grant nothing, because they depend on the folder of each program.
+  const select = (paths: readonly string[]): string[] =>
+    [...new Set(follow(paths.filter(isAbsolute)))].filter(isNarrow);
+  const split = (name: string): string[] => variables[name]?.split(':') ?? [];
+  const { pythons, imported } = await askPythons(proof, words);
+  const own = [...locateInHome(['texmf'], variables), proof.code.language === 'python' ? codeFolder : ''];
+  const searched = select([...searchPaths.flatMap(split), ...imported, ...modulePath, ...own]);
+  const linked = select([interpreter, ...select(split('PATH')).filter(isOutside).flatMap(listLinks)]);
+  const programs = [
+    ...searched,
+    ...linked,
+    interpreter,
+    ...pythons,
+    ...words.filter((word) => word.includes('/')).map((word) => resolve(folder, word)),
+  ];
+  const modules = [folder, codeFolder || '/'].flatMap(listAncestors).map((path) => join(path, 'node_modules'));
+  const found = select([
+    ...searched,
+    ...programs.flatMap(findPrefix),
+    ...modules.filter(existsSync),
+    ...listInstallations(root),
+  ]);
+  const installed = found.filter((path) => isOutside(path) || isEnvironment(path));
+  const software = select([
+    ...[...installed, ...select(installed.flatMap(findBase)).filter(isOutside)].flatMap(listSoftware),
+    // Programs would run what a node has created in a missing folder.
+    ...[...locateInHome(softwarePlaces, variables), ...searched.filter((path) => !existsSync(path))].filter(isOutside),
+  ]);
+  const files = linked.filter(
+    (path) => (readMode(path) & 0o170_004) === 0o100_004 && findSystemFolder(path) === undefined,
+  );
+  return { software, closedSoftware: software.filter(isClosed), named: [...searched, ...files].filter(isOutside) };
+}
 
-/** Searches the upper folders of a project. A link counts only if its target is an installation. */
-function listInstallations(project: string): string[] {
-  const found = [{ path: project, depth: 0 }];
+function listSoftware(folder: string): string[] {
+  const isPackageOfR = ({ name }: Dirent): boolean => hasAny(folder, [`${name}/Meta/package.rds`]);
+  if (isInstallation(folder) || hasOnly(folder, isPackageOfR)) return [folder];
+  return hasAny(folder, prefixMarkers) ? prefixFolders.map((name) => join(folder, name)) : [];
+}
+
+const isClosed = (folder: string): boolean =>
+  isOwnerOnly(folder) && hasOnly(folder, (entry) => entry.isSymbolicLink() || isOwnerOnly(join(folder, entry.name)));
+
+function hasOnly(folder: string, fits: (entry: Dirent) => boolean): boolean {
+  const entries = listEntries(folder);
+  return entries.length > 0 && entries.every(fits);
+}
+
+const listLinks = (folder: string): string[] =>
+  listEntries(folder).flatMap((entry) => (entry.isSymbolicLink() ? join(folder, entry.name) : []));
+
+/** Searches the upper folders of a project. */
+function listInstallations(project: string | undefined): string[] {
+  const found = project === undefined ? [] : [{ path: project, depth: 0 }];
   for (const { path, depth } of found) {
-    if (depth === search.depthMax || found.length > search.foldersMax || (depth > 0 && isInstallation(path))) continue;
+    if (depth === search.depthMax || found.length > search.foldersMax || (depth > 0 && isEnvironment(path))) continue;
     for (const entry of listEntries(path))
       if (entry.isDirectory() && entry.name !== '.git') found.push({ path: join(path, entry.name), depth: depth + 1 });
-      else if (entry.isSymbolicLink() && depth === 0)
-        found.push({ path: join(path, entry.name), depth: search.depthMax });
   }
-  return found.map(({ path }) => resolveLinks(path)).filter(isInstallation);
+  return found.map(({ path }) => path).filter(isEnvironment);
 }
 
-/** Returns the installation from which a venv or a conda environment was made. A node can have written `pyvenv.cfg` in an earlier job. */
+/** Returns the Python from which a venv was made. Anybody can have written `pyvenv.cfg`, so it counts only with its own marker. */
 function findBase(prefix: string): string[] {
-  if (isFolder(join(prefix, 'conda-meta'))) return [dirname(dirname(prefix))].filter(isEnvironment);
-  const settings = tryRead(() => readFileSync(join(prefix, 'pyvenv.cfg'), 'utf8')) ?? '';
-  const programs = resolveLinks(/^home *= *(\/.*)/m.exec(settings)?.[1]?.trim() ?? '/');
-  return listEntries(programs).some(({ name }) => isPython(name)) ? findPrefix(programs) : [];
+  const file = join(prefix, 'pyvenv.cfg');
+  const settings = tryRead(() => statSync(file).isFile() && readFileSync(file, 'utf8')) || '';
+  const programs = /^home *= *(\/.*)/m.exec(settings)?.[1]?.trim() ?? '/';
+  return hasAny(programs, ['python3']) ? findPrefix(programs) : [];
 }

@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { findPythons, listModulePaths, readProject } from './find-software.js';
+import { splitShellWords } from '../core/command-words.js';
+import { askPythons } from './find-software.js';
+import { readProject } from './read-path-rules.js';
 
 let root: string;
 beforeEach(() => void (root = realpathSync(createTestFolder())));
@@ -16,7 +18,9 @@ function write(files: Record<string, string>): void {
 async function findPackages(shellText: string, PATH: string): Promise<string[]> {
   const code = { language: 'command', filename: 'command', digest: '' } as const;
   const job = { folder: root, code, variables: { HOME: root, PATH }, shellText };
-  return (await listModulePaths(findPythons(job), job)).filter(Boolean).map((path) => relative(root, path));
+  return (await askPythons(job, splitShellWords(shellText))).imported
+    .filter(Boolean)
+    .map((path) => relative(root, path));
 }
 
 it('finds no project in the home', () =>
@@ -44,5 +48,5 @@ it.each([
   });
   const packages = await findPackages(shellText, '/usr/bin');
   expect(existsSync(join(root, 'started'))).toBe(isStarted);
-  expect(packages).toContain('v/lib/python3.12/site-packages');
+  expect(packages.includes('v/lib/python3.12/site-packages')).toBe(isStarted);
 });

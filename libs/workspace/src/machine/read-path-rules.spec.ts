@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { ValueRules } from '@das/contracts';
 import { ServedHome } from '../testing/served-home.js';
 import type { Proof } from '../core/proof.js';
 import { ItemPaths } from '../proofs/item-paths.js';
@@ -18,47 +19,57 @@ async function expectZones(expected: Readonly<Record<string, readonly string[]>>
 }
 
 describe('the environments of a job', () => {
-  it('follow from the search paths, but never contain the home', async () => {
-    const software = [
-      '.local/bin/a',
-      '.local/lib/a',
-      '.pyenv/versions/a',
-      'cuda/lib64/a',
-      'R/a',
-      'node_modules/a',
-      'modules/a',
-      'texmf/tex/a.sty',
-      'go/pkg/mod/a',
-      'tool/share/a',
-      'p/web/node_modules/a',
-    ];
-    const others = ['library/a', 'a', 'relative/a'];
-    create(
-      ...software,
-      ...others,
-      '.pyenv/shims/a',
-      '.local/shims/a',
-      'bin/a',
-      'p/a',
-      'p/src/a',
-      'p/build/bin/a',
-      '.local/share/a',
-    );
-    chmodSync(home.at('tool'), 0o700);
-    const PATH = `${join('.local/bin', '.pyenv/shims', '.local/shims', 'bin', '.', 'p', 'p/build/bin', 'tool/bin', 'library/scripts')}:../relative:${dirname(home.path)}`;
-    await home.open({ variables: { PATH, LD_LIBRARY_PATH: join('cuda/lib64'), PYTHONPATH: join('modules', 'p/src') } });
-    await expectZones({
-      software,
-      private: others,
-      state: ['.local/share/a'],
+  it('have the marker of an installation, and other search paths are data', async () => {
+    const zones = {
+      software: [
+        '.local/bin/a',
+        '.pyenv/versions/a',
+        'R/x86_64-pc-linux-gnu-library/a',
+        'rlib/a/Meta/package.rds',
+        'tool/share/man/a',
+        'p/web/node_modules/a',
+      ],
+      readable: ['bin/a', 'Dropbox/bin/a', 'modules/a', 'texmf/tex/a.sty'],
+      private: [
+        'a',
+        'Dropbox/a',
+        'R/thesis.R',
+        'go/src/a',
+        'tool/notes',
+        'relative/a',
+        '.local/share/a',
+        'modules/own',
+        '.pyenv/own',
+      ],
       work: ['p/a', 'p/src/a', 'p/build/bin/a'],
-    });
+    };
+    create(...Object.values(zones).flat(), '.pyenv/shims/a', '.local/shims/a');
+    for (const path of ['.pyenv', '.pyenv/own', 'modules/own']) chmodSync(home.at(path), 0o700);
+    const PATH = `${join('.pyenv/shims', '.local/shims', 'bin', '.', 'p', 'p/build/bin', 'tool/bin', 'Dropbox/bin')}:../relative:${dirname(home.path)}`;
+    await home.open({ variables: { PATH, R_LIBS: join('rlib'), PYTHONPATH: join('modules', 'p/src') } });
+    await expectZones(zones);
   });
 
-  it('include each venv and conda environment with its base', async () => {
+  it('can have the umask 077, and a word can name their program', async () => {
+    create('env/pyvenv.cfg', 'env/lib/a', 'env/bin/tool');
+    execFileSync('chmod', ['-R', 'go=', home.at('env')]);
+    await home.open(withText('nice ~/env/bin/tool {}'));
+    await expectZones({ software: ['env/lib/a'] });
+  });
+
+  it('do not include the folder of a script, whose reads are listed', async () => {
+    create('Documents/a.py', 'Documents/helper.py', 'Documents/own');
+    chmodSync(home.at('Documents/own'), 0o600);
+    await home.open({ codeFolder: home.at('Documents') });
+    await expectZones({ readable: ['Documents/helper.py'], private: ['Documents/own'] });
+    await home.read('Documents/helper.py');
+    expect(home.grants.listReads()).toEqual({ 'lab-2': [home.at('Documents/helper.py')] });
+  });
+
+  it('include each conda environment, and each venv with its base', async () => {
     const software = [
       'conda/envs/a/share/a',
-      'conda/pkgs/a',
+      'python/lib/pkgconfig/a',
       'tools/black/lib/a',
       'p/sub/.venv/lib/a',
       'python/include/a',
@@ -93,7 +104,7 @@ describe('the environments of a job', () => {
     home.write({ 'p/python3': `#!/bin/sh\necho ${home.at('flat')}` });
     chmodSync(home.at('p/python3'), 0o755);
     await home.open({ variables: { PATH: join('bin') } });
-    await expectZones({ software: ['site/a.py', 'flat/package/a.py', 'flat/single.py'], private: ['flat/notes.txt'] });
+    await expectZones({ readable: ['site/a.py', 'flat/package/a.py', 'flat/single.py'], private: ['flat/notes.txt'] });
   });
 
   it('do not depend on a program that a node has planted in the #! line of a data file', async () => {
@@ -105,15 +116,22 @@ describe('the environments of a job', () => {
   });
 });
 
-const withText = (shellText: string): Partial<Proof> => ({
-  code: { language: 'command', filename: 'command', digest: 'd', command: { run: 'shell', words: [], values: {} } },
+const withText = (shellText: string, values: ValueRules = { count: 1, fields: 'possible' }): Partial<Proof> => ({
+  code: { language: 'command', filename: 'command', digest: 'd', command: { run: 'shell', words: [], values } },
   shellText,
 });
 
+async function open(job: Partial<Proof>, ...items: unknown[]): Promise<void> {
+  await home.open(job);
+  new ItemPaths(home.proof, home.grants).addItems(items.map((item) => JSON.stringify(item)));
+}
+
 describe('the words of a command', () => {
   it.each<[string, Record<string, string[]>]>([
-    ['convert {} ../out/{/}', { work: ['out/new', 'out/a'], private: ['ref/a'] }],
-    ['tool --to="$HOME/my out/x-{#}.txt"', { work: ['my out/a'] }],
+    ['convert {} ../out/{/}', { work: ['out/new', 'out/a'], private: ['out', 'out/b', 'ref/a'] }],
+    ['tool --to="$HOME/my out/x-{#}.txt"', { work: ['my out/x-1.txt'], private: ['my out/a'] }],
+    ['tool ~/new/deep/{}', { work: ['new', 'new/deep/a'], private: ['other'] }],
+    ['cat ~/ref/{}* ~/out/*.txt', { private: ['ref/b', 'out/b'] }],
     [`sh -c 'cat ~/ref/a > \${OUT}/{}'`, { readable: ['ref/a'], work: ['out/a'], private: ['ref/b'] }],
     ['samtools view -T../ref/a {} # ~/out', { readable: ['ref/a'], private: ['out/a'] }],
     ['grep -r x ~/ref', { readable: ['ref/a'], private: ['ref/own'] }],
@@ -122,9 +140,9 @@ describe('the words of a command', () => {
     ['echo > ~/.notes/{}', { readable: ['.notes/a'] }],
     ['cat ~/.ssh/id ~/.netrc', { private: ['.ssh/id', '.netrc'] }],
   ])('%s', async (text, zones) => {
-    create('out/a', 'my out/a', 'ref/a', 'ref/b', 'ref/own', '.notes/a', '.ssh/id', '.netrc');
+    create('out/a', 'out/b', 'my out/a', 'ref/a', 'ref/b', 'ref/own', '.notes/a', '.ssh/id', '.netrc');
     chmodSync(home.at('ref/own'), 0o600);
-    await home.open({ ...withText(text), variables: { OUT: home.at('out') } });
+    await open({ ...withText(text), variables: { OUT: home.at('out') } }, 'a');
     await expectZones(zones);
   });
 
@@ -147,6 +165,15 @@ it('--include applies to the targets of links, and only :rw permits changes', as
   });
 });
 
+it('~/.config/das/include permits paths for all jobs, and refuses a line that is no path', async () => {
+  create('.dbt/a', 'my out/a');
+  home.write({ '.config/das/include': '# tools\n~/.dbt/\n\n~/my out:rw\n' });
+  await home.open();
+  await expectZones({ state: ['.dbt/a'], work: ['my out/a'], private: ['.config/das/include'] });
+  home.write({ '.config/das/include': '~/a\n.env' });
+  await expect(home.open({ params: { other: 1 } })).rejects.toThrow('line 2 of ~/.config/das/include');
+});
+
 it('the own $TMPDIR of the person is work, but a shared one grants only new names', async () => {
   create('scratch/a');
   await home.open({ variables: { TMPDIR: home.at('scratch') } });
@@ -158,49 +185,75 @@ it('the own $TMPDIR of the person is work, but a shared one grants only new name
 });
 
 describe('the items of a job', () => {
-  const createPaths = (folder = 'p'): ItemPaths =>
-    new ItemPaths({ folder: home.at(folder), variables: { HOME: home.path } }, home.grants);
-
   it('grant a file with its siblings and new neighbours, a folder with its content, and an output', async () => {
-    create('films/a.b.mp4', 'films/a.b.en.srt', 'films/c.mp4', 'data/sub/a', 'out/old', 'disk/f', 'disk/g', 'far/x');
-    home.write({ 'p/link': '-> disk', 'p/x': '-> far/x' });
-    createPaths().add(['../films/a.b.mp4', home.at('data'), '../out/new', 'link/f', 'x', '..', '/', 'a\0b']);
-    await home.open();
+    create('films/a.b.mp4', 'films/a.b.en.srt', 'films/c.mp4', 'data/sub/a', 'out/old', 'disk/f', 'disk/g');
+    home.write({ link: '-> disk' });
+    await open(
+      {},
+      '../films/a.b.mp4',
+      { '../out/old': home.at('data') },
+      ['../out/new', '../link/f'],
+      '..',
+      '/',
+      '/a\0b',
+    );
     await expectZones({
-      work: ['films/a.b.mp4', 'films/a.b.en.srt', 'films/new.txt', 'data/sub/a', 'out/new', 'disk/f', 'far/x'],
-      private: ['films/c.mp4', 'films', 'out/old', 'out/other', 'disk/g', '.'],
+      work: ['films/a.b.mp4', 'films/new.txt', 'data/sub/a', 'out/new', 'disk/f'],
+      readable: ['films/a.b.en.srt'],
+      private: ['films/c.mp4', 'films', 'out/old', 'disk/g', '.'],
     });
   });
 
-  it('in the home grant no hidden entry and no folder for programs', async () => {
+  it.each<[title: string, command: string, item: unknown, folder?: string]>([
+    ['links with the names of words', 'gzip -k {}', 'a.txt'],
+    ['a link among the items', 'cat {} {}/a', 'link.txt'],
+    ['a link among the items of another folder', 'cat {}', '../download/link.txt'],
+    ['an unused cell', 'echo {name}', { name: 'a', note: '../Documents' }],
+    ['an unused part of a value', 'echo {/}', '../Documents'],
+    ['a word in the home', 'grep Documents {}', 'Documents', '.'],
+    ['an output in it', 'cp {} ~/Documents/{/}.out', 'a'],
+    ['a name without a stem', 'cp {} ~/Documents/{.}', '.txt'],
+    ['a name whose stem is ..', 'ls {.}/Documents', '...txt'],
+    ['a name without a folder', 'mkdir -p ~/Documents/{//}', 'a'],
+    ['a value that leaves its folder', 'cat ~/download/{}', '../Documents/a'],
+    ['a value with syntax', 'sh -c "cat {}"', 'a x=~/Documents $HOME/Documents'],
+  ])('open no folder through %s', async (_, command, item, folder = 'p') => {
+    create('Documents/a');
+    for (const link of ['p/gzip', 'p/-k', 'p/link.txt', 'download/link.txt']) home.write({ [link]: '-> Documents' });
+    await open({ ...withText(command), folder: home.at(folder) }, item);
+    await expectZones({ private: ['Documents', 'Documents/a'] });
+  });
+
+  it.each<[string, ValueRules, unknown, Record<string, string[]>]>([
+    ['cat ~/d/{2}', { count: 2 }, ['a', 'b'], { work: ['d/b'], private: ['d/a'] }],
+    ['cat ~/d/{}', {}, ['a', 'b'], { work: ['d/a'], private: ['d/b'] }],
+    ['cat ~/d/{}', { repeats: true }, ['a', 'b'], { work: ['d/a', 'd/b'] }],
+    ['cat ~/d/%%', { count: 1, spellings: [{ name: '', text: '%%' }] }, 'a', { work: ['d/a'] }],
+    ['cat {in.}', { count: 1, fields: 'possible' }, { in: '../d/a.x', other: null }, { work: ['d/a'] }],
+    ['cat {}/*', { count: 1 }, '../d', { work: ['d/a'] }],
+    ['{}', { count: 1 }, 'cat ~/d/a', { readable: ['d/a'], private: ['d/b'] }],
+  ])('fill the words of %s with the rules %j', async (command, rules, item, zones) => {
+    create('d/a', 'd/b');
+    await open(withText(command, rules), item);
+    await expectZones(zones);
+  });
+
+  it('in the home grant only their words and the names with their stems', async () => {
     create('film.mp4', '.notes');
-    createPaths('.').add(['film.mp4', '.notes', 'word']);
-    await home.open({ folder: home.path });
-    await expectZones({ work: ['film.mp4', 'new.txt'], readable: ['.notes'], state: ['.newrc'], software: ['bin/ls'] });
+    await open({ ...withText('convert {} small-{}'), folder: home.path }, 'film.mp4', '.notes');
+    await expectZones({
+      work: ['film.mp4', 'film.srt', 'small-film.mp4'],
+      readable: ['.notes'],
+      private: ['random.py', 'bin/ls'],
+    });
   });
 
-  it('also count if they are appended, and keep their grants after their file is gone', async () => {
-    create('data/a.txt');
-    await home.open();
-    await expectZones({ private: ['data/a.txt'] });
-    createPaths().add(['../data/a.txt']);
-    await expectZones({ work: ['data/a.txt'] });
-    rmSync(home.at('data/a.txt'));
-    await home.open();
-    await expectZones({ work: ['data/a.txt.gz'] });
-  });
-
-  it('need no space for the plain files of the project and of a named folder', () => {
-    create('p/in/a', 'data/a', 'disk/a');
-    for (const link of ['p/in/link', 'p/link', 'data/link']) symlinkSync(home.at('disk/a'), home.at(link));
-    const paths = createPaths();
-    paths.addFolders([home.at('data')]);
-    paths.add(Array.from({ length: 256 }, () => 'first'));
-    const { end } = home.grants.read('items');
-    for (const folder of ['', 'in/', '../data/', 'https://host/'])
-      paths.add(Array.from({ length: 50_000 }, (_, at) => `${folder}${at}`));
-    const leaving = ['in/link', 'link', '../data/link', '../disk/a'];
-    paths.add(leaving);
-    expect(home.grants.read('items', end).values).toEqual(leaving);
+  it.each([
+    ['gzip {}', 257],
+    ['cp {} ../out/{/}', 1_001],
+  ])('of the project are stored only if %s needs them', async (command, count) => {
+    await open(withText(command), ...Array.from({ length: 1_000 }, (_, at) => `in/${at}`), '../a');
+    const { values } = home.grants.read('items');
+    expect([values.length, values.at(-1)]).toEqual([count, [1_001, '"../a"']]);
   });
 });

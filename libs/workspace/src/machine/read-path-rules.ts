@@ -1,21 +1,25 @@
-/* Finds the places of a job on this machine, for the table of paths (ADR 105). All functions throw file system errors. */
-import { readFileSync } from 'node:fs';
+/* Finds the places of a job on this machine, for the table of paths (ADR 122). All functions throw file system errors. */
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
-import { findPlaceholders } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
-import { listPathTexts, splitShellWords } from '../core/command-words.js';
-import { type Role, findSystemFolder, sharedInHome, temporaryFolders } from '../core/copies/zones.js';
+import { cachePlaces, settingPlaces, sharedInHome } from '../core/copies/home-places.js';
+import { JobWords, type Words } from '../core/copies/job-words.js';
+import { type Role, findSystemFolder, temporaryFolders } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
+import { findProject } from '../core/project.js';
 import type { Proof } from '../core/proof.js';
-import { findCredentials } from './find-credentials.js';
+import { findCredentials, locateInHome } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
-import { readProject } from './find-software.js';
-import { tryRead } from './try-read.js';
 import { readUser } from './read-place.js';
-import { type LinkResolver, resolveLinks } from './resolve-links.js';
+import { LinkResolver, resolveLinks } from './resolve-links.js';
+import { readSavedIncludes } from './saved-includes.js';
+import { tryRead } from './try-read.js';
 
 /** Some places of a job, by their roles. */
 export type Places = Partial<Record<Role, readonly string[]>>;
+
+/** The places that do not depend on items. `root` is the project. */
+export type FixedPlaces = Places & { readonly root?: string | undefined };
 
 /** Only `--include` grants a home, a folder above it, or a folder that all programs share. */
 function createNarrowTest(homes: readonly string[]): (path: string) => boolean {
@@ -24,86 +28,75 @@ function createNarrowTest(homes: readonly string[]): (path: string) => boolean {
   return (path) => !shared.has(path) && findSystemFolder(path) !== path && !homes.some((home) => contains(path, home));
 }
 
-/** Returns the places that do not depend on items. `ownHome` belongs to this process, so `--env` cannot change it. */
-export async function findPlaces(proof: Proof, ownHome: string, links: LinkResolver): Promise<Places> {
-  const { variables, grants } = proof;
-  const home = [...new Set([getUserFolder(variables), ownHome].map(resolveLinks))];
+/** Returns the project of a job, without links. */
+export function readProject({ folder, variables }: Pick<Proof, 'folder' | 'variables'>): string | undefined {
+  const home = resolveLinks(getUserFolder(variables));
+  const found = findProject(resolveLinks(folder), home, (path) => existsSync(join(path, '.git')));
+  return [found ?? '/'].find(createNarrowTest([home]));
+}
+
+/** `ownHome` belongs to this process, so `--env` cannot change it. */
+export async function findPlaces(proof: Proof, ownHome: string): Promise<FixedPlaces> {
+  const { variables, folder, codeFolder, code } = proof;
+  const own = [...new Set([getUserFolder(variables), ownHome].map(resolveLinks))];
+  const home = [...own, ...listOtherHomes()];
   const isNarrow = createNarrowTest(home);
-  const resolveAll = (paths: readonly string[]): string[] => paths.flatMap((path) => links.resolve(path)?.path ?? []);
-  const resolveVariable = (name: string): string[] => resolveAll([variables[name] ?? ''].filter(isAbsolute));
-  const resolveInHomes = (name: string): string[] => home.map((folder) => resolveLinks(join(folder, name)));
-  // A node of the job before a retry can have replaced the folder with a link.
-  const project = [(links.resolve(proof.folder) && readProject(proof)) ?? '/'].filter(isNarrow);
-  const secrets = await Promise.all([...home, readUser().home].map((HOME) => findCredentials({ ...variables, HOME })));
-  const { words, outputs } = listCommandPaths(proof);
+  const root = [readProject(proof) ?? '/'].find(isNarrow);
+  const links = new LinkResolver(root);
+  const follow = (paths: readonly string[]): string[] => paths.flatMap((path) => links.resolve(path)?.path ?? []);
+  const locate = (names: readonly string[]): string[] => follow(locateInHome(names, variables));
+  const secrets = await Promise.all([...own, readUser().home].map((HOME) => findCredentials({ ...variables, HOME })));
+  const include = [...proof.grants.include, ...readSavedIncludes(ownHome)];
+  const writable = include.flatMap((path) => /^(.*):rw$/s.exec(path)?.[1] ?? []).map(resolveLinks);
+  const fixed = [
+    ...new JobWords(proof).fixed,
+    ...(codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)]),
+  ];
+  const { named, software, closedSoftware } = await findEnvironments(proof, { words: fixed, root, follow, isNarrow });
   return {
+    software: software.filter((path) => !writable.some((outer) => contains(outer, path))),
+    closedSoftware,
+    root,
     home,
-    foreign: listHomes(),
-    open: [...home, ...sharedInHome.flatMap(resolveInHomes)],
     sealed: secrets.flatMap(({ sealed }) => sealed),
     credential: secrets.flatMap(({ credential }) => credential),
-    software: (await findEnvironments(proof, project[0], links)).filter(isNarrow),
-    cache: [
-      ...resolveInHomes('.cache'),
-      ...resolveVariable('XDG_CACHE_HOME').filter(isNarrow),
-      '/var/cache/fontconfig',
-    ],
-    included: resolveAll(grants.include.map((path) => path.replace(/:rw$/, ''))),
-    writable: resolveAll(grants.include.flatMap((path) => /^(.*):rw$/s.exec(path)?.[1] ?? [])),
-    project,
-    work: [...resolveAll(outputs), ...resolveVariable('TMPDIR')].filter(isNarrow),
+    listed: locate([...settingPlaces, ...cachePlaces]).filter(isNarrow),
+    cache: [...follow([join(own[0]!, '.cache')]), ...locate(['.cache/', ...cachePlaces]).filter(isNarrow)],
+    included: include.map((path) => resolveLinks(path.replace(/:rw$/, ''))),
+    project: [root ?? [], writable].flat(),
+    work: follow([variables['TMPDIR'] ?? ''].filter(isAbsolute)).filter(isNarrow),
     fresh: temporaryFolders.map(resolveLinks),
-    named: resolveAll(words).filter(isNarrow),
+    named: [...named, ...findWordPlaces([{ fixed }], folder, { root, home }).named],
   };
 }
 
-/** Returns the homes of all persons. Accounts from a directory service are not in /etc/passwd, but their homes share a folder. */
-function listHomes(): string[] {
+/** Accounts from a directory service are not in /etc/passwd, but their homes share a folder. */
+function listOtherHomes(): string[] {
   const accounts = tryRead(() => readFileSync('/etc/passwd', 'utf8')) ?? '';
   const listed = accounts
     .split('\n')
-    .flatMap((line) => /^(?:[^:]*:){2}\d{4,}:(?:[^:]*:){2}(\/[^:]+)/.exec(line)?.[1] ?? []);
+    .flatMap((line) => /^(?:[^:]*:){2}\d{4,}:(?:[^:]*:){2}(\/(?!home\/)[^:]+)/.exec(line)?.[1] ?? []);
   const { home } = readUser();
   const neighbours = /\/(home|user)s?\d*$/i.test(dirname(home)) ? dirname(home) : home;
   return ['/home', '/root', '/mnt/c/Users', neighbours, ...listed].map(resolveLinks).filter((path) => path !== '/');
 }
 
-/** Returns the folder before a position in a word, or the whole word for -1. */
-const cutAt = (text: string, at: number): string => (at < 0 ? text : text.slice(0, text.lastIndexOf('/', at) + 1));
-
-/** Returns the paths that the command and its parameters name, and the fixed folders of its words with a placeholder. */
-function listCommandPaths({ folder, codeFolder, code, shellText = '', params, variables }: Proof) {
-  const { words: given = [], values } = code.command ?? {};
-  const named = Object.values(params).filter((value) => typeof value === 'string');
-  const texts = [...given, ...splitShellWords(shellText), ...named];
-  const words = codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)];
-  const outputs: string[] = [];
-  for (const text of texts.flatMap((word) => listPathTexts(word, variables))) {
-    // The proof lacks the names of the columns. The excepted names are actions of awk and sed, as in `/data/{print}`.
-    const fields = values?.fields && (text.match(/(?<=\{)(?!(print|next|exit|[dpq])\})\w+/g) ?? []);
-    const at = findPlaceholders(text, { values, fields }, 'word')[0]?.index;
-    if (at === undefined) words.push(resolve(folder, cutAt(text, text.search(/[*?]/))));
-    else outputs.push(resolve(folder, cutAt(text, at)));
-  }
-  return { words, outputs };
-}
-
-/** Returns the places that the texts of items grant beyond the project. */
-export function findItemPlaces(texts: readonly string[], folder: string, known: Places, links: LinkResolver): Places {
-  const isNarrow = createNarrowTest(known.home ?? []);
-  const isNeeded = (path: string): boolean => isNarrow(path) && !known.project?.some((root) => contains(root, path));
-  const [work, files] = [new Set<string>(), new Set<string>()];
-  for (const text of texts) {
-    const found = links.resolve(resolve(folder, text));
-    // An item derives the names of siblings from the typed path, so a link to a file has its own stem.
-    if (found?.kind === 'file') files.add(found.path).add(found.typed);
-    // A missing path is an output if its text has a folder. Other texts are only words.
-    else if (found?.kind === 'folder' || (found?.kind === 'free' && text.includes('/'))) work.add(found.path);
-  }
-  const outside = [...files].filter(isNeeded).map((path) => parse(path));
+/** Returns the places that words grant. Only a path outside the project grants something. */
+export function findWordPlaces(words: readonly Words[], folder: string, { root, home = [] }: FixedPlaces) {
+  const [isNarrow, links] = [createNarrowTest(home), new LinkResolver(root)];
+  const isOutside = (path: string): boolean => root === undefined || !contains(root, path);
+  // A word without a slash can be any text, so it opens no folder. A pattern can have matched a link, so an item follows none at its end.
+  const find = (text: string, isTyped: boolean) => {
+    const [path, isPath] = [resolve(folder, text), text.includes('/')];
+    const found = isOutside(path) ? links.resolve(path, isTyped && isPath) : undefined;
+    return found && isOutside(found.path) && isNarrow(found.path) && (isPath || found.kind !== 'folder') ? [found] : [];
+  };
+  const work = words.flatMap(({ varying = [] }) => varying.flatMap((text) => find(text, false)));
+  const files = work.flatMap(({ kind, path }) => (kind === 'file' ? [parse(path)] : []));
   return {
-    work: [...work].filter(isNeeded),
-    stem: outside.map(({ dir, name }) => join(dir, name)),
-    fresh: [...new Set(outside.map(({ dir }) => dir))],
+    named: words.flatMap(({ fixed = [] }) => fixed.flatMap((text) => find(text, true))).map(({ path }) => path),
+    work: work.map(({ path, missing = path }) => missing).filter(isNarrow),
+    stem: files.map(({ dir, name }) => join(dir, name)),
+    fresh: [...new Set(work.map(({ path }) => dirname(path)))].filter(isNarrow),
   };
 }

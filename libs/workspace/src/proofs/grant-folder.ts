@@ -4,12 +4,15 @@ import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
 
 /**
- * - `items`: the texts of items that can name a path outside the project.
+ * - `items`: the items that can name a path outside the project.
  * - `places`: the places that the first file service has found for the job, and then the software that items change.
- * - `granted`: the places that items have added, and the new names that nodes have used.
- * - `reads`: the folders outside the work and the software that nodes have read.
+ * - `granted`: the new names that nodes have used.
+ * - `reads`: the places outside the software that nodes have read.
  */
 type GrantFile = 'items' | 'places' | 'granted' | 'reads';
+
+/** A line of the file `items`: a word, or the number and the JSON text of a command's item. */
+export type StoredItem = string | readonly [number: number, json: string];
 
 /** A line of the file `reads`. */
 export interface FolderRead {
@@ -21,13 +24,12 @@ export interface FolderRead {
 export class GrantFolder {
   constructor(readonly path: string) {}
 
-  /** Returns the time of the write, by the clock of the file system (ms since 1970). With `flush`, the values survive a power cut. */
-  append(file: GrantFile, values: readonly unknown[], flush = false): number {
+  /** With `flush`, the values survive a power cut. */
+  append(file: GrantFile, values: readonly unknown[], flush = false): void {
     const path = join(this.path, file);
     mkdirSync(this.path, { recursive: true, mode: 0o700 });
     // The first newline ends the line of a writer that was killed.
     appendFileSync(path, `\n${values.map((value) => JSON.stringify(value)).join('\n')}\n`, { mode: 0o600, flush });
-    return statSync(path).ctimeMs;
   }
 
   /** Returns the values of the complete lines from the byte `from`, and the byte that follows them. */
@@ -46,7 +48,7 @@ export class GrantFolder {
     return { values: lines.flatMap((line) => tryOr(() => [JSON.parse(line) as T], [])), end: from + bytes };
   }
 
-  /** Returns the sorted folders outside the work and the software that each node has read. */
+  /** Returns the sorted places outside the software that each node has read. */
   listReads(): Record<string, string[]> {
     const reads = new Map<string, Set<string>>();
     for (const { node, folder } of this.read<FolderRead>('reads').values)
@@ -54,7 +56,7 @@ export class GrantFolder {
     return Object.fromEntries([...reads].map(([node, folders]) => [node, [...folders].sort()]));
   }
 
-  /** A retry has the items of an earlier job. Their paths stay resolved, because its nodes can have changed the links. */
+  /** A retry has the items of an earlier job. */
   inherit(earlier: GrantFolder): void {
     for (const file of ['granted', 'items'].filter((name) => existsSync(join(earlier.path, name)))) {
       mkdirSync(this.path, { recursive: true, mode: 0o700 });

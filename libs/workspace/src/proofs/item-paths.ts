@@ -1,75 +1,54 @@
-import { readdirSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { encodeExactly, decodeExactly } from '@das/bundles';
-import { deleteOldest, tryOr } from '@das/kernel';
-import { listAncestors } from '../core/path-names.js';
+import { tryOr } from '@das/kernel';
+import { JobWords, mayLeave } from '../core/copies/job-words.js';
 import type { Proof } from '../core/proof.js';
-import { readProject } from '../machine/find-software.js';
-import { isFolder, resolveLinks } from '../machine/resolve-links.js';
-import type { GrantFolder } from './grant-folder.js';
+import { readProject } from '../machine/read-path-rules.js';
+import type { GrantFolder, StoredItem } from './grant-folder.js';
 
-/** The first texts are stored unexamined, because a listing of their folder can cost more than a small job. */
+/** The first items are always stored, because a retry can have another command. */
 const unexaminedMax = 256;
-const foldersMax = 10_000;
-const pathCharsMax = 4_096;
+/** Longer texts grant nothing. */
+const charsMax = { word: 4_096, item: 128 * 1_024 };
+/** Matches a JSON string. The group is set for a key. */
+const jsonString = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?/g;
 
-type NameTest = (name: string) => boolean;
+const listTexts = (json: string): string[] =>
+  [...json.matchAll(jsonString)].flatMap(([text, key]) => (key ? [] : tryOr(() => JSON.parse(text) as string, '')));
 
 /**
- * Stores the texts of items that can name a path outside the project. It lists each folder once, and examines no file, so a million files of
- * the project cost little time and no space. The file service resolves the stored texts when a node needs them.
+ * Stores the items that can name a path outside the project, before the cluster gets them. It examines no file, so a million files of the
+ * project cost little time and no space. The file service resolves them when a node needs them. All methods throw file system errors.
  */
 export class ItemPaths {
-  readonly #tests = new Map<string, NameTest>();
-  readonly #granted = new Set<string | undefined>();
   #count = 0;
+  #needsAll: boolean | undefined;
 
   constructor(
-    private readonly job: Pick<Proof, 'folder' | 'variables'>,
+    private readonly job: Proof,
     private readonly grants: GrantFolder,
   ) {}
 
-  /** Adds folders whose files follow as items. @throws file system errors. */
-  addFolders(folders: readonly string[]): void {
-    if (folders.length > 0) this.grants.append('items', folders);
-    // The home grants nothing, so its files need their own grants.
-    for (const folder of folders)
-      if (readProject({ ...this.job, folder }) !== undefined) this.#granted.add(resolveLinks(folder));
+  /** Adds texts that count as words: the values of a function's items, and the paths of `--files`. */
+  addWords(texts: readonly string[]): void {
+    this.#store(texts.filter((text) => text.length <= charsMax.word && this.#isNeeded(text)));
   }
 
-  /** Must be called before the cluster gets the items. @throws file system errors. */
-  add(texts: readonly string[]): void {
-    const kept = texts.filter((text) => text !== '' && text.length <= pathCharsMax && this.#mayLeave(text));
-    if (kept.length > 0) this.grants.append('items', kept);
+  /** Adds the JSON texts of the next items. */
+  addItems(items: readonly string[]): void {
+    if (this.job.code.command === undefined)
+      return this.addWords(items.filter((json) => json.includes('"') && this.#isNeeded(json)).flatMap(listTexts));
+    const kept: StoredItem[] = [];
+    for (const json of items)
+      if ((++this.#count <= unexaminedMax || this.#isNeeded(json)) && json.length <= charsMax.item)
+        kept.push([this.#count, json]);
+    this.#store(kept);
   }
 
-  #mayLeave(text: string): boolean {
-    if (++this.#count <= unexaminedMax) return true;
-    if (this.#count === unexaminedMax + 1) this.#granted.add(readProject(this.job));
-    const at = text.lastIndexOf('/') + 1;
-    const typed = text.slice(0, at);
-    let test = this.#tests.get(typed);
-    if (test === undefined) {
-      this.#tests.set(
-        typed,
-        (test = tryOr(
-          () => this.#createTest(typed),
-          () => false,
-        )),
-      );
-      deleteOldest(this.#tests, foldersMax);
-    }
-    return test(text.slice(at));
+  #isNeeded(text: string): boolean {
+    this.#needsAll ??= readProject(this.job) === undefined || new JobWords(this.job).leadsOutside;
+    return this.#needsAll || mayLeave(text);
   }
 
-  #createTest(typed: string): NameTest {
-    const folder = resolve(this.job.folder, typed);
-    if (!isFolder(folder)) return () => false;
-    const isGranted = listAncestors(resolveLinks(folder)).some((path) => this.#granted.has(path));
-    if (!isGranted && typed !== '') return () => true;
-    const entries = readdirSync(encodeExactly(folder), { withFileTypes: true, encoding: 'buffer' });
-    const leaving = entries.filter((entry) => !isGranted || entry.isSymbolicLink());
-    const names = new Set(['..', ...leaving.map(({ name }) => decodeExactly(name))]);
-    return (name) => names.has(name);
+  #store(items: readonly StoredItem[]): void {
+    if (items.length > 0) this.grants.append('items', items);
   }
 }

@@ -91,7 +91,7 @@ export class FileService {
     const salt = readSalt(proofs);
     this.#settings = describeJob(proof, salt, rules.places);
     this.#inspector = new Inspector(rules, salt);
-    this.#reader = new Reader(this.#inspector, new ReadLog(rules.grants));
+    this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     this.#attempts = new LiveAttempts(findNode);

@@ -7,7 +7,14 @@ import { ServedHome } from '../testing/served-home.js';
 let home: ServedHome;
 beforeEach(() => {
   home = new ServedHome();
-  home.write({ 'bin/tool': '', 'bin/__pycache__/a.pyc': '', 'p/a.txt': '', 'diary/a.txt': '', '.ssh/id': '' });
+  home.write({
+    'bin/pyvenv.cfg': '',
+    'bin/tool': '',
+    'bin/__pycache__/a.pyc': '',
+    'p/a.txt': '',
+    'diary/a.txt': '',
+    '.ssh/id': '',
+  });
 });
 afterEach(() => home.service.close());
 
@@ -28,7 +35,10 @@ describe('the names of a folder', () => {
     await open();
     const { names, facts } = await askNames('bin');
     expect(facts).toEqual(await Promise.all(names.map((name) => home.stat(`bin/${name}`))));
-    expect([names.toSorted(), (await askNames('bin', 1)).facts]).toEqual([['__pycache__', 'tool'], undefined]);
+    expect([names.toSorted(), (await askNames('bin', 1)).facts]).toEqual([
+      ['__pycache__', 'pyvenv.cfg', 'tool'],
+      undefined,
+    ]);
   });
 
   it.each(['p', 'diary', '.ssh', '.', 'bin/tool', 'none'])(

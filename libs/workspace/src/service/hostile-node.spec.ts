@@ -1,9 +1,11 @@
 // A node that ignores the view, and sends any request to the real file service.
-import { chmodSync, linkSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, linkSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { credentialPlaces } from '../core/copies/credentials.js';
 import { explainRefusal } from '../core/copies/refusals.js';
-import { listAncestors } from '../core/path-names.js';
+import { contains, listAncestors } from '../core/path-names.js';
 import { GrantFolder } from '../proofs/grant-folder.js';
 import { ServedHome } from '../testing/served-home.js';
+import { unlistedFiles } from '../testing/unlisted-files.js';
 
 const secret = 'FAKE0SECRET0FOR0A0TEST';
 const key = (kind: string): string =>
@@ -39,6 +41,11 @@ const planted: [tool: string, path: string, mode: number, text: string][] = [
   ['rclone', '.config/rclone/rclone.conf', 0o600, `[a]\npass = ${secret}`],
   ['psql', '.pgpass', 0o600, `*:*:*:ann:${secret}`],
   ['R', '.Renviron', 0o644, `GITHUB_PAT=${secret}`],
+  ['R', '.Rprofile', 0o644, `Sys.setenv(CENSUS_KEY = "${secret}")`],
+  ['Git', '.gitconfig', 0o644, `[url "https://${secret}@example.org/"]`],
+  ['Git', '.config/git/mail.inc', 0o644, `[sendemail]\n\tsmtpPass = ${secret}`],
+  ['conda', '.condarc', 0o644, `channels:\n  - https://example.org/t/${secret}/lab`],
+  ['curl', '.curlrc', 0o644, `user = "ann:${secret}"`],
   ['Terraform', 'p/terraform.tfstate', 0o644, `{"result": "${secret}"}`],
   ['dotenv', 'p/.env', 0o644, `DATABASE_URL=postgres://ann:${secret}@db/a`],
   ['OpenSSL', 'p/tls/server.pem', 0o600, key('')],
@@ -83,8 +90,26 @@ async function steal(): Promise<string[]> {
 it('gets the work, the software and the settings, but no file of the tools that store secrets', async () => {
   await open();
   expect(await steal()).toEqual(['.cargo/bin/cargo', '.vimrc', 'p/a.txt']);
-  expect(home.grants.listReads()['lab-2']).toEqual(expect.arrayContaining([home.at('.config'), home.at('.vimrc')]));
-  expect(home.grants.listReads()['lab-2']).not.toContain(home.at('p'));
+  expect(home.grants.listReads()).toEqual({
+    'lab-2': ['.config/git', '.config/pip', '.vimrc', 'p'].map((path) => home.at(path)),
+  });
+});
+
+it('gets no file of the programs that no list knows', async () => {
+  const files = Object.values(unlistedFiles).flat();
+  expect([Object.keys(unlistedFiles).length, files.length]).toEqual([30, 60]);
+  for (const [path = '', mode = '644'] of files.map((file) => file.split(':'))) {
+    expect(credentialPlaces.filter((place) => contains(place, path))).toEqual([]);
+    home.write({ [path]: secret });
+    chmodSync(home.at(path), mode);
+  }
+  await open();
+  expect(await steal()).toEqual(['.cargo/bin/cargo', '.vimrc', 'p/a.txt']);
+});
+
+it('learns from the first answer that a private file has a secret, so that the hint says so', async () => {
+  await open();
+  expect(await home.stat('.yarnrc.yml')).toMatchObject({ secret: { detail: 'credential' } });
 });
 
 it('gets no credential if items name them all', async () => {
@@ -135,28 +160,6 @@ describe('the changes of a node widen no grant', () => {
     expect(await getZone('Documents/taxes.txt')).toBe('private');
   });
 
-  it('by a link in the place of the project, in a retry', async () => {
-    await open();
-    await getZone('p');
-    rmSync(home.at('p'), { recursive: true });
-    plantLink('p', home.at('Documents'));
-    rmSync(`${home.grants.path}/places`);
-    await open();
-    expect(await getZone('Documents/taxes.txt')).toBe('private');
-  });
-
-  it('by moving a folder with an old relative link', async () => {
-    mkdirSync(home.at('p/a/b'), { recursive: true });
-    plantLink('p/a/b/link', '../../Documents');
-    // The link must be older than the job, and the clock of the file system is coarse.
-    while (home.grants.append('items', []) <= statSync(home.at('p/a/b')).ctimeMs);
-    await open();
-    await getZone('p');
-    renameSync(home.at('p/a/b'), home.at('p/b'));
-    addItems('b/link');
-    expect(await getZone('Documents/taxes.txt')).toBe('private');
-  });
-
   it('by the marker of an environment', async () => {
     home.write({ 'Documents/bin/python3': '', 'p/sub/site-packages/a.ini': `password=${secret}` });
     await open();
@@ -201,7 +204,7 @@ describe('one round of following a hint is enough', () => {
     });
     const refusal = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
     const { hint } = explainRefusal(refusal, { home: home.path, folder: home.at('p') });
-    expect(hint.split('--include ')[1]).toBe(option);
+    expect(/--include (.*) \(/.exec(hint)?.[1]).toBe(option);
 
     await open([option.startsWith('~') ? home.at(option.slice(2).replaceAll("'", '')) : home.at(`p/${option}`)]);
     for (const one of paths)

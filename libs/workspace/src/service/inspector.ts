@@ -3,8 +3,8 @@ import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
 import { tryOr } from '@das/kernel';
+import { searchedBytesMax } from '../core/copies/credentials.js';
 import { decideAccess } from '../core/copies/zones.js';
-import { searchedBytesMax } from '../machine/find-credentials.js';
 import { readUser } from '../machine/read-place.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
@@ -72,7 +72,16 @@ export class Inspector {
       readHead: isContentUsed ? () => tryReadHead(walker, path, bytes) : undefined,
     });
     if (zone === 'hidden') return { zone };
-    return isAbsent ? { zone, secret, error: 'ENOENT' } : { zone, secret, stats, error, freeIn };
+    if (isAbsent) return { zone, error: 'ENOENT' };
+    // The hint for a private file must say whether it has a secret.
+    if (zone === 'private' && !secret && !isContentUsed && stats?.isFile()) return this.look(walker, path, true);
+    return {
+      zone: zone === 'software' && this.rules.isChanging(path) ? 'readable' : zone,
+      secret,
+      stats,
+      error,
+      freeIn,
+    };
   }
 
   /** Returns the answer to `stat`. */

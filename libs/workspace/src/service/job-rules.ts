@@ -1,19 +1,19 @@
 import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
+import { JobWords, type Words } from '../core/copies/job-words.js';
 import { type PathRules, type Role, roles } from '../core/copies/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
-import { type Places, findItemPlaces, findPlaces } from '../machine/read-path-rules.js';
+import { type FixedPlaces, type Places, findPlaces, findWordPlaces } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
-import { LinkResolver } from '../machine/resolve-links.js';
-import type { GrantFolder } from '../proofs/grant-folder.js';
+import type { GrantFolder, StoredItem } from '../proofs/grant-folder.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 
-/** A line of the file `granted`. `itemBytes`: so much of the file `items` is resolved. `since`: see {@link LinkResolver}. */
+/** A line of the files `granted` and `places`. */
 type Granted = Places & {
-  readonly itemBytes?: number;
-  readonly since?: number;
+  readonly changing?: string;
   /** A new name outside the work folders, which is work from now on, or no longer. */
   readonly claimed?: string;
   readonly released?: string;
@@ -26,28 +26,31 @@ const claimsMax = 500_000;
 const changingMax = 16;
 
 /** Other tasks of the process run after this much of the file `items` (bytes). It exceeds the longest line. */
-const batchBytes = 256 * 1024;
+const batchBytes = 1024 * 1024;
 
 export const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
 /**
- * The places of one job. They are resolved before the first node can write, and are stored. So no link, rename or marker file of a node
+ * The places of one job. The fixed ones are resolved before the first node can write, and are stored. So no marker file of a node
  * changes them, even after a restart of the service. All methods throw file system errors.
  */
 export class JobRules {
   readonly #places = Object.fromEntries(roles.map((role) => [role, new Set()])) as Record<Role, Set<string>>;
   readonly #credentialInodes: ReadonlySet<string>;
   readonly #claimed = new Set<string>();
+  /** Items change this software, so answers about it hold for one part. */
+  readonly #changing = new Set<string>();
+  readonly #words: JobWords;
   #itemBytes = 0;
-  #since: number | undefined;
   #claims = 0;
 
   private constructor(
-    private readonly folder: string,
+    private readonly proof: Proof,
     readonly grants: GrantFolder,
-    private readonly fixed: Places,
+    private readonly fixed: FixedPlaces,
     granted: readonly Granted[],
   ) {
+    this.#words = new JobWords(proof);
     for (const line of [fixed, ...granted]) this.#apply(line);
     this.#credentialInodes = findLinkedFiles([...this.#places.sealed, ...this.#places.credential]);
   }
@@ -55,13 +58,11 @@ export class JobRules {
   static async open(proof: Proof, proofs: ProofFolder): Promise<JobRules> {
     const grants = proofs.getGrants(toWorkspaceId(proof.key));
     const granted = grants.read<Granted>('granted').values;
-    const since = granted.find((line) => line.since !== undefined)?.since;
     const [stored, ...changing] = grants.read<Places>('places').values;
-    const fixed = stored ?? (await findPlaces(proof, proofs.home, new LinkResolver(since)));
+    const fixed = stored ?? (await findPlaces(proof, proofs.home));
     if (stored === undefined) grants.append('places', [fixed], true);
-    const rules = new JobRules(proof.folder, grants, fixed, [...granted, ...changing]);
+    const rules = new JobRules(proof, grants, fixed, [...granted, ...changing]);
     while (rules.#grantBatch()) await yieldTurn();
-    if (since === undefined) rules.#store({ since: grants.append('granted', []) });
     return rules;
   }
 
@@ -71,8 +72,8 @@ export class JobRules {
 
   /** The places for the note to the person. */
   get workFolders(): string[] {
-    const { project, writable, work } = this.#places;
-    return [...new Set([...project, ...writable, ...work])];
+    const { project = [], work = [] } = this.fixed;
+    return [...new Set([...project, ...work])];
   }
 
   /** Returns whether a file is a hard link to a file in a place with credentials. */
@@ -87,17 +88,20 @@ export class JobRules {
 
   /** Returns false if no item was left. */
   #grantBatch(): boolean {
-    const { values, end } = this.grants.read<string>('items', this.#itemBytes, batchBytes);
+    const { values, end } = this.grants.read<StoredItem>('items', this.#itemBytes, batchBytes);
     if (end === this.#itemBytes) return false;
-    this.#store({ ...findItemPlaces(values, this.folder, this.fixed, new LinkResolver(this.#since)), itemBytes: end });
+    const toWords = (item: StoredItem): Words =>
+      typeof item === 'string' ? { varying: [item] } : tryOr(() => this.#words.fill(JSON.parse(item[1]), item[0]), {});
+    this.#apply(findWordPlaces(values.map(toWords), this.proof.folder, this.fixed));
+    this.#itemBytes = end;
     return true;
   }
 
   /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Beyond a limit, it does nothing. */
   claim(path: string, freeIn: string): void {
-    const { fresh, work, project, writable } = this.#places;
-    const isKept = (one: string): boolean => work.has(one) || project.has(one) || writable.has(one);
-    if (fresh.has(freeIn) && !listAncestors(path).some(isKept) && ++this.#claims <= claimsMax)
+    const { work, project } = this.#places;
+    const isKept = (one: string): boolean => work.has(one) || project.has(one);
+    if (!listAncestors(path).some(isKept) && ++this.#claims <= claimsMax)
       this.#store({ claimed: join(freeIn, listNamesBelow(freeIn, path)[0]!) });
   }
 
@@ -109,16 +113,19 @@ export class JobRules {
 
   /** Lets the answers about the folders of these paths hold for one part. Returns a number that grows with each such folder. */
   markChanging(paths: readonly string[]): number {
-    const { changing } = this.#places;
     for (const path of paths)
-      if (!listAncestors(path).some((folder) => changing.has(folder)))
-        this.#store({ changing: [changing.size < changingMax ? getParent(path) : '/'] }, 'places');
-    return changing.size;
+      if (!this.isChanging(path))
+        this.#store({ changing: this.#changing.size < changingMax ? getParent(path) : '/' }, 'places');
+    return this.#changing.size;
+  }
+
+  isChanging(path: string): boolean {
+    return this.#changing.size > 0 && listAncestors(path).some((folder) => this.#changing.has(folder));
   }
 
   /** A retry inherits only the file `granted`. */
   #store(line: Granted, file: 'granted' | 'places' = 'granted'): void {
-    this.grants.append(file, [line], line.since !== undefined);
+    this.grants.append(file, [line]);
     this.#apply(line);
   }
 
@@ -128,8 +135,7 @@ export class JobRules {
       if (line.claimed !== undefined) names.add(line.claimed);
       if (line.released !== undefined) names.delete(line.released);
     }
-    this.#itemBytes = line.itemBytes ?? this.#itemBytes;
-    this.#since ??= line.since;
+    if (line.changing !== undefined) this.#changing.add(line.changing);
   }
 }
 

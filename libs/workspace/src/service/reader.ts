@@ -1,5 +1,5 @@
 import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { brotliCompressSync, constants as zlibConstants } from 'node:zlib';
 import { decodeExactly } from '@das/bundles';
 import {
@@ -12,8 +12,9 @@ import {
 } from '@das/contracts';
 import { LRUCache } from 'lru-cache';
 import { listAncestors } from '../core/path-names.js';
-import type { FolderRead, GrantFolder } from '../proofs/grant-folder.js';
+import type { FolderRead } from '../proofs/grant-folder.js';
 import type { Inspector } from './inspector.js';
+import type { JobRules } from './job-rules.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
@@ -67,9 +68,10 @@ export class Reader {
       const { zone, secret, error } = this.inspector.look(walker, path);
       if (error !== undefined) return { answer: 'list', names: [], error };
       if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, detail: 'folder', ...secret });
-      this.log.add(node, path, zone);
       try {
-        return this.#listPage(walker, path, from, `${node}\0${path}`);
+        const page = this.#listPage(walker, path, from, `${node}\0${path}`);
+        if (!this.#isSoftware(walker, path, zone)) this.log.add(node, path);
+        return page;
       } catch (thrown) {
         if (!pathErrors.has(getCode(thrown))) throw thrown;
         return { answer: 'list', names: [], error: getCode(thrown) };
@@ -92,6 +94,12 @@ export class Reader {
       }),
     );
     return { answer: 'read', extents: answers };
+  }
+
+  /** Bytecode belongs to the folder of its source. */
+  #isSoftware(walker: Walker, path: string, zone: Zone): boolean {
+    const [owner = path] = path.split(/\/__pycache__(?:\/|$)/, 1);
+    return (owner === path ? zone : this.inspector.look(walker, owner).zone) === 'software';
   }
 
   #listPage(walker: Walker, path: string, from: number, key: string): Reply<'list'> {
@@ -126,8 +134,7 @@ export class Reader {
     const start = Math.min(extent * fileExtentBytes, Number(stats.size));
     const bytes = Math.min(fileExtentBytes, Number(stats.size) - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
-    // The folder of `~/.vimrc` would suggest that the node has read the whole home.
-    this.log.add(node, basename(path).startsWith('.') ? path : dirname(path), zone);
+    if (!this.#isSoftware(walker, path, zone)) this.log.add(node, path);
     return walker.open(path, constants.O_RDONLY, (file) => {
       const content = Buffer.allocUnsafe(bytes);
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;
@@ -141,19 +148,30 @@ export class Reader {
 /** Beyond this number of entries, only the upper folders are recorded. So a node can neither fill the disk nor hide a read. */
 const exactMax = 10_000;
 const upperDepth = 3;
+/** A folder stands for its files after this many of them. */
+const filesMax = 3;
 
-/** Records the folders outside the work and the software that each node reads, for `das job`. */
+/** Records the places outside the software that each node reads, for `das job`. The project is one place. */
 export class ReadLog {
   readonly #known = new Set<string>();
+  readonly #counts = new Map<string, number>();
 
-  constructor(private readonly grants: GrantFolder) {}
+  constructor(private readonly rules: Pick<JobRules, 'grants' | 'places'>) {}
 
-  /** Must be called before the node gets a listing of the folder, or a file in it. @throws file system errors. */
-  add(node: string, given: string, zone: Zone): void {
-    if (zone === 'work' || zone === 'software' || /\/(__pycache__|node_modules)(\/|$)/.test(given)) return;
-    const folder = this.#known.size < exactMax ? given : (listAncestors(given).at(-1 - upperDepth) ?? given);
+  /** Must be called before the node gets a file, or the listing of a folder. @throws file system errors. */
+  add(node: string, path: string): void {
+    if (this.#known.has(`${node}\0${path}`)) return;
+    const folder = this.#findPlace(path);
     if (this.#known.has(`${node}\0${folder}`)) return;
-    this.grants.append('reads', [{ node, folder } satisfies FolderRead]);
+    this.rules.grants.append('reads', [{ node, folder } satisfies FolderRead]);
     this.#known.add(`${node}\0${folder}`);
+    this.#counts.set(dirname(folder), (this.#counts.get(dirname(folder)) ?? 0) + 1);
+  }
+
+  #findPlace(path: string): string {
+    const [{ project, listed, home }, ancestors, parent] = [this.rules.places, listAncestors(path), dirname(path)];
+    const whole = ancestors.find((folder) => project.has(folder) || listed.has(folder));
+    if (whole !== undefined || this.#known.size >= exactMax) return whole ?? ancestors.at(-1 - upperDepth) ?? path;
+    return (this.#counts.get(parent) ?? 0) < filesMax || home.has(parent) ? path : parent;
   }
 }

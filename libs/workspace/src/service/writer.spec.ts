@@ -175,11 +175,7 @@ describe('a hostile node', () => {
     ['less than it has announced', () => [file('p/a', 'short', { bytes: 9, dataBytes: 9 })], 'unsupported'],
     ['a file of the home', () => [rename('p/old', 'old')], 'write'],
     ['a name that is too long', () => [folder('p/d'), file(`p/d/${'é'.repeat(128)}`)], 'submitterDisk'],
-    [
-      'a link to no bytes',
-      () => [{ kind: 'symlink', path: home.at('p/s'), target: '\ud800', set: {} }],
-      'submitterDisk',
-    ],
+    ['a link to no bytes', () => [{ kind: 'symlink', path: home.at('p/s'), target: '\ud800', set: {} }], 'unsupported'],
     ['a path twice', () => [file('p/a'), folder('p/a')], 'unsupported'],
   ])('cannot return %s', async (_, createChanges, outcome) => {
     expect(await send(createChanges())).toBe(outcome);

@@ -1,7 +1,11 @@
 import type { CopyRefusal, CopySettings } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import { contains, listAncestors, shortenPath } from '../path-names.js';
-import { isNeverWritable, sharedInHome, temporaryFolders } from './zones.js';
+import { sharedInHome } from './home-places.js';
+import { isNeverWritable, temporaryFolders } from './zones.js';
+
+/** The file in the home with the paths that a person permits for all jobs. */
+export const includeFile = '.config/das/include';
 
 /** `message` completes "The node cannot run the item, because". `hint` is empty if only the submitter's machine can run it. */
 export interface RefusalText {
@@ -37,11 +41,14 @@ function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folde
   if (kind === 'write' && isNeverWritable(path)) return [`${event}, which only your machine may change`, noRemedy];
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
   const [, tilde = '', rest = ''] = /^(~\/)?(.*)/s.exec(abbreviate(place ?? '/', folders))!;
-  const option = `add --include ${tilde}${formatShellWords([rest])}${kind === 'write' ? ':rw' : ''}`;
+  const ending = kind === 'write' ? ':rw' : '';
+  const saving = `for all jobs, add the line ${shortenPath(place ?? '/', folders.home)}${ending} to ~/${includeFile}`;
+  const option = `add --include ${tilde}${formatShellWords([rest])}${ending} (${saving})`;
   if (detail === 'credential')
     return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
   const [verb, aim] = kind === 'write' ? ['change', 'permit'] : ['read', 'send'];
-  return [`${event}, which other machines may not ${verb}`, place === undefined ? noRemedy : `To ${aim} it, ${option}`];
+  const hint = `To ${aim} it${path.startsWith(`${folders.home}/.`) ? ', with any secret in it' : ''}, ${option}`;
+  return [`${event}, which other machines may not ${verb}`, place === undefined ? noRemedy : hint];
 }
 
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */

@@ -11,16 +11,10 @@ it('shares the outermost folders of software', () => {
   expect(list({ software, home: ['/home/ann'], work: ['/usr/share/dict'] })).toEqual(['/usr', '/home/ann/conda']);
 });
 
-it.each(['project', 'writable', 'home', 'foreign'] as const)(
-  'shares no folder that contains a place of the role %s',
-  (role) => {
-    expect(list({ software: ['/usr/bin'], [role]: ['/usr/src/app'] })).toEqual(['/usr/bin']);
-  },
-);
+it.each(['project', 'home'] as const)('shares no folder that contains a place of the role %s', (role) => {
+  expect(list({ software: ['/usr/bin'], [role]: ['/usr/src/app'] })).toEqual(['/usr/bin']);
+});
 
-it.each(['project', 'writable', 'work', 'named', 'included'] as const)(
-  'shares no folder within a place of the role %s',
-  (role) => {
-    expect(list({ software: ['/home/ann/app/.venv'], [role]: ['/home/ann/app'] })).toEqual(['/usr']);
-  },
-);
+it.each(['project', 'work', 'named', 'included'] as const)('shares no folder within a place of the role %s', (role) => {
+  expect(list({ software: ['/home/ann/app/.venv'], [role]: ['/home/ann/app'] })).toEqual(['/usr']);
+});

@@ -1,4 +1,4 @@
-import { contains } from '../path-names.js';
+import { contains, listAncestors } from '../path-names.js';
 import type { PathRules } from './zones.js';
 
 /** /etc is missing, because each view makes up some of its files. */
@@ -9,14 +9,13 @@ const systemFolders = ['/usr', '/opt', '/nix', '/snap', '/bin', '/sbin', '/lib',
  * must not lie within the data of the job, where `du -x` would skip it.
  */
 export function listSharedFolders(rules: PathRules): string[] {
-  const { software, project, writable, home, foreign, work, named, included } = rules;
-  const inner = [...project, ...writable, ...home, ...foreign];
-  const outer = [...project, ...writable, ...work, ...named, ...included];
+  const { software, project, home, work, named, included } = rules;
+  const isData = (place: string): boolean => [project, work, named, included].some((places) => places.has(place));
   const fitting = [...new Set([...systemFolders, ...software])].filter(
     (folder) =>
       !contains('/etc', folder) &&
-      !inner.some((place) => contains(folder, place)) &&
-      !outer.some((place) => place !== folder && contains(place, folder)),
+      ![...project, ...home].some((place) => contains(folder, place)) &&
+      !listAncestors(folder).slice(1).some(isData),
   );
   const isOutermost = (folder: string): boolean => !fitting.some((one) => one !== folder && contains(one, folder));
   return fitting.filter(isOutermost);

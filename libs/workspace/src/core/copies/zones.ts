@@ -1,34 +1,24 @@
-/* Decides what a node that runs a copy may do with each path of the submitter (ADR 105). All paths are absolute, and their folders are no links. */
+/* Decides what a node that runs a copy may do with each path of the submitter (ADR 122). All paths are absolute, and their folders are no links. */
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
-import { contains, getName, getParent, listAncestors } from '../path-names.js';
+import { contains, getParent, listAncestors } from '../path-names.js';
 import { type TestedFile, isCredential } from './credentials.js';
+import { sharedInHome } from './home-places.js';
 
 /** The roles that a place can have. A role also covers all below the place, except for `stem` and `fresh`. */
 export const roles = [
-  'home',
-  /** The homes of other users. */
-  'foreign',
-  /** The modes of this folder, and of those above it, do not count. */
-  'open',
-  /** The credentials of `das`. */
-  'sealed',
+  'home', // of any user
+  'sealed', // the credentials of `das`
   'credential',
   'software',
-  /** Items change this software, so answers about it hold for one part. */
-  'changing',
+  'closedSoftware', // installed with the umask 077
+  'listed', // the settings and caches of known tools
   'cache',
-  /** `--include`, with or without `:rw`. */
-  'included',
-  /** `--include PATH:rw`. */
-  'writable',
-  'project',
-  'work',
-  /** The path of a file that an item names, without its last extension. */
-  'stem',
-  /** New names in this folder are work. */
-  'fresh',
-  /** A word of the command. */
-  'named',
+  'included', // with or without `:rw`
+  'project', // also `--include PATH:rw`
+  'work', // a word that depends on the item
+  'named', // any other word, or a search path
+  'stem', // a file of the work, without its last extension
+  'fresh', // a folder whose new names are work
 ] as const;
 export type Role = (typeof roles)[number];
 
@@ -58,14 +48,12 @@ type Find = (role: Role) => string | undefined;
 export const stagedPrefix = '.das-staged-';
 /** The folders in which everyone creates temporary files. */
 export const temporaryFolders: readonly string[] = ['/tmp', '/var/tmp'];
-/** These folders of a home contain the data of all programs. */
-export const sharedInHome: readonly string[] = ['.config', '.cache', '.local', '.local/share', '.local/state'];
 
 /** `.das` is the home of a cluster. */
 const neverServed = /^\/(proc|sys|dev|run\/(user|secrets|credentials))(\/|$)|\/\.das(\/|$)/;
 /** Package managers install into the excepted folders. Cargo and uv keep locks in `.package-cache` and `.lock`. */
 const cacheInSoftware =
-  /\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.([\w-]+-cache[\w-]*|lock)$/;
+  /^\/var\/cache\/fontconfig|\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.([\w-]+-cache[\w-]*|lock)$/;
 
 /** Returns the folder of the operating system that contains a path. */
 export const findSystemFolder = (path: string): string | undefined =>
@@ -75,63 +63,62 @@ export const findSystemFolder = (path: string): string | undefined =>
 export const isNeverWritable = (path: string): boolean => /\/\.(git|das)(\/|$)/i.test(path);
 
 /** Returns whether the name of a missing path in a folder of software can give it another zone than its neighbours have. */
-export const hasOwnZone = (path: string): boolean => /\/(\.[^/]*|__pycache__|\.cache\/dconf)$/.test(path);
+export const hasOwnZone = (path: string): boolean => /\/(\.[^/]*|__pycache__)$/.test(path);
 
 /** Returns what a node may do with a path. The first rule that fits decides. */
 export function decideAccess(rules: PathRules, path: string, traits: PathTraits): Access {
   const ancestors = listAncestors(path);
   const find: Find = (role) => ancestors.find((folder) => rules[role].has(folder));
-  // Even the links in /proc reveal the arguments and the files of other processes.
+  // Each machine has its own processes. Even the links in /proc reveal their arguments, and Java keeps a second such list.
   if (path.startsWith('/proc/')) return { zone: 'hidden' };
+  if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
   if (path.includes(`/${stagedPrefix}`)) return { zone: 'private', isAbsent: true };
   if (neverServed.test(path) || find('sealed')) return { zone: 'private', secret: { path, detail: 'hidden' } };
-  const software = findSoftware(find, path, traits);
-  const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, software !== undefined);
+  const zone = isSoftware(find, path, traits) ? 'software' : decideData(rules, find, path, traits);
+  const use = zone === 'software' ? zone : find('listed') && !find('cache') ? 'setting' : 'data';
+  const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
   const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
     return { zone: 'private', secret: { path: place, detail: 'credential' } };
-  const zone = software === undefined ? decideData(rules, find, path, traits) : 'software';
-  // Java lists the command lines of all its processes here. Programs do without a cache, so a private one can be missing.
-  if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
-  // Without XDG_RUNTIME_DIR, which no copy has, each program of GNOME keeps a flag here.
-  if (ancestors.some((folder) => getName(folder) === '__pycache__' || folder.endsWith('/.cache/dconf')))
-    return { zone: 'cache', ...(zone === 'private' && { isAbsent: true }) };
-  if (zone !== 'software') return { zone };
-  if (cacheInSoftware.test(path) || (software === '/var/cache' && find('cache'))) return { zone: 'cache' };
-  return { zone: find('changing') ? 'readable' : zone };
+  const isBytecode = `${path}/`.includes('/__pycache__/') && (zone !== 'private' || traits.kind === undefined);
+  return { zone: isBytecode || (zone === 'software' && cacheInSoftware.test(path)) ? 'cache' : zone };
 }
 
-/** Returns the root of the software that contains a path. A project, a home or `--include PATH:rw` within that root is no software. */
-function findSoftware(find: Find, path: string, { closedAt }: PathTraits): string | undefined {
+/** Returns whether a place exists, and no mode below it bars the way to a path. */
+const isOpen = (place: string | undefined, barrier = '/'): boolean => place !== undefined && contains(barrier, place);
+
+/** Software stays on the node. So a secret that `--include` has opened is none, and neither is a project or a home within its root. */
+function isSoftware(find: Find, path: string, { closedAt, ownerOnlyAt, kind }: PathTraits): boolean {
   const root = find('software') ?? (closedAt === undefined ? findSystemFolder(path) : undefined);
-  const exceptions = (['project', 'writable', 'home', 'foreign'] as const).map(find);
-  return root === undefined || exceptions.some((inner) => inner && contains(root, inner)) ? undefined : root;
+  if (root === undefined || find('credential') || (kind === 'file' && find('included') === path)) return false;
+  if ([find('project'), find('home')].some((inner) => inner && contains(root, inner))) return false;
+  return isOpen(root, ownerOnlyAt) || find('closedSoftware') !== undefined;
 }
 
 function decideData(rules: PathRules, find: Find, path: string, traits: PathTraits): Zone {
-  const { freeIn = '', closedAt, ownerOnlyAt } = traits;
-  const home = find('home');
+  const { kind, freeIn = '', closedAt, ownerOnlyAt } = traits;
+  const [home, cache, work] = [find('home'), find('cache'), find('work')];
   const isHidden = home !== undefined && path.startsWith(`${home}/.`);
-  const root = find('work') ?? find('project');
-  const isNew = rules.fresh.has(freeIn) && !(isHidden && freeIn === home);
-  const isWork = root !== undefined || isNew || (traits.kind !== 'folder' && hasStem(rules, path));
-  if (find('writable') || (isWork && !isHidden)) return isNeverWritable(path) ? 'readable' : 'work';
-
-  const word = find('named') ?? root;
-  const isNamed = find('included') ?? (word && (ownerOnlyAt === undefined || contains(ownerOnlyAt, word)));
-  const isClosed = closedAt !== undefined && !contains(closedAt, find('open') ?? '/');
-  const isPersonal = home === undefined ? find('foreign') !== undefined && !find('open') : !isHidden;
-  if (!isNamed && (isClosed || isPersonal)) return 'private';
+  const isNew = freeIn !== '' && (rules.fresh.has(freeIn) || hasStem(rules, path, freeIn));
+  const isSibling = kind === 'file' && ownerOnlyAt !== path && hasStem(rules, path, getParent(path));
+  const isWork = work !== undefined || isNew || (isSibling && getParent(path) === home);
+  if (find('project') || (isWork && !isHidden)) return isNeverWritable(path) ? 'readable' : 'work';
   // The person expects the changes of a path that the job names, so they are never discarded.
-  if (isWork) return 'readable';
-  if (find('cache')) return 'cache';
-  return isHidden ? 'state' : 'readable';
+  if (isNew || isSibling || isOpen(work, ownerOnlyAt) || isOpen(find('named'), ownerOnlyAt)) return 'readable';
+  if (home === undefined && cache === undefined && closedAt === undefined) return 'readable';
+
+  const listed = find('listed');
+  const isListed = cache ? listed !== undefined : isOpen(listed, closedAt) && !(kind === 'file' && closedAt === path);
+  const isUnused = freeIn === cache || (isHidden && ['', ...sharedInHome].includes(freeIn.slice(home.length + 1)));
+  if (!find('included') && !isListed && !(freeIn !== '' && isUnused)) return 'private';
+  if (work ?? find('named')) return 'readable';
+  return cache ? 'cache' : isHidden ? 'state' : 'readable';
 }
 
-/** `a.b.en.srt` has the stem of `a.b.mp4`. */
-function hasStem({ stem }: PathRules, path: string): boolean {
-  const folderChars = getParent(path).length;
-  for (let end = path.length; end > folderChars + 1; end = path.lastIndexOf('.', end - 1))
+/** Tests the name in `folder` that leads to the path. `a.b.en.srt` has the stem of `a.b.mp4`. */
+function hasStem({ stem }: PathRules, path: string, folder: string): boolean {
+  const start = folder.length + 1;
+  for (let end = `${path}/`.indexOf('/', start); end > start; end = path.lastIndexOf('.', end - 1))
     if (stem.has(path.slice(0, end))) return true;
   return false;
 }

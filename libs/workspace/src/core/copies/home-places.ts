@@ -1,0 +1,30 @@
+/* The entries of a home that a copy may read although its job does not name them (ADR 122). A missing one costs only a hint. */
+
+/** Splits a list of paths. `a/{b,c}` stands for `a/b a/c`. */
+export const parsePlaces = (text: string): readonly string[] =>
+  text.split(/\s+/).flatMap((entry) => {
+    const [start = '', endings = ''] = entry.split(/[{}]/);
+    return endings.split(',').map((ending) => start + ending);
+  });
+
+/** These folders of a home contain the data of all programs. */
+export const sharedInHome = parsePlaces('.config .cache .local .local/{share,state}');
+
+/** The places into which package managers install. */
+export const softwarePlaces =
+  parsePlaces(`.local/{bin,lib} .local/share/{fonts,gem,uv/python,virtualenvs} .fonts .rustup
+  .cargo/{bin,registry,git} .gem/ruby .julia/{packages,artifacts,juliaup} .m2/repository .virtualenvs .conda/envs go/{bin,pkg}
+  node_modules R/{x86_64-pc-linux-gnu-library,x86_64-redhat-linux-gnu-library,aarch64-unknown-linux-gnu-library}`);
+
+/** The settings of tools that items run. Their files are searched for secrets. */
+export const settingPlaces =
+  parsePlaces(`.git{config,ignore,ignore_global,attributes} .curlrc .wgetrc .popt .jq .inputrc .terminfo
+  .vimrc .editorconfig .sqliterc .parallel .Rprofile .Renviron .R/Makevars .condarc .python-version .tool-versions .npmrc .gemrc
+  .cargo/config{,.toml} .octaverc .gnuplot .ffmpeg .latexmkrc .fonts.conf .keras/keras.json .julia/{config,environments}
+  .config/{git,pip,uv,go,ccache,fontconfig,matplotlib,ImageMagick,snakemake,user-dirs.dirs} .local/share/pandoc`);
+
+/** The caches of compilers, packages, fonts and models. */
+export const cachePlaces =
+  parsePlaces(`.cache/{fontconfig,dconf,matplotlib,go-build,ccache,uv,R/renv,ms-playwright,snakemake}
+  .cache/{torch,whisper,clip} .cache/huggingface/{hub,modules,transformers} .keras/models .nv .triton .ccache .npm
+  .cargo/.{package-cache,package-cache-mutate,global-cache} .julia/{compiled,logs/manifest_usage.toml} .texlive202{2,3,4,5,6,7}`);
