@@ -11,7 +11,7 @@ import { CredentialError, StartError, findClusterHint } from '../start-error.js'
 import { getTunnelSocket } from '../http/tunnel-sockets.js';
 
 /** Matches the error of a NATS server that rejects the token. In this case, the service does not try again to connect. */
-const tokenRejected = /authorization|authentication/i;
+const tokenRejected = /authorization|authentication(?! timeout)/i;
 /**
  * Matches the error of a connection without TLS or without a trusted certificate. In this case, the service does not try again to connect.
  */

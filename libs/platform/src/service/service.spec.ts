@@ -226,6 +226,19 @@ describe('over NATS', () => {
     await (await starting).close();
   });
 
+  it('tries again if a busy server has waited too long for the token', async () => {
+    const busy = createServer((socket) => {
+      socket.on('error', () => undefined).once('data', () => socket.end("-ERR 'Authentication Timeout'\r\n"));
+      socket.write('INFO {"version":"2.10.0","auth_required":true,"headers":true}\r\n');
+    });
+    await new Promise<void>((resolve) => busy.listen(0, '127.0.0.1', resolve));
+    const DAS_NATS_URL = `nats://127.0.0.1:${(busy.address() as { port: number }).port}`;
+    const { lines } = await main({ DAS_NODE: 'n1', DAS_CONNECT_TIMEOUT_MS: '100', DAS_NATS_URL }).finally(() =>
+      busy.close(),
+    );
+    expect(lines).toEqual([expect.stringContaining('tried for 0.1 s')]);
+  });
+
   it('reports in one line why it does not start, and exits with the code for that reason', async () => {
     const bare = { DAS_NODE: 'n1', DAS_CONNECT_TIMEOUT_MS: '100' };
     expect(await main({ ...bare, DAS_NATS_URL: 'nats://127.0.0.1:1' })).toEqual({
