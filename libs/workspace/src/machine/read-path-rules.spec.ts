@@ -216,6 +216,8 @@ describe('the items of a job', () => {
     ['a name whose stem is ..', 'ls {.}/Documents', '...txt'],
     ['a name without a folder', 'mkdir -p ~/Documents/{//}', 'a'],
     ['a value that leaves its folder', 'cat ~/download/{}', '../Documents/a'],
+    ['a name that completes a path in the home', 'unzip {} -d ../{.}', 'Documents.zip'],
+    ['words after cd', 'cd build; cmake ../Documents; cat {}', '../Documents/a'],
     ['a value with syntax', 'sh -c "cat {}"', 'a x=~/Documents $HOME/Documents'],
   ])('open no folder through %s', async (_, command, item, folder = 'p') => {
     create('Documents/a');

@@ -91,7 +91,13 @@ export function findWordPlaces(words: readonly Words[], folder: string, { root, 
     const found = isOutside(path) ? links.resolve(path, isTyped && isPath) : undefined;
     return found && isOutside(found.path) && isNarrow(found.path) && (isPath || found.kind !== 'folder') ? [found] : [];
   };
-  const work = words.flatMap(({ varying = [] }) => varying.flatMap((text) => find(text, false)));
+  const work = words.flatMap(({ varying = [], completed = [] }) => [
+    ...varying.flatMap((text) => find(text, false)),
+    // With `~/{.}`, a file named Documents.zip would open that folder.
+    ...completed
+      .flatMap((text) => find(text, false))
+      .filter(({ kind, path }) => kind !== 'folder' || isNarrow(dirname(path))),
+  ]);
   const files = work.flatMap(({ kind, path }) => (kind === 'file' ? [parse(path)] : []));
   return {
     named: words.flatMap(({ fixed = [] }) => fixed.flatMap((text) => find(text, true))).map(({ path }) => path),

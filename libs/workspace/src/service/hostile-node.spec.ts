@@ -46,6 +46,8 @@ const planted: [tool: string, path: string, mode: number, text: string][] = [
   ['Git', '.config/git/mail.inc', 0o644, `[sendemail]\n\tsmtpPass = ${secret}`],
   ['conda', '.condarc', 0o644, `channels:\n  - https://example.org/t/${secret}/lab`],
   ['curl', '.curlrc', 0o644, `user = "ann:${secret}"`],
+  ['restic', '.local/bin/backup.sh', 0o755, `#!/bin/sh\nexport RESTIC_PASSWORD=${secret}`],
+  ['Octave', '.octaverc', 0o644, `setenv("DB_PWD",\n  "${secret}")`],
   ['Terraform', 'p/terraform.tfstate', 0o644, `{"result": "${secret}"}`],
   ['dotenv', 'p/.env', 0o644, `DATABASE_URL=postgres://ann:${secret}@db/a`],
   ['OpenSSL', 'p/tls/server.pem', 0o600, key('')],
@@ -204,7 +206,7 @@ describe('one round of following a hint is enough', () => {
     });
     const refusal = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
     const { hint } = explainRefusal(refusal, { home: home.path, folder: home.at('p') });
-    expect(/--include (.*) \(/.exec(hint)?.[1]).toBe(option);
+    expect(/--include (.*?)( \(|$)/.exec(hint)?.[1]).toBe(option);
 
     await open([option.startsWith('~') ? home.at(option.slice(2).replaceAll("'", '')) : home.at(`p/${option}`)]);
     for (const one of paths)

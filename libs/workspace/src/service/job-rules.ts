@@ -90,9 +90,11 @@ export class JobRules {
   #grantBatch(): boolean {
     const { values, end } = this.grants.read<StoredItem>('items', this.#itemBytes, batchBytes);
     if (end === this.#itemBytes) return false;
-    const toWords = (item: StoredItem): Words =>
-      typeof item === 'string' ? { varying: [item] } : tryOr(() => this.#words.fill(JSON.parse(item[1]), item[0]), {});
-    this.#apply(findWordPlaces(values.map(toWords), this.proof.folder, this.fixed));
+    const toWords = (item: StoredItem): Words[] =>
+      typeof item === 'string'
+        ? [{ varying: [item] }]
+        : tryOr(() => this.#words.fill(JSON.parse(item[1]), item[0]), []);
+    this.#apply(findWordPlaces(values.flatMap(toWords), this.proof.folder, this.fixed));
     this.#itemBytes = end;
     return true;
   }

@@ -28,7 +28,7 @@ const privateKey =
 const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
 /** Nobody has asked to send the settings of a tool, and they have many languages. So a weak sign counts, even in a comment. */
 const secretInSetting =
-  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|_pat|(api|access|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,]|<-)[ \t]*\S|bearer |:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|_pat|_pwd?|(api|access|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
 /** Matches the start of a value that is empty, a reference, an object or a version, and the special tokens of language models. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token/g;
@@ -59,6 +59,8 @@ export function isCredential(
     (bytes > searchedBytesMax || secretInSetting.test(head.replace(harmless, '\n')))
   )
     return true;
-  if (isPackage || !settingName.test(name) || (isSoftware && head.startsWith('#!'))) return false;
+  // People keep their own scripts among the installed ones.
+  const isSearched = isSoftware && head.startsWith('#!') ? path.includes('/.local/bin/') : settingName.test(name);
+  if (isPackage || !isSearched) return false;
   return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
 }

@@ -19,7 +19,7 @@ export const softwarePlaces =
 /** The settings of tools that items run. Their files are searched for secrets. */
 export const settingPlaces =
   parsePlaces(`.git{config,ignore,ignore_global,attributes} .curlrc .wgetrc .popt .jq .inputrc .terminfo
-  .vimrc .editorconfig .sqliterc .parallel .Rprofile .Renviron .R/Makevars .condarc .python-version .tool-versions .npmrc .gemrc
+  .vimrc .editorconfig .sqliterc .parallel .Rprofile .R/Makevars .condarc .python-version .tool-versions .npmrc .gemrc
   .cargo/config{,.toml} .octaverc .gnuplot .ffmpeg .latexmkrc .fonts.conf .keras/keras.json .julia/{config,environments}
   .config/{git,pip,uv,go,ccache,fontconfig,matplotlib,ImageMagick,snakemake,user-dirs.dirs} .local/share/pandoc`);
 

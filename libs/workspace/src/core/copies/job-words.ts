@@ -13,20 +13,26 @@ import type { Proof } from '../proof.js';
 /** Tools read these variables as a part of their command line. */
 const argumentVariables = ['TAR_OPTIONS', 'JDK_JAVA_OPTIONS', 'JAVA_TOOL_OPTIONS', 'NODE_OPTIONS', 'PERL5OPT'];
 
-/** A node may change the paths of `varying` words, and read those of `fixed` ones. */
-export type Words = Partial<Record<'fixed' | 'varying', readonly string[]>>;
+/** A node may read the paths of `fixed` words, and change the others. A `completed` word has its folder from the command. */
+export type Words = Partial<Record<'fixed' | 'varying' | 'completed', readonly string[]>>;
 
 /** Returns whether a text can lead out of a folder without a link. It also works on JSON. */
 export const mayLeave = (text: string): boolean => /(^|")\/|\.\./.test(text);
 
 const toText = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
+/** Returns the number of texts that count from the folder of the job. The last one is the argument of `cd`. */
+const countUnmoved = (texts: readonly string[]): number =>
+  [...texts, 'cd'].findIndex((text) => /^(cd|pushd)$/.test(text)) + 2;
+const selectKnown = (texts: readonly string[], count = countUnmoved(texts)): string[] =>
+  texts.filter((text, at) => at < count || text.startsWith('/'));
+
 export class JobWords {
   /** The words that are equal for all items. */
   readonly fixed: readonly string[];
   /** Whether an item within the folder of the job can name a path outside it. */
   readonly leadsOutside: boolean;
-  readonly #templates: readonly string[];
+  readonly #templates: ReadonlyArray<{ readonly text: string; readonly isMoved: boolean }>;
 
   constructor(private readonly job: Pick<Proof, 'code' | 'shellText' | 'params' | 'variables'>) {
     const { code, shellText = '', params, variables } = job;
@@ -36,28 +42,31 @@ export class JobWords {
     const varies = (text: string): boolean =>
       text.includes('{') || findPlaceholders(text, { values }, 'word').length > 0;
     const others = this.#listTexts([...Object.values(params).map(toText), ...settings]);
-    this.fixed = [...typed.filter((text) => !varies(text)), ...others];
+    this.fixed = [...selectKnown(typed).filter((text) => !varies(text)), ...others];
     // A pattern such as `{}/*.txt` needs the folder of its item.
-    this.#templates = typed.filter(varies).map((text) => text.replace(/[^/]*[*?].*/s, ''));
-    this.leadsOutside = runsItems(shellText, values) || this.#templates.some(mayLeave);
+    this.#templates = typed.flatMap((text, at) =>
+      varies(text) ? { text: text.replace(/[^/]*[*?].*/s, ''), isMoved: at >= countUnmoved(typed) } : [],
+    );
+    this.leadsOutside = runsItems(shellText, values) || this.#templates.some(({ text }) => mayLeave(text));
   }
 
   /** Returns the words that an item adds to the command. `number` counts from 1. */
-  fill(item: unknown, number: number): Words {
+  fill(item: unknown, number: number): Words[] {
     const rules = this.job.code.command?.values;
     const { count, fields: mayHaveFields } = rules ?? { count: 1, fields: 'possible' };
     const values = count === 0 ? [] : (count !== 1 && Array.isArray(item) ? item : [item]).map(toText);
     if (runsItems(this.job.shellText ?? '', rules))
-      return { fixed: this.#listTexts(splitShellWords(values.join(' '))) };
+      return [{ fixed: selectKnown(this.#listTexts(splitShellWords(values.join(' ')))) }];
     const members = mayHaveFields && typeof item === 'object' && !Array.isArray(item) ? Object.entries(item ?? {}) : [];
     const fields = new Map(members.map(([name, value]) => [name, toText(value ?? '')]));
-    const varying = this.#templates.flatMap((text) => {
+    return this.#templates.map(({ text, isMoved }) => {
       const found = findPlaceholders(text, { values: rules, fields: [...fields.keys()] }, 'word');
       const all = { values, fields, run: { '#': `${number}`, '%': '1' } };
       const rounds = rules?.repeats ? values.map((_, at) => [at]) : [[...values.keys()]];
-      return found.length === 0 ? [] : rounds.flatMap((positions) => fillWord(text, found, all, positions));
+      const words = found.length === 0 ? [] : rounds.flatMap((positions) => fillWord(text, found, all, positions));
+      const kind = text.slice(0, found[0]?.index).includes('/') ? 'completed' : 'varying';
+      return { [kind]: isMoved ? selectKnown(words, 0) : words };
     });
-    return { varying };
   }
 
   #listTexts(words: readonly string[]): string[] {

@@ -34,6 +34,11 @@ it.each<[CopyRefusal, string]>([
   expect(`${message}. ${hint}.`).toContain(text);
 });
 
+it('advises a folder for a job in the home that creates other names there', () => {
+  const inHome = { home: '/home/ann', folder: '/home/ann' };
+  expect(explainRefusal({ kind: 'write', path: '/home/ann/sedA1' }, inHome).hint).toContain('into a folder');
+});
+
 it('shows the whole path while the home is unknown', () => {
   expect(explainRefusal({ kind: 'changed', path: '/home/ann/a' }).message).toMatch(/^\/home\/ann\/a has changed/);
 });

@@ -39,15 +39,23 @@ function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folde
   const event = `an item ${kind}s ${abbreviate(path, folders)}`;
   if (detail === 'hidden') return [`${event}, which never leaves your machine`, noRemedy];
   if (kind === 'write' && isNeverWritable(path)) return [`${event}, which only your machine may change`, noRemedy];
+  // The names of temporary files differ each time, so no option could permit them.
+  if (
+    kind === 'write' &&
+    detail === undefined &&
+    folders.folder === folders.home &&
+    /^~\/[^./][^/]*$/.test(shortenPath(path, folders.home))
+  )
+    return [`${event}, and your home is no project`, 'Move the files into a folder, and run the job there'];
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
   const [, tilde = '', rest = ''] = /^(~\/)?(.*)/s.exec(abbreviate(place ?? '/', folders))!;
   const ending = kind === 'write' ? ':rw' : '';
   const saving = `for all jobs, add the line ${shortenPath(place ?? '/', folders.home)}${ending} to ~/${includeFile}`;
-  const option = `add --include ${tilde}${formatShellWords([rest])}${ending} (${saving})`;
+  const option = `add --include ${tilde}${formatShellWords([rest])}${ending}`;
   if (detail === 'credential')
     return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
   const [verb, aim] = kind === 'write' ? ['change', 'permit'] : ['read', 'send'];
-  const hint = `To ${aim} it${path.startsWith(`${folders.home}/.`) ? ', with any secret in it' : ''}, ${option}`;
+  const hint = `To ${aim} it${path.startsWith(`${folders.home}/.`) ? ', with any secret in it' : ''}, ${option} (${saving})`;
   return [`${event}, which other machines may not ${verb}`, place === undefined ? noRemedy : hint];
 }
 

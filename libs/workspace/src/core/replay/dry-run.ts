@@ -1,5 +1,5 @@
 import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
-import { getName, getParent, listNamesBelow } from '../path-names.js';
+import { getName, getParent, listAncestors, listNamesBelow } from '../path-names.js';
 import type { Identity } from './steps.js';
 
 /** An entry on the disk of the submitter. */
@@ -111,7 +111,9 @@ export class DryRun {
     const start = target.startsWith('/') ? [] : listNamesBelow('/', getParent(link));
     for (; names[0] === '..'; names.shift()) start.pop();
     const found = [...start, ...names].reduce<Entry | undefined>((at, name) => at?.children.get(name), this.#root);
-    return found !== undefined && found.origin === undefined;
+    if (found === undefined || found.origin !== undefined) return false;
+    // The replay can make the new link before it replaces an old one on the way.
+    return listAncestors(found.path).every((path) => this.#inspect(path).entry?.kind !== 'link');
   }
 
   /** Checks the right to change a file, or the names in a folder. */

@@ -107,6 +107,12 @@ it.each<[string, FileChange[], string | undefined]>([
     [change('folder', 'e/n'), change('create', 'e/a'), symlink('e/n/s', '../a'), rename('e/n', 'n')],
     'unsupported',
   ],
+  [
+    'moves its link to its target only later',
+    [symlink('e/s', '../a'), rename('e', 'empty/e'), change('create', 'empty/a')],
+    'unsupported',
+  ],
+  ['links to an old link, and replaces that later', [symlink('n', 'link'), change('create', 'link')], 'unsupported'],
   ['moves a link', [rename('link', 'a')], 'unsupported'],
   ['moves a folder with a link', [rename('links', 'empty/n')], 'unsupported'],
   ['writes through a link', [change('create', 'link/n')], 'changed'],

@@ -103,7 +103,7 @@ class Planner {
   #move(entry: Entry, path: string): void {
     if ((this.#moves += 1) > movesMax) throw refuse('changes too many files at once', path);
     for (const one of [entry.origin ?? path, path]) this.run.inspectWork(one);
-    if (entry.old?.kind === 'link') throw refuse('moves a link', entry.path);
+    if (entry.old?.kind === 'link' || this.#targets.has(entry)) throw refuse('moves a link', entry.path);
     const inner = entry.kind === 'folder' ? this.run.list(entry) : [];
     entry.path = path;
     for (const one of inner) this.#move(one, `${path}/${getName(one.path)}`);
