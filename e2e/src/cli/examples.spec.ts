@@ -56,7 +56,7 @@ describe('docs/reference/nats.md', () => {
     const { natsUrl, token } = running.cluster;
     const child = spawn(process.execPath, ['--input-type=module', '-e', change(program)], {
       cwd: repository,
-      env: { ...process.env, NATS_URL: natsUrl, TOKEN: token },
+      env: { ...process.env, NATS_URL: natsUrl, DAS_TOKEN: token },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     let printed = '';

@@ -12,6 +12,7 @@ import {
   readState,
   resolveHomes,
   resolveOwnHome,
+  resolveToken,
 } from '@das/supervisor';
 import type { ProcessIo } from '../process-io.js';
 import { CliClient } from './cli-client.js';
@@ -66,4 +67,11 @@ async function listOwnNames({ io, options }: Caller): Promise<string[]> {
     ...(await listRunningUrls(home)),
   ];
   return (await Promise.all(Object.values(resolveHomes(options, io)).map(listNames))).flat();
+}
+
+/** Returns the token of a client without its pin, and those of the user's homes. @throws HomeAccessError. */
+export function listKnownTokens({ io, options }: Caller, client: ClusterClient): string[] {
+  const homes = resolveOwnHome(options, io) === undefined ? [] : Object.values(resolveHomes(options, io));
+  const own = client instanceof CliClient ? client.endpoint.token?.replace(/\.[\w-]{43}$/, '') : undefined;
+  return [own, ...homes.map((home) => resolveToken(home, {}))].filter((token) => token !== undefined);
 }

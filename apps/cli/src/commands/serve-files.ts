@@ -3,7 +3,7 @@ import { sleep } from '@das/platform/basics';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/supervisor';
 import { type Proof, ProofFolder } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
-import { isTrusted } from '../client/own-cluster.js';
+import { isTrusted, listKnownTokens } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { findOwnProof } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
@@ -51,7 +51,8 @@ export async function serveProof(
 ): Promise<void> {
   await succeeds(client.learn(signal));
   const served = { client, job: proof.job, proof, proofs: new ProofFolder(context.io.env), note: context.note };
-  await serveJob({ ...served, isTrusted: await isTrusted(context, client, proof.cluster) }, signal);
+  const listTokens = () => listKnownTokens(context, client);
+  await serveJob({ ...served, listTokens, isTrusted: await isTrusted(context, client, proof.cluster) }, signal);
 }
 
 /** Returns a test for whether the supervisor that runs now is still at work. A later one must not continue the job. */

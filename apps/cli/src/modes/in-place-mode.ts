@@ -5,7 +5,7 @@ import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
-import { isTrusted, listOwnNodes } from '../client/own-cluster.js';
+import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import { readAhead } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
@@ -90,7 +90,7 @@ export class InPlaceMode implements JobMode {
   }
 
   /** The job runs already, so an error must not end the command. The next command continues this work. */
-  #serve(served: ServedJob): void {
+  #serve(served: Omit<ServedJob, 'listTokens'>): void {
     const { client, proof, proofs } = served;
     this.#binding = proofs.replace(proof);
     const flushing = proof.series && proofs.getSeries(proof.series.key).flush();
@@ -99,7 +99,8 @@ export class InPlaceMode implements JobMode {
       flushing,
       tidyJobs(client, proofs, proof, toWorkspaceId(proof.key)),
     ]);
-    this.#service = new ForegroundService(served);
+    const listTokens = () => listKnownTokens({ io: this.source.io, options: this.options }, client);
+    this.#service = new ForegroundService({ ...served, listTokens });
   }
 
   /** Writes the proof, and adds the job to its series. */

@@ -44,13 +44,16 @@ async function createMachines() {
   };
   const proofs = new ProofFolder({ HOME: home });
   (await proofs.create(proof, new FakeClock()))();
-  const openService = () => FileService.open(proof, { proofs, clock: new FakeClock(), findNode: async () => 'lab-2' });
+  const notes: string[] = [];
+  const note = (message: string): void => void notes.push(message);
+  const openService = () =>
+    FileService.open(proof, { proofs, tokens: [], note, clock: new FakeClock(), findNode: async () => 'lab-2' });
   const machines = {
     profiles: new Profiles(),
     home,
     folder,
     node,
-    notes: [] as string[],
+    notes,
     asked: [] as FileRequest['ask'][],
     cache: await ExtentCache.open(join(node, 'cache'), 1e9),
     service: await openService(),

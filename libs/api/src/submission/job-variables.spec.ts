@@ -40,3 +40,7 @@ describe('the variables of a job', () => {
       expect.stringMatching(/^PYTHONPATH: only programs/),
     ]));
 });
+
+it.each(['Bearer token', `das_abcdefghij_${'s'.repeat(43)}.pin`])('refuses the token in the value %s', (value) =>
+  expect(submit({ A: 'a', B: value })).rejects.toThrow('B contains a token'),
+);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Injectable } from '@nestjs/common';
-import { Fault, type JobSpec, type Submission, type Variables, variableLimits } from '@das/contracts';
-import { CommonSettings, type SecretBox, loadSecretBox } from '@das/platform';
+import { Fault, type JobSpec, type Submission, type Variables, containsToken, variableLimits } from '@das/contracts';
+import { CommonSettings, type SecretBox, loadSecretBox, loadTokens } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 
 /** The variables of a new job, in the forms that may be stored. */
@@ -22,15 +22,17 @@ const valueHint = 'give the value: --env NAME takes it from your shell, and a su
 @Injectable()
 export class JobVariables {
   readonly #box: SecretBox | undefined;
+  readonly #tokens: readonly (string | undefined)[];
 
   constructor(
     settings: CommonSettings,
     private readonly store: StoreClient,
   ) {
     this.#box = loadSecretBox(settings);
+    this.#tokens = Object.values(loadTokens(settings));
   }
 
-  /** @throws Fault REQUEST_INVALID if a value is missing, the values are too large, or the cluster has no token; JOB_NOT_FOUND. */
+  /** @throws Fault REQUEST_INVALID if a value is missing or has a token, the values are too large, or the cluster has no token; JOB_NOT_FOUND. */
   async seal(job: string, submission: Pick<Submission, 'env' | 'envFrom'>): Promise<SealedVariables> {
     const names = Object.keys(submission.env ?? {}).sort();
     if (names.length === 0) return {};
@@ -67,6 +69,11 @@ export class JobVariables {
       const value = env[name] ?? (Object.hasOwn(copied, name) ? copied[name] : undefined);
       if (value === undefined)
         throw new Fault('REQUEST_INVALID', `env: ${name} has no value`, { field, hint: valueHint });
+      if (containsToken(value, this.#tokens))
+        throw new Fault('REQUEST_INVALID', `env: ${name} contains a token of the cluster, which no node may get`, {
+          field,
+          hint: 'omit this variable, or run the job in place on your machine',
+        });
       return [name, value] as const;
     });
     return Object.fromEntries(values);

@@ -27,9 +27,9 @@ describe('a copy', () => {
 
   it('gets all variables except those of das and of the desktop session', () => {
     const others = { ...submitted, TOKENIZER: 'bert', BACKUP_PASSWORD: 'p', MAX_TOKENS: '7', DB: 'pg://a:pw@db/x' };
-    expect(selectCopyVariables({ ...others, ...session, DAS_TOKEN: 't' }, [])).toEqual(others);
+    expect(selectCopyVariables({ ...others, ...session, DAS_TOKEN: 't' }, [], []).variables).toEqual(others);
   });
 
   it('gets a variable of the session if --env names it', () =>
-    expect(selectCopyVariables(session, ['DISPLAY'])).toEqual({ DISPLAY: ':0' }));
+    expect(selectCopyVariables(session, ['DISPLAY'], []).variables).toEqual({ DISPLAY: ':0' }));
 });

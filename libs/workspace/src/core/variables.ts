@@ -1,4 +1,4 @@
-import type { Variables } from '@das/contracts';
+import { type Variables, containsToken } from '@das/contracts';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
 const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
@@ -31,7 +31,15 @@ const ofSession = /^((SSH|DBUS|DAS)_\w*|(WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/;
 
 /**
  * Returns the variables that reach a copy. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
- * variable continues with a wrong value (ADR 104).
+ * variable continues with a wrong value (ADR 104). A token stays, because a node could run any command on the submitter's machine with it.
+ * `withheld` names the variables that stay only for this reason.
  */
-export const selectCopyVariables = (variables: Variables, granted: readonly string[]): Variables =>
-  Object.fromEntries(Object.entries(variables).filter(([name]) => granted.includes(name) || !ofSession.test(name)));
+export function selectCopyVariables(
+  all: Variables,
+  granted: readonly string[],
+  tokens: readonly string[],
+): { readonly variables: Variables; readonly withheld: readonly string[] } {
+  const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !ofSession.test(name));
+  const withheld = wanted.filter(([, value]) => containsToken(value, tokens)).map(([name]) => name);
+  return { variables: Object.fromEntries(wanted.filter(([name]) => !withheld.includes(name))), withheld };
+}

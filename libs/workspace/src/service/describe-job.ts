@@ -1,18 +1,17 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type CopySettings, sharedFoldersMax } from '@das/contracts';
+import { type CopySettings, type Variables, sharedFoldersMax } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
 import { selectAccounts } from '../core/copies/accounts.js';
 import { listSharedFolders } from '../core/copies/shared-folders.js';
 import type { PathRules } from '../core/copies/zones.js';
 import type { Proof } from '../core/proof.js';
-import { selectCopyVariables } from '../core/variables.js';
 import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
 
 /** Describes a job for the nodes that run it on a copy. @throws file system errors. */
-export function describeJob(proof: Proof, salt: string, rules: PathRules): CopySettings {
+export function describeJob(proof: Proof, salt: string, rules: PathRules, variables: Variables): CopySettings {
   const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = proof;
   const user = readUser();
   const readAccounts = (name: string): string => tryRead(() => readFileSync(`/etc/${name}`, 'utf8')) ?? '';
@@ -28,7 +27,7 @@ export function describeJob(proof: Proof, salt: string, rules: PathRules): CopyS
     limits: Object.fromEntries(Object.entries(limits).map(([name, [soft, hard]]) => [name, [soft, hard]])),
     sharedFolders: listSharedFolders(rules).slice(0, sharedFoldersMax),
     accounts: selectAccounts({ passwd: readAccounts('passwd'), group: readAccounts('group') }, user),
-    variables: selectCopyVariables(proof.variables, grants.variables),
+    variables,
     secrets: [...grants.variables],
     profile: nameProfile(proof, salt),
   };

@@ -29,3 +29,13 @@ it('announces a node that skips describe', async () => {
   await home.ask({ ask: 'apply', steps: 1, resultBytes: 1 }, { node: 'lab-3' });
   expect(home.events.map(({ node }) => node)).toEqual(['lab-2', 'lab-3']);
 });
+
+it('sends no variable with a token, even if --env names it, and names each one that an item could miss', async () => {
+  const ofUser = `das_abcdefghij_${'s'.repeat(43)}`;
+  await home.open({
+    variables: { A: home.token, URL: `nats://${ofUser}@lab`, DAS_TOKEN: home.token, DAS_NAMED: ofUser },
+    grants: { include: [], variables: ['A', 'DAS_NAMED'] },
+  });
+  expect(await home.ask(request)).toHaveProperty('settings.variables', { HOME: home.path });
+  expect(home.notes).toEqual([expect.stringContaining('do not get A, URL, DAS_NAMED,')]);
+});

@@ -3,6 +3,7 @@ import type { CopySettings, FileReply, FileRequest, JobAttempt, UsedPaths } from
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
+import { selectCopyVariables } from '../core/variables.js';
 import { type ProofFolder, readSalt } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { describeJob } from './describe-job.js';
@@ -54,6 +55,9 @@ export interface FileServiceEvent {
 export interface FileServiceOptions {
   readonly proofs: ProofFolder;
   readonly findNode: FindNode;
+  /** The tokens that this machine knows. No variable with one of them reaches a node. */
+  readonly tokens: readonly string[];
+  readonly note: (message: string) => void;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
   readonly clock?: Clock | undefined;
 }
@@ -87,9 +91,11 @@ export class FileService {
     private readonly returns: Returns,
     private readonly rules: JobRules,
   ) {
-    const { proofs, findNode, clock = new SystemClock() } = options;
+    const { proofs, findNode, tokens, note, clock = new SystemClock() } = options;
     const salt = readSalt(proofs);
-    this.#settings = describeJob(proof, salt, rules.places);
+    const { variables, withheld } = selectCopyVariables(proof.variables, proof.grants.variables, tokens);
+    if (withheld.length > 0) note(formatTokenNote(withheld));
+    this.#settings = describeJob(proof, salt, rules.places, variables);
     this.#inspector = new Inspector(rules, salt);
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
@@ -166,6 +172,9 @@ export class FileService {
 
 /** Returns the reply for what the service has thrown. */
 export const toRefusedReply = (error: unknown): FileReply => ({ answer: 'refused', refusal: toRefusal(error) });
+
+const formatTokenNote = (names: readonly string[]): string =>
+  `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;
 
 function describe(settings: CopySettings, arch: string): FileReply {
   if (arch !== process.arch)

@@ -27,6 +27,8 @@ export class ServedHome {
   readonly proofs = new ProofFolder({ HOME: this.path });
   readonly clock = new FakeClock();
   readonly events: FileServiceEvent[] = [];
+  readonly notes: string[] = [];
+  readonly token = 'token-of-the-cluster';
   readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
   service!: FileService;
   /** The node for which the cluster knows an attempt. By default, it is the one that has asked last. */
@@ -74,6 +76,8 @@ export class ServedHome {
       proofs,
       clock,
       findNode: (attempt) => this.findNode(attempt),
+      tokens: [this.token],
+      note: (message) => this.notes.push(message),
       onEvent: (event) => this.events.push(event),
     });
   }

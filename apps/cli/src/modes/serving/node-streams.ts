@@ -56,6 +56,8 @@ export class NodeStreams {
         clock: client.clock,
         onEvent,
         findNode,
+        note,
+        tokens: this.served.listTokens(),
       }));
       return (call) => service.answer(call);
     } catch (error) {

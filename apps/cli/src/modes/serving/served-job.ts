@@ -19,6 +19,8 @@ export interface ServedJob {
   readonly proofs: ProofFolder;
   /** Whether the user trusts the cluster. Otherwise the service refuses every request. */
   readonly isTrusted: boolean;
+  /** Returns the tokens that no node may get. It reads files, and most jobs never need it. */
+  readonly listTokens: () => readonly string[];
   readonly note: (message: string) => void;
 }
 
