@@ -41,7 +41,7 @@
     say send
     why=$(head -c "$size" 2>&1 >"$part/archive") || fail_to_write "$why"
     [ "$(sha256sum <"$part/archive")" = "$digest  -" ] || { say error damaged; exit 1; }
-    why=$({ mkdir "$part/$name" && tar -xozf "$part/archive" -C "$part/$name"; } 2>&1) ||
+    why=$({ mkdir -m 755 "$part/$name" && tar -xozf "$part/archive" -C "$part/$name"; } 2>&1) ||
       fail_to_write "$(printf %s "$why" | head -n 1)"
     rm "$part/archive"
     sync -f "$part" 2>/dev/null
@@ -61,6 +61,9 @@
     cd "$own/run" && exec node "$root/programs/$name/libs/ssh/scripts/attach.mjs" "$MARK"
   }
 
+  remove_root() {
+    while rmdir "$root" 2>/dev/null && [ -n "$created" ] && [ "$root" != "$created" ]; do root=${root%/*}; done
+  }
   remove() {
     stop_node
     rm -f "nodes/$NODE".*/uses*
@@ -72,8 +75,36 @@
     cd / && rmdir "$root/nodes" "$root/programs" 2>/dev/null && {
       created=$(cat "$root/created" 2>/dev/null)
       rm -f "$root/created"
-      while rmdir "$root" 2>/dev/null && [ -n "$created" ] && [ "$root" != "$created" ]; do root=${root%/*}; done
+      remove_root
     }
+  }
+
+  # Many systems give each user a group of the same name, and the umask 002.
+  is_private_group() {
+    case $(getent group "$1") in root:*:0: | "$user":*: | "$user":*:"$user") ;; *) return 1 ;; esac
+    [ "$1" = 0 ] || ! getent passwd | cut -d: -f1,4 | grep -vxF "$user:$1" | grep -q ":$1\$"
+  }
+  # Succeeds if no other ordinary user can rename our entries in a folder. In a user namespace, only `/` shows the ID of root.
+  is_protected() {
+    read -r mode _ owner group _ <<END
+$(ls -ldn "$1")
+END
+    [ -O "$1" ] || [ "$owner" = 0 ] || [ "$owner" = "$(stat -c %u /)" ] || return 1
+    case $mode in
+    d????????[tT]* | d????-??-*) ;;
+    d????w??-? | d????w??-?.) is_private_group "$group" ;;
+    *) return 1 ;;
+    esac
+  }
+  # Another user could replace the programs. As with StrictModes of sshd, the folders above the home do not count.
+  check_parents() {
+    parent=$root user=$(id -un)
+    while [ -n "$parent" ] && [ ! "$parent" -ef "$HOME" ]; do
+      parent=${parent%/*}
+      is_protected "$parent/" && continue
+      [ -z "$created" ] || remove_root
+      fail "shared ${parent:-/}"
+    done
   }
 
   own= system=$(uname -s)
@@ -88,10 +119,13 @@
   created= parent=$root
   while [ -n "$parent" ] && [ ! -e "$parent" ]; do created=$parent parent=${parent%/*}; done
   why=$(mkdir -p "$root" 2>&1) || fail_to_write "$why"
-  [ -O "$root" ] && [ -n "$(find "$root" -prune -user "$(id -u)")" ] && cd "$root" || fail "foreign $root"
+  [ -O "$root" ] && [ -n "$(find "$root" -prune -user "$(id -u)")" ] && cd -P "$root" && [ -O . ] || fail "foreign $root"
+  # A link could be replaced after the check, so only the real path is used.
+  root=$PWD created=${created:+$(cd -P "$created" && pwd)}
+  check_parents
   # The workers of root run as other users, which must pass through these folders.
   own=nodes/$NODE.$(uname -n)
-  why=$({ mkdir -p programs "$own/run" && chmod 711 . nodes "$own" && chmod 700 "$own/run"; } 2>&1) || fail_to_write "$why"
+  why=$({ mkdir -p programs "$own/run" && chmod 711 . nodes "$own" && chmod 755 programs && chmod 700 "$own/run"; } 2>&1) || fail_to_write "$why"
   [ -z "$created" ] || printf '%s\n' "$created" >created
   rm -rf "$own"/part-* "$own/uses-next"
 

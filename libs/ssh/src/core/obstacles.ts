@@ -80,6 +80,13 @@ export function explainBootError(text: string, errors: string): Obstacle {
   const known = new Map<string | undefined, [string, string?]>([
     ['unwritable', [`das cannot write to ${detail}`, `free 400 MB there, or ${folderHint}`]],
     ['foreign', [`${detail} belongs to another user`, folderHint]],
+    [
+      'shared',
+      [
+        `another user can rename the folders in ${detail}, and so replace the programs of das`,
+        `if that folder is yours, run chmod go-w on it; or ${folderHint}, such as /var/tmp`,
+      ],
+    ],
     ['system', [`it runs ${detail}, and a node needs Linux`]],
     ['setup', [`the line in DAS_SSH_SETUP has failed there${lastError ? ` (${lastError})` : ''}`, 'correct it for sh']],
   ]);
