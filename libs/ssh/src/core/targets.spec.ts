@@ -23,6 +23,24 @@ describe('a list of hosts', () => {
     expect(splitLoginFile('# all\n\n4/a  # big\r\nb\n')).toEqual(['4/a', 'b']);
   });
 
+  it.each(['2/:', '8/ ssh -4 -p 22 -lbob -i ~/.ssh/lab -J ann@gate:22 lab'])('can have %s in a file', (line) =>
+    expect(splitLoginFile(line)).toEqual([line]),
+  );
+
+  it.each([
+    './ssh lab',
+    'a,4//tmp/ssh lab',
+    'ssh -oProxyCommand=./x lab',
+    'ssh -p 22 -F config lab',
+    'ssh -4I ./library.so lab',
+    'ssh -E .bashrc lab',
+    'ssh -J -Fconfig lab',
+    'ssh -J a;./x lab',
+    'ssh other ./x lab',
+  ])('cannot have %s in a file, which could come from a stranger', (line) =>
+    expect(() => splitLoginFile(line)).toThrow('a file of hosts cannot'),
+  );
+
   it.each([
     '-oProxyCommand=x',
     'bob@-oX',

@@ -35,8 +35,20 @@ export const splitLogins = (text: string): string[] =>
     .map((entry) => entry.replaceAll('\0', ',').trim())
     .filter((entry) => entry !== '');
 
-/** Returns the entries in the text of `--sshloginfile`. */
-export const splitLoginFile = (text: string): string[] => splitLogins(text.replaceAll(/(^|\s)#.*/g, '$1'));
+/** An entry whose options neither run a program nor write a file. {@link parseLogin} checks its last word. */
+const plainEntry = /^(\d+\/ ?)?(ssh( -[46Cq]| -[plJ] ?\w[\w.@:-]*| -i ?[\w~./][\w./-]*)* )?\S+$/;
+
+/** Returns the entries in the text of `--sshloginfile`, which can come from a stranger. @throws UsageError. */
+export function splitLoginFile(text: string): string[] {
+  const entries = splitLogins(text.replaceAll(/(^|\s)#.*/g, '$1'));
+  const words = entries.map((entry) => entry.split(/\s+/)).find((all) => !plainEntry.test(all.join(' ')));
+  if (words === undefined) return entries;
+  throw new UsageError(`a file of hosts cannot choose the command ${JSON.stringify(words.slice(0, -1).join(' '))}`, {
+    field: '--sshloginfile',
+    expected: 'a host in each line, alone or after ssh with the options -p, -l, -i, -J, -4, -6, -C and -q',
+    hint: 'if you trust this command, give it with -S, or write its options into ~/.ssh/config',
+  });
+}
 
 /** Parses entries. A later entry replaces an earlier one for the same host. @throws UsageError, which names `field`. */
 export function parseTargets(entries: readonly string[], field: string): Targets {
