@@ -20,6 +20,7 @@ export {
 } from './machine/find-program.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
+export { readSpareBytes } from './machine/spare-space.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/durable';
 export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/request-http.js';

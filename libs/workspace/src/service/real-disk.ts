@@ -1,7 +1,7 @@
-import { accessSync, constants, renameSync, statfsSync } from 'node:fs';
+import { accessSync, constants, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeExactly } from '@das/bundles';
-import { createId } from '@das/platform/basics';
+import { createId, readSpareBytes } from '@das/platform/basics';
 import { stagedPrefix } from '../core/copies/zones.js';
 import { getName } from '../core/path-names.js';
 import type { Disk } from '../core/replay/dry-run.js';
@@ -11,15 +11,8 @@ import { actOn, getCode } from './refusal.js';
 import { type Walker, withWalker } from './walker.js';
 
 const nameBytesMax = 255;
-/** Staged files leave this much of a disk free (bytes), or a twentieth of a small disk. */
-const reserveBytes = 256 * 1024 * 1024;
-
-/** Returns the space that the changes of copies may use (bytes). Some file systems report no size. @throws file system errors. */
-export function readFreeBytes(walker: Walker, folder: string): number {
-  const { bavail, blocks, bsize, files, ffree } = statfsSync(walker.enter(folder));
-  if (files > 0 && ffree === 0) return -1;
-  return blocks === 0 ? Infinity : bavail * bsize - Math.min(reserveBytes, (blocks * bsize) / 20);
-}
+/** The usual space for a folder, a link, or a single byte of a file. */
+export const blockBytes = 4_096;
 
 /** Two mounts can have one device. The kernel compares them before it finds that the source is missing. */
 function areApart(walker: Walker, one: string, other: string): boolean {
@@ -34,6 +27,7 @@ function areApart(walker: Walker, one: string, other: string): boolean {
 
 /** Returns the disk as the check of a log sees it. `staged` has the staged files of that log. Its methods throw RefusalError. */
 export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlySet<string>): Disk {
+  let folderBytes = 0;
   return {
     inspect(path) {
       // The kernel does not report this below a folder that is still missing.
@@ -52,7 +46,7 @@ export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlyS
     },
     list: (folder) => actOn(folder, () => listNames(walker, folder)).filter((name) => !staged.has(join(folder, name))),
     areApart: (one, other) => one !== other && areApart(walker, one, other),
-    isFull: (folder) => actOn(folder, () => readFreeBytes(walker, folder) < 0),
+    isFull: (folder) => actOn(folder, () => readSpareBytes(walker.enter(folder)) < (folderBytes += blockBytes)),
     findDenial(path) {
       try {
         return void accessSync(walker.locate(path), constants.W_OK);

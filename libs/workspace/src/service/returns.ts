@@ -7,9 +7,11 @@ import {
   limits,
   recordedBytesMax,
 } from '@das/contracts';
+import { readSpareBytes } from '@das/platform/basics';
 import type { Ending, Proof } from '../core/proof.js';
 import type { PartRecord, PartRecords } from '../proofs/part-record.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import { RefusalError } from './refusal.js';
 import { completeReplay } from './replay.js';
 
 type Request<Ask> = Extract<FileRequest, { readonly ask: Ask }>;
@@ -52,11 +54,14 @@ export class Returns {
     return { answer: 'recover', content, resultBytes: results.length, failure };
   }
 
+  /** @throws RefusalError if the disk lacks space for the results, and for their copy in the record. */
   async save(attempt: JobAttempt, { offset, content: bytes }: Request<'save'>): Promise<FileReply> {
     const record = this.records.get(attempt);
     if ((await record.readDecision()) !== undefined) return { answer: 'fenced' };
     const saved = offset === 0 ? 0 : await record.countSavedBytes();
     if (offset > saved || offset + bytes.length > recordedBytesMax) return { answer: 'restart' };
+    if (offset + 2 * bytes.length > readSpareBytes(this.proofs.path))
+      throw new RefusalError({ kind: 'submitterDisk', path: this.proofs.path, detail: 'ENOSPC' });
     // A repeated request has a smaller offset.
     if (offset === saved) await record.save(offset, bytes);
     return { answer: 'done' };

@@ -1,13 +1,14 @@
 import { constants, unlinkSync, writeSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
+import { readSpareBytes } from '@das/platform/basics';
 import { getParent } from '../core/path-names.js';
 import { planReplay } from '../core/replay/plan.js';
 import type { Range, Step } from '../core/replay/steps.js';
 import type { Stage, StagingJournal } from '../proofs/staging-journal.js';
 import type { Helper, SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
-import { openDisk, readFreeBytes } from './real-disk.js';
+import { blockBytes, openDisk } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
 import { type Walker, withWalker } from './walker.js';
 
@@ -40,8 +41,14 @@ const refuse = (detail: string, path?: string): RefusalError => new RefusalError
 
 /** A change of an existing file also needs space in that file, and a write needs space for the old bytes. */
 function measureSpace(change: FileChange): number {
-  if (!('dataBytes' in change)) return 0;
-  return change.dataBytes * (change.kind === 'create' ? 1 : change.kind === 'write' && change.keptBytes > 0 ? 3 : 2);
+  if (!('dataBytes' in change)) return blockBytes;
+  if (change.kind === 'create') return change.dataBytes;
+  return 3 * blockBytes + change.dataBytes * (change.kind === 'write' && change.keptBytes > 0 ? 3 : 2);
+}
+
+function checkSpace(walker: Walker, { path }: FileChange, staged: string, bytes: number): void {
+  if (bytes > actOn(path, () => readSpareBytes(walker.enter(getParent(staged)))))
+    throw new RefusalError({ kind: 'submitterDisk', path, detail: 'ENOSPC' });
 }
 
 /** The log of one attempt and its staged files, before they are visible. All methods except {@link discard} throw RefusalError. */
@@ -74,6 +81,8 @@ export class StagedPart {
       file.receivedBytes + piece.length > change.dataBytes ||
       ('bytes' in change && offset + piece.length > change.bytes);
     if (isTooLong || offset < start + size) throw refuse('returns more content than it has announced', change.path);
+    // A piece can use more space than it has bytes.
+    checkSpace(walker, change, file.path, this.context.load.awaitedBytes);
     const position = change.kind === 'create' ? offset : file.receivedBytes;
     actOn(change.path, () =>
       walker.open(file.path, constants.O_WRONLY, (descriptor) => {
@@ -114,6 +123,7 @@ export class StagedPart {
         return this.#files.get(index) ?? { path: places.get(index)!, ranges: [] };
       });
       for (const [index, path] of places) this.#createFile(walker, index, path);
+      this.#checkSpaceOfRanges(walker);
       return steps;
     });
   }
@@ -140,11 +150,19 @@ export class StagedPart {
     this.#steps = undefined;
   }
 
+  /** The staged file of a write has no gaps. In the real file, each range can need another block at both ends. */
+  #checkSpaceOfRanges(walker: Walker): void {
+    let bytes = 0;
+    for (const [index, { path, ranges }] of this.#files) {
+      const change = this.#log[index]!;
+      if (change.kind === 'write') checkSpace(walker, change, path, (bytes += 2 * blockBytes * ranges.length));
+    }
+  }
+
   #createFile(walker: Walker, index: number, path: string): void {
     const change = this.#log[index]!;
     actOn(change.path, () => {
-      if (measureSpace(change) + this.context.load.awaitedBytes > readFreeBytes(walker, getParent(path)))
-        throw new RefusalError({ kind: 'submitterDisk', path: change.path, detail: 'ENOSPC' });
+      checkSpace(walker, change, path, measureSpace(change) + this.context.load.awaitedBytes);
       this.#count('awaitedBytes', measureSpace(change));
       this.context.journal.addFolder(getParent(path));
       this.#files.set(index, { path, ranges: [], receivedBytes: 0 });

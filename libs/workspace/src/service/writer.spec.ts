@@ -231,7 +231,7 @@ describe('no staged file remains', () => {
     ['a write into an existing file', () => rewrite('p/old', 'x'.repeat(3_000))],
   ])('if the disk has no room for %s', async (_, createChange) => {
     // The reserve is 50,000 bytes. The write finds room for its staged file, but not for the real one.
-    const bavail = createChange().kind === 'folder' ? 49 : 54;
+    const bavail = createChange().kind === 'folder' ? 51 : 54;
     jest.spyOn(fs, 'statfsSync').mockReturnValue({ bavail, blocks: 1_000, bsize: 1_000 } as never);
     expect([await send([createChange()]), home.listAll(), readText('p/old')]).toEqual([
       'submitterDisk',
