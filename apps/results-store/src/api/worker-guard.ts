@@ -1,8 +1,23 @@
-import { type Claim, Fault, type Operation, hasRole, sealObject } from '@das/contracts';
-import type { Clock, NodeId } from '@das/kernel';
+import { join } from 'node:path';
+import {
+  type Claim,
+  Fault,
+  type Operation,
+  acquireLock,
+  appendBlock,
+  appendCommandOutput,
+  appendEvents,
+  commitPart,
+  hasRole,
+  putObjectPage,
+  sealObject,
+  stageOutput,
+} from '@das/contracts';
+import { type Clock, type NodeId, tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { readSpareBytes } from '@das/platform/basics';
 import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
@@ -13,6 +28,12 @@ const rememberedMs = 10_000;
 const ranRememberedMs = 3_600_000;
 /** Maximum number of remembered roles, and of remembered claims. */
 const rememberedMax = 10_000;
+/** The operations with which a worker adds data. */
+const writes: ReadonlySet<string> = new Set(
+  [acquireLock, appendBlock, appendCommandOutput, appendEvents, commitPart, putObjectPage, stageOutput].map(
+    ({ name }) => name,
+  ),
+);
 
 /**
  * Checks the claims that an operation declares, if its sender is a worker. A sender that is not in the table of nodes counts as a worker.
@@ -31,12 +52,13 @@ export class WorkerGuard {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'findNode'> & ClaimChecker,
+    private readonly settings: CommonSettings,
   ) {}
 
   /**
    * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
    * `perform` gets the request to use, because the store must verify the uploads of workers.
-   * @throws Fault NOT_YOUR_ATTEMPT; the faults of the store.
+   * @throws Fault NOT_YOUR_ATTEMPT, or STORE_UNAVAILABLE if the disk is nearly full; the faults of the store.
    */
   async run<Request, Reply>(
     operation: Operation<Request, unknown>,
@@ -47,6 +69,7 @@ export class WorkerGuard {
     try {
       if (this.bus.role === undefined || sender === this.bus.node) return await perform(request);
       await this.#check(operation, request, sender);
+      if (writes.has(operation.name)) await this.#checkSpace(sender);
       const verify = operation.name === sealObject.name && !(await this.#isControl(sender));
       return await perform(verify ? { ...request, verify } : request);
     } catch (error) {
@@ -58,6 +81,15 @@ export class WorkerGuard {
         );
       throw error;
     }
+  }
+
+  /** The worker keeps its results, and tries again. Only a database that `das up` has started has a known folder. */
+  async #checkSpace(sender: string): Promise<void> {
+    const folder = join(this.settings.DAS_HOME, 'postgres');
+    if (tryOr(() => readSpareBytes(folder), Infinity) > 0 || (await this.#isControl(sender))) return;
+    throw new Fault('STORE_UNAVAILABLE', 'the disk of the database is nearly full, so workers cannot store data', {
+      hint: `free some space on ${this.bus.node}`,
+    });
   }
 
   /** A node starts many parts at once. Their requests wait for the first check, whose result is then remembered. */
@@ -110,10 +142,11 @@ export class WorkerGuard {
   }
 }
 
-const listStoredClaims = ({ attempt, runs, item, ran, uses }: Claim): StoredClaim[] => [
+const listStoredClaims = ({ attempt, runs, item, ran, recent, uses }: Claim): StoredClaim[] => [
   ...(attempt ? [{ attempt }] : []),
   ...(runs ? [{ runs, item }] : []),
   ...(ran ? [{ ran }] : []),
+  ...(recent ? [{ recent }] : []),
   ...(uses ? [{ uses }] : []),
 ];
 
@@ -121,6 +154,7 @@ const listStoredClaims = ({ attempt, runs, item, ran, uses }: Claim): StoredClai
 function formatClaim(claim: StoredClaim): string {
   if ('runs' in claim) return `a live attempt of job ${claim.runs}`;
   if ('ran' in claim) return `any attempt of job ${claim.ran}`;
+  if ('recent' in claim) return `an open job ${claim.recent}`;
   if ('uses' in claim) return `an attempt of a job that uses ${claim.uses}`;
   const { job, generation, part, attempt } = claim.attempt;
   return `attempt ${attempt} of ${part} in generation ${generation} of job ${job}`;

@@ -16,6 +16,8 @@ export interface Claim {
   readonly item?: number | undefined;
   /** The sender has or had an attempt of this job. */
   readonly ran?: JobId | undefined;
+  /** This job exists, and has not ended more than a minute ago. */
+  readonly recent?: JobId | undefined;
   /** The sender has or had an attempt of a running job that uses the object or the code with this digest. */
   readonly uses?: string | undefined;
   /** The body uses a feature that only control nodes may use. */

@@ -9,9 +9,10 @@ import { count, jobIdSchema } from '../values/ids.js';
 /** Maximum number of events in one request or reply. */
 export const eventsPerMessageMax = 1_000;
 
-/** A worker writes only the logs, output and notes of its jobs. They can arrive after its attempts have ended. */
+/** A worker writes only the logs, output and notes of its jobs. The last lines of a cancelled job arrive after its end. */
 const claimEvent = (event: JobEvent): Claim => ({
   ran: event.job,
+  recent: event.job,
   node: 'node' in event ? event.node : undefined,
   needsControl: event.job === clusterEvents || !['log', 'output', 'note'].includes(event.event),
 });

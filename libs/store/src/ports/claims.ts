@@ -6,6 +6,7 @@ export type StoredClaim =
   | { readonly attempt: AttemptRef }
   | { readonly runs: JobId; readonly item?: number | undefined }
   | { readonly ran: JobId }
+  | { readonly recent: JobId }
   | { readonly uses: string };
 
 /** `obsolete`: the job or the generation no longer exists. The request cannot read or change anything, and its reply says so. */

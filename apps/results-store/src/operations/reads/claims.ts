@@ -13,20 +13,26 @@ export async function checkClaim(db: Database, node: string, claim: StoredClaim)
   if (!nodeIdSchema.safeParse(node).success) return 'false';
   if ('attempt' in claim) return checkAttempt(db, node, claim.attempt);
   if ('ran' in claim) return (await findPart(db, claim.ran, matchAttempt(node))).verdict;
+  if ('recent' in claim) return checkRecent(db, claim.recent);
   if ('uses' in claim) return checkUse(db, node, claim.uses);
   const { runs: job, item } = claim;
   if (item !== undefined && (await checkRuns(db, node, job, selectPartOfItem(item))) === 'true') return 'true';
   return checkRuns(db, node, job, matchAttempt(node));
 }
 
-/** Time after the end of a job for which its nodes can still fetch its objects (ms). Another job on the node may wait for that fetch. */
+/** Time after the end of a job for which its nodes can still write its log, and fetch its objects for another job (ms). */
 const endedGraceMs = 60_000;
+const isRecent = sql`(finished_at is null or finished_at > (extract(epoch from now()) * 1000)::bigint - ${inline(endedGraceMs)})`;
+
+async function checkRecent(db: Database, job: JobId): Promise<ClaimVerdict> {
+  return (await db.query(sql`select from jobs where id = ${job} and ${isRecent}`)).length > 0 ? 'true' : 'false';
+}
 
 /** Returns whether the node has or had an attempt of a recent job that uses the object or the code. */
 async function checkUse(db: Database, node: string, digest: string): Promise<ClaimVerdict> {
   const jobs = await db.query(
     sql`select from jobs j
-       where (finished_at is null or finished_at > (extract(epoch from now()) * 1000)::bigint - ${inline(endedGraceMs)})
+       where ${isRecent}
          and (code = ${digest} or exists (
            select from job_objects where sha256 = ${digest} and job_no = any(array[j.no, j.input_of] || j.results_of)))
          and (exists (select from open_parts p where p.job_no = j.no and ${matchAttempt(node)})
