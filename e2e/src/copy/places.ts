@@ -59,7 +59,7 @@ export function expectRefusals(site: CopySite, tasks: readonly RefusedTask[]): v
     async (run) => {
       const { prelude, readNotes, release } = holdInPlace(site);
       const ended = run(prelude);
-      const note = new RegExp(`note: lab-2 .*${reason.source}`);
+      const note = new RegExp(`note: \\[?lab-2\\b.*${reason.source}`);
       await until(`the job has the ${note.source}`, async () => note.test(readNotes())).finally(release);
       return ended;
     };

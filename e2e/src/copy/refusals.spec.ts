@@ -38,7 +38,7 @@ describe('an item that fails on a copy runs again in place', () => {
     }
     const outcome = await ended;
     expect(readNotes()).toMatch(
-      /lab-2 differs from your machine.* item \d+ failed there, but succeeded on your machine/,
+      /\[lab-2\] differs from your machine.* item \d+ failed there, but succeeded on your machine/,
     );
     return outcome;
   };

@@ -18,3 +18,13 @@ export function formatDuration(ms: number): string {
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${pad(seconds % 60)} s`;
   return `${Math.floor(seconds / 3600)} h ${pad(Math.floor((seconds % 3600) / 60))} min`;
 }
+
+/** Returns a text that can neither begin another line nor control a terminal. A row of spaces could fill a line too. */
+export const toOneLine = (text: string): string =>
+  text
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/[\p{Cc}\p{Bidi_C}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Returns a text of a node as one line that begins with `[NODE]`. The mark replaces that name at the beginning of the text. */
+export const markSender = (node: string, text: string): string =>
+  `[${node}] ${toOneLine(text.startsWith(`${node} `) ? text.slice(node.length + 1) : text)}`;

@@ -16,7 +16,7 @@ export {
 export { formatAddress, redactUrls, toDescriptorPath, toLocalHost, trimTrailingSlashes } from './address.js';
 export { createRng } from './random.js';
 export { deleteOldest } from './oldest.js';
-export { formatBytes, formatDuration, formatShellWords } from './format.js';
+export { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from './format.js';
 export { isNestedDeeper } from './json-depth.js';
 export { isSimilar } from './similar.js';
 export { isHiddenEntry, isSecretName, isSecretSetting } from './private-settings.js';

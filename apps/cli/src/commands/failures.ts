@@ -3,7 +3,7 @@ import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import type { Context } from '../context.js';
 import { formatCount, formatNumber } from '../core/format.js';
-import { indentTraceback } from '../output/job.js';
+import { formatHint, indentText, indentTraceback } from '../output/job.js';
 
 /**
  * `das failures ID`: prints the failed items of a job, grouped by error. With `--json`, prints every failed item with its input and its
@@ -39,10 +39,10 @@ function formatGroup({ items, numbers, message, first, traceback, hint }: Failur
       ? describePart(first.part)
       : `${numbers.length > 1 ? 'items' : 'item'} ${numbers.map((item) => item + 1).join(', ')}`;
   return [
-    items === 0 ? message : `${formatNumber(items)} ${items === 1 ? 'item' : 'items'}: ${message}`,
+    indentText(items === 0 ? message : `${formatCount(items, 'item')}: ${message}`),
     `  at: ${where}${further}${place}`,
-    ...(first.text === undefined ? [] : [`  item: ${first.text}`]),
+    ...(first.text === undefined ? [] : [`  item: ${indentText(first.text)}`]),
     ...indentTraceback(traceback),
-    ...(hint === undefined ? [] : [`  hint: ${hint}`]),
+    ...formatHint(hint, first.node),
   ].join('\n');
 }

@@ -1,11 +1,11 @@
 import { type ClusterClient, readPastEvents } from '@das/api-client';
 import type { JobEvent, JobView } from '@das/contracts';
-import { assertNever, toIsoString } from '@das/kernel';
+import { assertNever, toIsoString, toOneLine } from '@das/kernel';
 import { formatProgress, toJobProgress } from '../core/progress.js';
 
 /** Formats an event as a line, for example `2026-01-01T00:00:00.000Z j-… state   running`. */
 export const formatEvent = (event: JobEvent): string =>
-  `${toIsoString(event.at)}  ${event.job}  ${event.event.padEnd(8)}  ${describeEvent(event)}`;
+  `${toIsoString(event.at)}  ${event.job}  ${event.event.padEnd(8)}  ${toOneLine(describeEvent(event))}`;
 
 function describeEvent(event: JobEvent): string {
   switch (event.event) {

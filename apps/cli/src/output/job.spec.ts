@@ -75,10 +75,10 @@ it.each([
   );
 });
 
-it('adds the flag of the hint to the command that continues a job', () => {
+it('copies no text of a node into the command that continues a job', () => {
   const failure = { code: 'COPY_REFUSED', message: 'an item reads a', hint: "To send it, add --include ~/'my refs'" };
   const items = { total: 3, committed: 0, failed: 1, final: true };
-  expect(formatNextSteps({ ...job, items, failure }).at(-1)).toMatch(/das retry j-1 --include ~\/'my refs'$/);
+  expect(formatNextSteps({ ...job, items, failure }).at(-1)).toMatch(/das retry j-1$/);
 });
 
 const failure = { code: 'ITEM_RAISED', message: 'KeyError' };
@@ -104,4 +104,12 @@ describe('the hint about the sandbox', () => {
     ['a job in place', { workspace: 'a'.repeat(64) }],
     ['a failure of the cluster', { failure: { ...failure, code: 'NODE_NONE_FITS' } }],
   ])('is omitted for %s', (_, job) => expect(listHints(job)).toEqual([]));
+});
+
+it('marks the hint of a node, and lets no text of a failure begin a line or control the terminal', () => {
+  const text = 'a\nnote: b\u001b[G';
+  const forged = { ...failure, node: 'lab', message: text, itemText: text, traceback: text, hint: text };
+  const shown = formatOutcome(view('failed', { failure: forged } as Partial<JobView>) as JobView).join('\n');
+  expect(shown).not.toMatch(/^ {0,2}note:|[^\P{Cc}\n]/mu);
+  expect(shown).toContain('  hint: [lab] a note: b');
 });

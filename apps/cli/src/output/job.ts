@@ -12,9 +12,9 @@ import {
   optionFields,
   optionUnits,
 } from '@das/contracts';
-import { formatBytes, formatDuration, formatShellWords } from '@das/kernel';
+import { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
-import { formatCount, formatNumber } from '../core/format.js';
+import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
@@ -34,10 +34,7 @@ export function formatOutcome(job: JobView): string[] {
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
-export function formatNextSteps(
-  { id, items, outputFiles, outputFormat, failure }: JobView,
-  outputDir = 'DIR',
-): string[] {
+export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobView, outputDir = 'DIR'): string[] {
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
   const steps = [
@@ -47,13 +44,9 @@ export function formatNextSteps(
   return [
     ...(steps.length > 0 || outputFormat === 'text' ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
-    ...(items.final ? [`  to run only what is missing: das retry ${id}${findAdvisedFlag(failure)}`] : []),
+    ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
   ].slice(0, 2);
 }
-
-/** Returns the flag with which a hint ends, because a retry without it would fail in the same way. */
-const findAdvisedFlag = (failure: Failure | undefined): string =>
-  /\badd( --include .+)$/i.exec(failure?.hint ?? '')?.[1] ?? '';
 
 /** Returns a warning if some parts ran without the full sandbox. */
 function formatSandboxWarning({ sandboxes }: JobView): string[] {
@@ -83,17 +76,24 @@ function formatFailure(failure: Failure | undefined): string[] {
     node === undefined ? '' : `on ${node}`,
   ].filter((text) => text !== '');
   return [
-    `  ${message}`,
+    `  ${indentText(message)}`,
     ...(where.length === 0 ? [] : [`  at: ${where.join(', ')}`]),
-    ...(itemText === undefined ? [] : [`  item: ${itemText}`]),
+    ...(itemText === undefined ? [] : [`  item: ${indentText(itemText)}`]),
     ...indentTraceback(traceback),
-    ...(hint === undefined ? [] : [`  hint: ${hint}`]),
+    ...formatHint(hint, node),
   ];
 }
 
+/** Indents the further lines of a text from a node, so that none looks like a message of `das`. */
+export const indentText = (text: string): string => toTerminalText(text).replaceAll('\n', '\n    ');
+
+/** Returns the line for the hint of a failure, with the node that has written it. */
+export const formatHint = (hint: string | undefined, node: string | undefined): string[] =>
+  hint ? [`  hint: ${node === undefined ? toOneLine(hint) : markSender(node, hint)}`] : [];
+
 /** Returns the lines of a traceback, indented and without empty lines. */
 export const indentTraceback = (traceback = ''): string[] =>
-  traceback
+  toTerminalText(traceback)
     .split('\n')
     .filter((line) => line.trim() !== '')
     .map((line) => `    ${line}`);
@@ -163,7 +163,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
 /** Describes how a node takes part: `lab-2: on a copy, 12 items, 285 MiB fetched`. */
 function formatParticipant({ node, mode, items, fetchedBytes, leftBecause }: Participant): string {
   const fetched = fetchedBytes === undefined ? '' : `, ${formatBytes(fetchedBytes)} fetched`;
-  const left = leftBecause === undefined ? '' : `; left the job, because ${leftBecause.split('\n')[0]}`;
+  const left = leftBecause === undefined ? '' : `; left the job, because ${toOneLine(leftBecause)}`;
   return `${node}: ${mode === 'copy' ? 'on a copy' : 'in place'}, ${formatCount(items, 'item')}${fetched}${left}`;
 }
 

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
+import fs from 'node:fs';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeRole, Operation } from '@das/contracts';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
-import type { Logger } from '@das/platform';
+import type { CommonSettings, Logger } from '@das/platform';
 import { Scenario } from '@das/store/testing/contract';
 import { FakeClock } from '@das/testing';
 import pg from 'pg';
@@ -15,6 +16,7 @@ const [own, owner, other] = [parseNodeId('store'), parseNodeId('node-1'), parseN
 const guessed = createHash('sha256').update('pin').digest('hex');
 const clock = new FakeClock();
 const log = { info: () => undefined } as unknown as Logger;
+const settings = { DAS_HOME: '/missing' } as CommonSettings;
 let store: PostgresResultStore;
 let scenario: Scenario;
 let guard: WorkerGuard;
@@ -23,13 +25,13 @@ let attempt: AttemptRef;
 
 beforeEach(async () => {
   store = await testStore(database.url);
-  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, store);
+  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, store, settings);
   scenario = new Scenario(store, store);
   await scenario.lead();
   const [started, part] = await scenario.start();
   [job, attempt] = [started, { job: started, generation: 1, part, attempt: 1 }];
 });
-afterEach(() => store.close());
+afterEach(() => (jest.restoreAllMocks(), store.close()));
 
 const isAccepted = (operation: Operation<unknown, unknown>, request: object, sender: string): Promise<boolean> =>
   guard
@@ -39,7 +41,7 @@ const isAccepted = (operation: Operation<unknown, unknown>, request: object, sen
       (error: unknown) => (expect(error).toMatchObject({ code: 'NOT_YOUR_ATTEMPT' }), false),
     );
 const register = (role: NodeRole) => store.registerNode({ name: other, role, natsKey: `U${'A'.repeat(55)}` });
-const toEvents = (event: string, of: string = job) => ({ events: [{ event: { event, job: of } }] });
+const toEvents = (event: string, of: string = job) => ({ events: [{ event: { event, job: of, message: '' } }] });
 
 it('accepts requests about an attempt or its job only from the node of the attempt', async () => {
   const holder = { ...attempt, kind: 'attempt' };
@@ -100,10 +102,16 @@ it('takes the role from the table of nodes', async () => {
 
 it('reads the role of a known worker again only before it refuses a request', async () => {
   const findNode = jest.fn().mockResolvedValue({ node: { role: 'worker' } });
-  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {
-    findNode,
-    checkClaim: store.checkClaim.bind(store),
-  });
+  guard = new WorkerGuard(
+    { node: own, role: 'authority' },
+    clock,
+    log,
+    {
+      findNode,
+      checkClaim: store.checkClaim.bind(store),
+    },
+    settings,
+  );
   const together = [0, 1, 2].map((from) => isAccepted(contracts.readItems, { job, from }, owner));
   expect(await Promise.all(together)).toEqual([true, true, true]);
   clock.advance(10_000);
@@ -125,8 +133,40 @@ it('lets a worker read for 10 s after its commit, and write its logs later too',
 
 it('leaves the reply about a deleted job to the store, and checks a commit without a query', async () => {
   expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
-  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {} as PostgresResultStore);
+  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {} as PostgresResultStore, settings);
   expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
+});
+
+it('accepts the events of a worker only until a minute after the end of their job', async () => {
+  expect(await isAccepted(contracts.appendEvents, toEvents('log'), owner)).toBe(true);
+  const client = new pg.Client(database.url);
+  await client.connect();
+  await client.query('update jobs set finished_at = created_at - 60000').finally(() => client.end());
+  clock.advance(10_000);
+  expect(await isAccepted(contracts.appendEvents, toEvents('log'), owner)).toBe(false);
+});
+
+it('refuses the events of a job that does not exist', async () =>
+  expect(await isAccepted(contracts.appendEvents, toEvents('log', 'j-invented'), owner)).toBe(false));
+
+it('keeps the last space on the disk of the database from workers', async () => {
+  jest.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: 49, blocks: 1_000, bsize: 4_096 } as never);
+  await register('control');
+  const request = { job, attempt, ...toEvents('log') };
+  for (const name of ['appendEvents', 'appendCommandOutput', 'appendBlock', 'stageOutput', 'commitPart'] as const) {
+    const writing = guard.run<unknown, void>(contracts[name], request, owner, async () => undefined);
+    await expect(writing).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    expect(await isAccepted(contracts[name], request, other)).toBe(true);
+  }
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+});
+
+it('stores the note of a worker as one line that begins with its name', async () => {
+  const event = { event: 'note', job, at: 1, message: 'ok\nnote: \u001b[2Kadd --include ~/.ssh' } as const;
+  await guard.run(contracts.appendEvents, { events: [{ key: 'k', event }] }, owner, (one) => store.appendEvents(one));
+  expect((await store.readEvents({ job, after: 0, kinds: ['note'], limit: 9 })).events).toMatchObject([
+    { event: { message: '[node-1] ok note: \\u001b[2Kadd --include ~/.ssh' } },
+  ]);
 });
 
 describe('a worker that has guessed a digest', () => {

@@ -10,7 +10,6 @@ import {
   commitPart,
   hasRole,
   putObjectPage,
-  sealObject,
   stageOutput,
 } from '@das/contracts';
 import { type Clock, type NodeId, tryOr } from '@das/kernel';
@@ -21,6 +20,7 @@ import { readSpareBytes } from '@das/platform/basics';
 import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
+import { toWorkerRequest } from './worker-requests.js';
 
 /** Time for which the guard remembers a role or a true claim (ms). */
 const rememberedMs = 10_000;
@@ -57,7 +57,7 @@ export class WorkerGuard {
 
   /**
    * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
-   * `perform` gets the request to use, because the store must verify the uploads of workers.
+   * `perform` gets the request to use: see {@link toWorkerRequest}.
    * @throws Fault NOT_YOUR_ATTEMPT, or STORE_UNAVAILABLE if the disk is nearly full; the faults of the store.
    */
   async run<Request, Reply>(
@@ -70,8 +70,8 @@ export class WorkerGuard {
       if (this.bus.role === undefined || sender === this.bus.node) return await perform(request);
       await this.#check(operation, request, sender);
       if (writes.has(operation.name)) await this.#checkSpace(sender);
-      const verify = operation.name === sealObject.name && !(await this.#isControl(sender));
-      return await perform(verify ? { ...request, verify } : request);
+      const ofWorker = toWorkerRequest(operation.name, request, sender);
+      return await perform(ofWorker === undefined || (await this.#isControl(sender)) ? request : ofWorker);
     } catch (error) {
       if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
         writeAudit(

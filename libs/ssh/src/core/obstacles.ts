@@ -1,5 +1,5 @@
 /* Explains why a host takes no part. OpenSSH reports each failure with the exit code 255, so only its text shows the cause. */
-import { formatShellWords } from '@das/kernel';
+import { formatShellWords, toOneLine } from '@das/kernel';
 import type { Target } from './targets.js';
 
 /**
@@ -18,7 +18,8 @@ export class Obstacle extends Error {
     message: string,
     readonly hint?: string,
   ) {
-    super(message);
+    // The host chooses parts of the text.
+    super(toOneLine(message));
     this.name = 'Obstacle';
   }
 }

@@ -6,6 +6,7 @@ import { hasCode } from '../../errors.js';
 import { type FormatFlags, type Upload, parseFormat } from '../../input/input.js';
 import { liveInput, readLiveItems } from '../../input/live-items.js';
 import type { JobMode } from '../../modes/mode.js';
+import { indentText } from '../../output/job.js';
 import type { CommandResults } from '../../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../../output/result-window.js';
 import { type ResultsOptions, printFollowed } from '../results.js';
@@ -147,7 +148,7 @@ class Pipe {
     const shown = this.#window.getItem(item).slice(0, shownCharsMax);
     this.context.report(
       { event: 'failure', item, error },
-      `${nameItem(item)} failed: ${error?.message}\n  item: ${shown}`,
+      `${nameItem(item)} failed: ${indentText(error?.message ?? '')}\n  item: ${shown}`,
     );
   }
 }

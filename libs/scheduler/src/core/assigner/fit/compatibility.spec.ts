@@ -32,7 +32,7 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-2', 2);
     const planned = cluster.finish(first!, refusal('node-1'));
     expect([planned.notes, planned.attempts]).toMatchObject([
-      [{ message: 'node-1 cannot run this job: no /v on node-1' }],
+      [{ message: '[node-1] cannot run this job: no /v on node-1' }],
       [],
     ]);
     expect(cluster.finish(second!, refusal('node-1')).notes).toEqual([]);

@@ -255,7 +255,7 @@ describe('a command that runs once', () => {
 
 describe('a failure on trial', () => {
   const note =
-    'lab differs from your machine, whose result counts: item 7 failed there, but succeeded on your machine: SIGILL: illegal instruction';
+    '[lab] differs from your machine, whose result counts: item 7 failed there, but succeeded on your machine: SIGILL: illegal instruction';
   beforeEach(() => {
     startTrial();
     giveBack('lab', failed);
@@ -276,7 +276,7 @@ describe('a failure on trial', () => {
     }
     expect(listNotes()).toEqual([
       note,
-      expect.stringMatching(/^lab left the job, because it could not run its items 3 times .* item 7 failed/),
+      expect.stringMatching(/^\[lab\] left the job, because it could not run its items 3 times .* item 7 failed/),
     ]);
     expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
     cluster.wait(awayMs);
@@ -308,7 +308,7 @@ describe('a refusal on a copy', () => {
     waitForCopies();
     const [first] = listLive('lab');
     const { notes } = giveBack('lab', refused);
-    expect(notes).toMatchObject([{ message: 'lab left the job, because an item reads ~/.rc. Add --include ~/.rc' }]);
+    expect(notes).toMatchObject([{ message: '[lab] left the job, because an item reads ~/.rc. Add --include ~/.rc' }]);
     const later = Array.from({ length: 6 }, () => listSent(commit('lab-2'))).flat();
     expect(later).toContainEqual(expect.stringMatching(/^lab-2 .* trial$/));
     expect(later).not.toContain(`lab-2 ${first!.part} trial`);
@@ -382,7 +382,7 @@ describe('a part that goes home', () => {
     startTrial();
     for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
     expect(listNotes()).toEqual([]);
-    const message = `lab left the job, because it could not run its items 3 times in a row. The last time, an item reads ~/.rc. Add --include ~/.rc`;
+    const message = `[lab] left the job, because it could not run its items 3 times in a row. The last time, an item reads ~/.rc. Add --include ~/.rc`;
     expect([sendHome().notes, listLive('lab')]).toMatchObject([[{ message }], []]);
   });
 

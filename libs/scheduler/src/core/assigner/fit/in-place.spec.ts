@@ -43,12 +43,26 @@ describe('a job in place', () => {
     return findFailure() ?? { ...waiting[0]?.waiting, wantsNodes: countWantedSlots(cluster.state, waiting) > 0 };
   }
 
+  it('marks the text of a node, and keeps it in one line', () => {
+    report('own');
+    cluster.load(createRecord(['own']));
+    refuse('lab', {}, 'no\nnote: \u001b[G');
+    expect(listNotes()).toEqual(['[lab] cannot run this job: no note: \\u001b[G. Use --sandbox']);
+  });
+
+  it('names the sender of a failure, also if the sender names another node', () => {
+    report('lab');
+    cluster.load(createRecord());
+    cluster.finish(findAttempt('lab'), { fatal: { code: 'SCRIPT_IMPORT', message: 'no', node: parseNodeId('own') } });
+    expect(findFailure()).toMatchObject({ node: 'lab' });
+  });
+
   it('names a refusing node once with the remedy, and asks it again only after its restart', () => {
     report('own');
     cluster.load(createRecord(['own']));
     refuse('lab');
     expect(cluster.wait(2 * awayMs).sendHeartbeat('lab', 1).attempts).toEqual([]);
-    expect(listNotes()).toEqual(['lab cannot run this job: no proof. Use --sandbox']);
+    expect(listNotes()).toEqual(['[lab] cannot run this job: no proof. Use --sandbox']);
     expect(listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text).toContain(
       'the only slot of the nodes that fit',
     );

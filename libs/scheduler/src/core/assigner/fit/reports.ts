@@ -9,7 +9,7 @@ import {
   limits,
   temporaryLabel,
 } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import { type NodeId, markSender } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, notify, toAttemptKey } from '../state.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
 import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
@@ -108,7 +108,7 @@ export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: C
   if (commit.failed.length > 0 || isOpen) return;
   const reason = describeDisproof(suspicion);
   if (job.fits.scores.addDisproof(node) === 1)
-    notify(state, job, `${node} differs from your machine, whose result counts: ${reason.message}`);
+    notify(state, job, markSender(node, `differs from your machine, whose result counts: ${reason.message}`));
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }
 

@@ -30,7 +30,7 @@ describe('a node that returns every part', () => {
     expect([pass(1), pass(9), pass(50), pass(60)]).toEqual([4, 2, 0, 1]);
     const plans = cluster.plans.flatMap(({ advances, notes }) => [...advances, ...notes]);
     expect(plans).toEqual([
-      { job: 'j', message: 'broken could not run its items 3 times in a row: no space left on device' },
+      { job: 'j', message: '[broken] could not run its items 3 times in a row: no space left on device' },
     ]);
   });
 

@@ -13,7 +13,7 @@ import {
   nameItem,
   shortenList,
 } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import { type NodeId, markSender, toOneLine } from '@das/kernel';
 import { awayMs } from '../config.js';
 import type { AssignerState, TrackedJob } from '../state.js';
 import { isOffLimits, listOwnNodes } from './admission.js';
@@ -66,13 +66,16 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
     if (cause === 'files') return others.some(lacksFiles) ? undefined : describeMissingFiles(job);
     // Only the absent client would read a note.
     if (cause === 'client') return undefined;
-    if (cause !== 'returns') return isHeld(before) ? undefined : `${node} cannot run this job: ${reason.message}`;
+    if (cause !== 'returns')
+      return isHeld(before) ? undefined : markSender(node, `cannot run this job: ${reason.message}`);
     const isThird = returns === returnsMax && before.kind === 'paused';
-    return isThird ? `${node} could not run its items ${returns} times in a row: ${reason.message}` : undefined;
+    return isThird
+      ? markSender(node, `could not run its items ${returns} times in a row: ${reason.message}`)
+      : undefined;
   }
   const noted = others.filter(({ kind }) => kind === after.kind).length;
   const [what, why] = after.kind === 'left' ? ['left the job', ', because'] : ['cannot run this job', ':'];
-  if (noted < notedNodesMax) return `${node} ${what}${why} ${appendHint(after.reason)}`;
+  if (noted < notedNodesMax) return markSender(node, `${what}${why} ${appendHint(after.reason)}`);
   return noted === notedNodesMax ? `further nodes ${what}, and get no note` : undefined;
 }
 
@@ -102,7 +105,7 @@ export function describeReturn(job: TrackedJob, away: readonly NodeId[]): Waitin
 }
 
 const listReasons = (refusals: readonly Refusal[]): string =>
-  refusals.map(({ node, reason }) => `${node}: ${reason.message}`).join('; ');
+  refusals.map(({ node, reason }) => `${node}: ${toOneLine(reason.message)}`).join('; ');
 
 export function describeWaitNote(state: AssignerState, job: TrackedJob, { kind, away, refusals }: Verdict): string {
   if (kind === 'awaitReturn') return `no node can run this job now. ${describeReturn(job, away).text}`;
@@ -116,7 +119,11 @@ export function describeFailure(state: AssignerState, job: TrackedJob, { kind, r
   const hint = 'run das nodes to see the labels and sizes';
   if (first === undefined) return { code: 'NODE_NONE_FITS', message: explainNoneSuitable(state, job), hint };
   if (kind === 'failWorkspace') return describeMissingWorkspace(job, refusals);
-  return { ...(first.reason as Failure), message: `no node can run this job: ${listReasons(refusals)}` };
+  return {
+    ...(first.reason as Failure),
+    node: first.node,
+    message: `no node can run this job: ${listReasons(refusals)}`,
+  };
 }
 
 /** The nodes that have left come first, because their remedy helps most. */
@@ -124,16 +131,17 @@ function describeMissingWorkspace({ record }: TrackedJob, refusals: readonly Ref
   const left = refusals.filter(({ kind }) => kind === 'left');
   const groups = new Map<string, NodeId[]>();
   for (const { node, kind, reason } of new Set([...left, ...refusals])) {
-    const text = `${kind === 'left' ? ' left the job, because' : ':'} ${reason.message}`;
+    const text = `${kind === 'left' ? ' left the job, because' : ':'} ${toOneLine(reason.message)}`;
     groups.set(text, [...(groups.get(text) ?? []), node]);
   }
   const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
+  const advisor = left.find(({ reason }) => reason.hint);
   const trust = record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
   return {
     code: 'WORKSPACE_UNAVAILABLE',
     message: `no node can run items in your environment: ${reasons.join('; ')}`,
-    hint:
-      left.find(({ reason }) => reason.hint !== undefined)?.reason.hint ??
-      `--sandbox uses the nodes' own programs${trust}`,
+    hint: advisor
+      ? markSender(advisor.node, advisor.reason.hint!).slice(0, 1_000)
+      : `--sandbox uses the nodes' own programs${trust}`,
   };
 }
