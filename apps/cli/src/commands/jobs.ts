@@ -97,12 +97,14 @@ export async function printJob(
   await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
 
-/** Returns the interrupted items, and the folders outside the work and the software that each copy has read. Only the submitter's machine knows them. */
+/** Returns the interrupted items, the hints about paths, and the other folders that each copy has read. Only the submitter's machine knows them. */
 async function readLocalFacts(job: JobView, { env }: Context['io']) {
   if (job.workspace === undefined) return {};
   const proofs = new ProofFolder(env);
   const [foldersRead, interrupted] = [proofs.getGrants(job.workspace).listReads(), await listInterrupted(proofs, job)];
+  const hints = [...new Set(proofs.getGrants(job.workspace).read<string>('hints').values)];
   return {
+    ...(hints.length > 0 && { hints }),
     ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
     ...(interrupted.length > 0 && { interrupted }),
   };

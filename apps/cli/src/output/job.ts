@@ -101,6 +101,7 @@ export const indentTraceback = (traceback = ''): string[] =>
 /** The facts about a job that the client adds. */
 interface JobExtras {
   readonly repeats?: readonly string[];
+  readonly hints?: readonly string[];
   readonly interrupted?: readonly string[];
   /** The places outside the software that each copy has read. */
   readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
@@ -141,6 +142,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
           .map(formatFoldersRead)
           .join(`\n${' '.repeat(12)}`),
     ],
+    ['refused', job.hints?.join(`\n${' '.repeat(12)}`)],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['defines', job.outputFormat === 'text' ? undefined : defined.map(([name]) => name).join(', ')],

@@ -404,7 +404,7 @@ describe('a take-back', () => {
     let exit = quiet;
     const worker = silent(quiet);
     worker.cancel = () => new Promise((resolve) => (exit = resolve));
-    const part = { mustStay: false, discard: jest.fn(), begin: quiet, noteRefusal: quiet, ...copy };
+    const part = { mustStay: false, discard: jest.fn(), begin: quiet, noteRefusal: quiet, requestHint: quiet, ...copy };
     const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy: part }) };
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();

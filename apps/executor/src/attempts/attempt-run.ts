@@ -56,6 +56,7 @@ export class AttemptRun {
       return scope.attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
+      await scope.environment.copy?.requestHint();
       const commit = scope.isStopped ? undefined : scope.attempt.part.toErrorCommit(error);
       if (commit !== undefined) return scope.attempt.addTiming(commit);
       await scope.environment.copy?.noteRefusal();

@@ -350,7 +350,7 @@ it('kills the worker and commits nothing after a refusal', async () => {
   await write('out', Buffer.from('x'));
   await read('notes').catch(() => undefined);
   expect(signal).toHaveBeenCalledWith('SIGKILL');
-  await expect(complete()).rejects.toMatchObject({ hint: 'To send it, add --include ~/notes' });
+  await expect(complete()).rejects.toMatchObject({ hint: expect.stringContaining('das job') });
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt']);
 });
 
@@ -361,12 +361,11 @@ it('lets the other parts continue after a refusal, and writes one note for each 
   await refused.read('notes').catch(() => undefined);
   await running.write('out', Buffer.from('x'));
   await running.complete();
-  for (const { part } of [refused, running]) await part.noteRefusal();
+  for (const { part } of [refused, running]) await part.requestHint().then(() => part.noteRefusal());
   expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
   expect(machines.notes).toEqual([
-    expect.stringMatching(
-      /^lab-2 cannot run items .* because an item reads ~\/notes.*Your machine takes over.*--include/,
-    ),
+    expect.stringMatching(/^lab-2 may not read .*--include ~\/notes/),
+    expect.stringMatching(/^lab-2 cannot run items .* because an item reads ~\/notes.*Your machine takes over$/),
   ]);
 });
 

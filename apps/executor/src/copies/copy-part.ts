@@ -11,7 +11,7 @@ import {
   spareReasons,
 } from '@das/contracts';
 import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/execution';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, succeeds } from '@das/kernel';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import { type SoftwareUser, type View, type ViewChange, listStateFolders, noWrites } from '@das/workspace';
@@ -178,6 +178,17 @@ export class CopyPart {
     if (isCommitted && this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
   }
 
+  /** Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Never rejects. */
+  async requestHint(): Promise<void> {
+    const [{ refusedAccess }, { job, assignment, signal }] = [this.#line, this.context];
+    if (refusedAccess === undefined) return;
+    // The refusal has closed the line of the part.
+    const line = new ServiceLine(job, () => undefined);
+    line.attach(assignment, signal);
+    await succeeds(line.ask(refusedAccess, 'done'));
+    line.close();
+  }
+
   /** Names the items that run again in place, once for each cause. Must be called before the part is returned to the leader. */
   async noteRefusal(): Promise<void> {
     const [{ cause, failure }, { job, node, assignment, note }] = [this.#line, this.context];
@@ -186,7 +197,7 @@ export class CopyPart {
     job.causes.add(cause);
     const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
     const message = `${node} cannot run ${describePart(assignment.part)}, because ${failure.message}. Your machine takes over`;
-    await note(topic, appendHint({ message, hint: failure.hint }));
+    await note(topic, this.#line.refusedAccess ? message : appendHint({ message, hint: failure.hint }));
   }
 
   /**

@@ -23,6 +23,8 @@ export class ServiceLine {
   failure: Error | undefined;
   /** Is equal for all refusals that have the same remedy. */
   cause: string | undefined;
+  /** The access that has stopped the attempt. The submitter's own service writes its hint. */
+  refusedAccess: Extract<FileRequest, { ask: 'explain' }> | undefined;
   /** From then on, the changes of the part can appear at any time. */
   hasAskedForReplay = false;
   readonly #waiting = new Set<(error: Error) => void>();
@@ -92,8 +94,17 @@ export class ServiceLine {
     // Without the settings, the refusal concerns the node and not an item.
     const code = settings === undefined ? 'WORKSPACE_UNAVAILABLE' : 'COPY_REFUSED';
     if (this.failure === undefined) this.cause = `${refusal.kind} ${refusal.detail ?? ''} ${hint}`;
-    const Refusal = refusal.kind === 'changed' ? ConflictError : NodeIncompatibleError;
-    return this.fail(new Refusal(code, message, hint));
+    const { kind, path = '/' } = refusal;
+    const isPermittable = (kind === 'read' || kind === 'write') && hint !== '';
+    if (this.failure === undefined && isPermittable) this.refusedAccess = { ask: 'explain', kind, path };
+    const Refusal = kind === 'changed' ? ConflictError : NodeIncompatibleError;
+    return this.fail(
+      new Refusal(
+        code,
+        message,
+        isPermittable ? `To see how to permit it, run: das job ${this.#attempt?.job ?? 'last'}` : hint,
+      ),
+    );
   }
 
   /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */

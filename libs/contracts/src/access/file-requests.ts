@@ -186,6 +186,8 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     mayCompress: z.boolean().optional(),
   }),
   z.object({ ask: z.literal('attributes'), path }),
+  /** An item has needed this access. If the rules refuse it, the service gives the submitter a hint. The reply is `done`. */
+  z.object({ ask: z.literal('explain'), kind: z.enum(['read', 'write']), path }),
   /**
    * Collects the log for `apply`. All changes precede all pieces. A piece names its change by the index in the log, and the pieces of a change
    * ascend. `step` counts these requests of an attempt from 0, so a repeated one has no effect, and a new service notices that it lacks the

@@ -6,6 +6,7 @@ import type { Proof } from '../core/proof.js';
 import { selectCopyVariables } from '../core/variables.js';
 import { type ProofFolder, readSalt } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { AccessHints } from './access-hints.js';
 import { describeJob } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
 import { Inspector } from './inspector.js';
@@ -79,6 +80,7 @@ export class FileService {
   readonly #reader: Reader;
   readonly #attributes: AttributeReader;
   readonly #hints: LibraryHints;
+  readonly #accessHints: AccessHints;
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
   /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
@@ -100,6 +102,7 @@ export class FileService {
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
+    this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants, note);
     this.#attempts = new LiveAttempts(findNode);
     this.#writer = new Writer(this.#inspector, proofs, clock, returns);
   }
@@ -149,6 +152,8 @@ export class FileService {
         return { answer: 'hints', paths: this.#hints.list(request.path, node) };
       case 'attributes':
         return this.#attributes.read(request);
+      case 'explain':
+        return this.#accessHints.explain(request, node);
       case 'read':
         return this.#reader.read(request, node);
       default:
