@@ -184,7 +184,7 @@ describe('a command on a cluster whose policy is the sandbox', () => {
   it('gets other files with the option that its error names', async () => {
     await files('.', { 'head.txt': 'Dear reader,\n' });
     const failed = await das('run', '--retries', '1', 'cat', 'head.txt', ...items);
-    expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/2 items failed.*add --include FILE/) });
+    expect(failed).toMatchObject({ code: 1, stderr: expect.stringMatching(/2 items failed.*\n.*add --include FILE/) });
     const { stdout } = await das('run', '--include', 'head.txt', 'cat', 'head.txt', ...items);
     expect(stdout).toBe('Dear reader,\none two\nDear reader,\nthree\n');
   });

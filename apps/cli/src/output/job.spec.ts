@@ -93,8 +93,8 @@ describe('the hint about the sandbox', () => {
   it('follows the number of failed items, and does not lead to a mode that the cluster may refuse', () => {
     const items = { total: 3, final: true, committed: 0, failed: 3 };
     const hints = listHints({ items, failure: { ...failure, hint: '3 items failed; this is the first' } });
-    expect(hints).toEqual([expect.stringMatching(/3 items failed.*add --include FILE/)]);
-    expect(hints[0]).not.toContain('--no-sandbox');
+    expect(hints).toEqual([expect.stringContaining('3 items failed'), expect.stringContaining('add --include FILE')]);
+    expect(hints[1]).not.toContain('--no-sandbox');
   });
 
   it('does not replace another hint', () =>

@@ -22,7 +22,12 @@ export function formatOutcome(job: JobView): string[] {
   const { committed, failed, total } = job.items;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   if (job.state === 'failed')
-    return [`error: job ${job.id} failed${took}`, ...formatFailure(withSandboxHint(job)), ...formatSandboxWarning(job)];
+    return [
+      `error: job ${job.id} failed${took}`,
+      ...formatFailure(job.failure),
+      ...formatSandboxHint(job),
+      ...formatSandboxWarning(job),
+    ];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
   const kept = job.retryOf === undefined ? '' : ', including any that the retry did not have to run';
   const count =
@@ -226,12 +231,11 @@ const hint =
 /** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
 const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED', 'COMMAND_NOT_RUN']);
 
-/** Returns the failure of a job. If the code of a sandbox job has failed, adds what such a job lacks. */
-function withSandboxHint(job: JobView): Failure | undefined {
+/** Returns what a sandbox job lacks, if its code has failed. */
+function formatSandboxHint(job: JobView): string[] {
   const { failure } = job;
-  if (failure === undefined || getMode(job) === 'inPlace') return failure;
+  if (failure === undefined || getMode(job) === 'inPlace') return [];
   // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
   const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
-  if (hasRemedy || !codes.has(failure.code)) return failure;
-  return { ...failure, hint: [failure.hint, hint].filter(Boolean).join('; ') };
+  return hasRemedy || !codes.has(failure.code) ? [] : [`  hint: ${hint}`];
 }
