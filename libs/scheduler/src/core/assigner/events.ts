@@ -19,6 +19,7 @@ import {
   setCapacity,
   toAttemptKey,
 } from './state.js';
+import { addSender } from './failed-items.js';
 import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
 import {
   type AdmittedHeartbeat,
@@ -217,7 +218,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   const pace = finished.onCopy && calculatePace(finished.onCopy);
   const isCold = live?.isFetching === true;
   if (pace !== undefined && !isCold) job.fits.scores.addPace(finished.node, pace);
-  updateCounts(job, finished, !isCold && (live?.copy !== 'trial' || (pace ?? 1) >= typicalPaceMin));
+  updateCounts(job, addSender(finished), !isCold && (live?.copy !== 'trial' || (pace ?? 1) >= typicalPaceMin));
 }
 
 const isCommitted = (finished: AttemptFinished): finished is CommittedAttempt =>

@@ -1,4 +1,4 @@
-import { type Failure, getOpenInput } from '@das/contracts';
+import { type CommittedAttempt, type Failure, getOpenInput } from '@das/contracts';
 import { type TrackedJob, countFailedItems } from './state.js';
 
 /*
@@ -110,4 +110,10 @@ function describeFailure({ firstFailure }: TrackedJob, failed: number, hint: str
   return failed === 1
     ? first
     : { ...first, hint: [hint, first.hint].filter(Boolean).join('; ').slice(0, hintCharsMax) };
+}
+
+/** Names the sender of a report in its failures. Clients show that name as the author of the texts, so the sender must not choose it. */
+export function addSender(report: CommittedAttempt): CommittedAttempt {
+  const { node, failed, fatal } = report;
+  return { ...report, failed: failed.map((failure) => ({ ...failure, node })), fatal: fatal && { ...fatal, node } };
 }

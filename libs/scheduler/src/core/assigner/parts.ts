@@ -294,9 +294,6 @@ function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
 
 /** Updates the counts of the job after a commit. `isTypical` is false if its duration must not change the estimate. */
 export function updateCounts(job: TrackedJob, finished: CommittedAttempt, isTypical: boolean): void {
-  // Clients show this name as the author of the texts, so the sender must not choose it.
-  const addSender = (failure: Failure): Failure => ({ ...failure, node: finished.node });
-  const failed = finished.failed.map(addSender);
   if (finished.kind === 'map') {
     job.counts = {
       ...job.counts,
@@ -304,9 +301,9 @@ export function updateCounts(job: TrackedJob, finished: CommittedAttempt, isTypi
       failed: job.counts.failed + finished.failed.length,
     };
     if (isTypical) recordItemCost(job, finished.items, finished.busyMs);
-  } else job.fatal ??= failed[0];
-  noteFailures(job, failed);
-  job.fatal ??= finished.fatal && addSender(finished.fatal);
+  } else if (finished.failed[0] !== undefined) job.fatal ??= finished.failed[0];
+  noteFailures(job, finished.failed);
+  job.fatal ??= finished.fatal;
   if (finished.sealed !== undefined) {
     job.record = { ...job.record, sealed: true, items: finished.sealed.items, state: 'running' };
   }

@@ -329,7 +329,7 @@ describe('a refusal on a copy', () => {
     commit('lab');
     giveBack('lab', refused);
     const message = 'no node can run items in your environment: lab left the job, because an item reads ~/.rc';
-    expect(findFailure()).toEqual({ ...refused, message });
+    expect(findFailure()).toEqual({ ...refused, message, hint: '[lab] Add --include ~/.rc' });
   });
 
   it('has few notes with many nodes', () => {
