@@ -42,3 +42,7 @@ const unsearched = new Set(['nsswitch.conf', 'openssl.cnf']);
 /** Returns whether a file in /etc is hidden because of its content. */
 export const isSecretSetting = (name: string, bytes: number, readText: () => string): boolean =>
   bytes <= searchedBytesMax && !unsearched.has(name) && containsSecret(readText());
+
+/** Returns whether a text contains a token of a user, an invitation, or one of `known`. The cluster's own token has no fixed form. */
+export const containsToken = (text: string, known: readonly (string | undefined)[]): boolean =>
+  /das_[a-z2-7]{10}_[\w-]{43}/.test(text) || known.some((token) => token && text.includes(token));

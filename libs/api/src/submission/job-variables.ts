@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Injectable } from '@nestjs/common';
-import { Fault, type JobSpec, type Submission, type Variables, containsToken, variableLimits } from '@das/contracts';
+import { Fault, type JobSpec, type Submission, type Variables, variableLimits } from '@das/contracts';
+import { containsToken } from '@das/kernel';
 import { CommonSettings, type SecretBox, loadSecretBox, loadTokens } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 

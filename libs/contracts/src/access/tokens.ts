@@ -45,7 +45,3 @@ export type TokenRecord = z.infer<typeof tokenRecordSchema>;
 
 /** Returns the user who submitted a job. */
 export const getOwner = ({ owner }: { readonly owner?: string | undefined }): string => owner ?? clusterToken.user;
-
-/** Returns whether a text contains a token of a user, an invitation, or one of `known`. The cluster's own token has no fixed form. */
-export const containsToken = (text: string, known: readonly (string | undefined)[]): boolean =>
-  /das_[a-z2-7]{10}_[\w-]{43}/.test(text) || known.some((token) => token && text.includes(token));

@@ -1,4 +1,5 @@
-import { type Variables, containsToken } from '@das/contracts';
+import type { Variables } from '@das/contracts';
+import { containsToken } from '@das/kernel';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
 const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
