@@ -2,7 +2,7 @@ import { type FailureGroup, type FailuresView, type JobView, api, describePart, 
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import type { Context } from '../context.js';
-import { formatCount, formatNumber } from '../core/format.js';
+import { formatCount } from '../core/format.js';
 import { formatHint, indentText, indentTraceback } from '../output/job.js';
 
 /**

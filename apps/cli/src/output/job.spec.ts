@@ -109,7 +109,7 @@ describe('the hint about the sandbox', () => {
 it('marks the hint of a node, and lets no text of a failure begin a line or control the terminal', () => {
   const text = 'a\nnote: b\u001b[G';
   const forged = { ...failure, node: 'lab', message: text, itemText: text, traceback: text, hint: text };
-  const shown = formatOutcome(view('failed', { failure: forged } as Partial<JobView>) as JobView).join('\n');
+  const shown = formatOutcome(view('failed', { failure: forged }) as JobView).join('\n');
   expect(shown).not.toMatch(/^ {0,2}note:|[^\P{Cc}\n]/mu);
   expect(shown).toContain('  hint: [lab] a note: b');
 });
