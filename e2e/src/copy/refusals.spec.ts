@@ -72,6 +72,14 @@ it('a node deletes a permitted secret with the job, also if its last worker has 
   await until('the node has deleted it', async () => !isOnNode());
 });
 
+it('a copy gets no variable with the token, also not in a retry', async () => {
+  await saveHome(site.terminal, {});
+  const line = `exec 2>&1; export KEY=$(das open --credentials | node -p 'JSON.parse(fs.readFileSync(0)).token')
+das run --node lab-2 --env KEY 'echo {}=\${KEY-unset}' ::: a; das retry last --all`;
+  const { stdout } = await runOnFreshCopy(site.terminal, {}, line);
+  expect(stdout).toMatch(/(do not get KEY,[^]*a=unset[^]*){2}/);
+});
+
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
   const secret = createId();
   const home = {

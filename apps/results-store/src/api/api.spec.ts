@@ -20,7 +20,7 @@ function recordAnnouncements(store = {} as ResultStore) {
   const bus = { publish } as unknown as ServiceBus;
   const clock = new FakeClock();
   const announcer = new ChangeNotifier(bus, clock, store);
-  const guard = new WorkerGuard(bus, clock, {} as never, {} as never);
+  const guard = new WorkerGuard(bus, clock, {} as never, {} as never, {} as never);
   return { published, clock, announcer, controller: new StoreController(store, announcer, guard) as Handlers };
 }
 

@@ -27,5 +27,6 @@ it('gives no hint for an access that the rules permit, or for a missing file', a
 
 it('gives few hints, with one line each', async () => {
   for (let number = 0; number < 30; number += 1) await report('write', `${number}\nnote: \u001b[2K/a`);
-  expect(home.notes).toEqual(Array(10).fill(expect.not.stringMatching(/\p{Cc}/u)));
+  expect(home.notes).toHaveLength(10);
+  expect(home.notes.join('')).not.toMatch(/\p{Cc}/u);
 });
