@@ -42,8 +42,6 @@ class Attributes:
         _, flags = fuse.XATTR.unpack_from(body)
         encoded, value = body[fuse.XATTR.size :].split(b'\0', 1)
         name = os.fsdecode(encoded)
-        if not is_known(name):
-            raise Failure(errno.EOPNOTSUPP)
         exists = name in self._read_all(node)
         if name == ACCESS_ACL and not exists and MASK not in parse_acl(value):
             # `cp -p` sets the mode in this way.

@@ -53,6 +53,11 @@ class Disk:
             written = os.pwrite(self._handle, data, offset)
             data, offset = data[written:], offset + written
 
+    def allocate(self, path: str, start: int, end: int) -> None:
+        self._check_reserve(end - start)
+        with open(path, 'r+b', buffering=0) as file:
+            os.posix_fallocate(file.fileno(), start, end - start)
+
     def remove(self, path: str) -> None:
         if path == self._open_path:
             self._close()
@@ -64,9 +69,10 @@ class Disk:
             self._open_path = ''
             os.close(self._handle)
 
-    def _check_reserve(self) -> None:
+    def _check_reserve(self, needed_bytes: int = 0) -> None:
         disk = os.statvfs(self.folder)
-        if disk.f_bavail < min(self._reserve_bytes / disk.f_frsize, disk.f_blocks * RESERVE_SHARE_MAX):
+        left = disk.f_bavail - needed_bytes / disk.f_frsize
+        if left < min(self._reserve_bytes / disk.f_frsize, disk.f_blocks * RESERVE_SHARE_MAX):
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 
@@ -97,8 +103,17 @@ class Content:
         return bytes(data)
 
     def write(self, offset: int, data: bytes) -> None:
-        end = offset + len(data)
         self._disk.write(self._provide_file(), offset, data)
+        self._add_range(offset, offset + len(data))
+
+    def allocate(self, start: int, end: int) -> None:
+        """The range behind the old bytes counts as written, so it also gets its space on the disk of the submitter."""
+        start = max(start, self.kept)
+        if start < end:
+            self._disk.allocate(self._provide_file(), start, end)
+            self._add_range(start, end)
+
+    def _add_range(self, offset: int, end: int) -> None:
         # An odd index lies within a range, which then absorbs the new one.
         first, last = bisect.bisect_left(self._bounds, offset), bisect.bisect_right(self._bounds, end)
         self._bounds[first:last] = [offset][first % 2 :] + [end][last % 2 :]

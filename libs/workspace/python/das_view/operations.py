@@ -73,7 +73,9 @@ class Operations:
             33: lambda node, body: self._setlk(node, body, True),
             35: self._create,
             39: self._ioctl,
+            43: self._fallocate,
             45: self._rename2,
+            51: self._tmpfile,
         }
 
     def handle(self, opcode: int, number: int, user: int, body: bytes) -> bytes:
@@ -82,10 +84,11 @@ class Operations:
             raise Failure(errno.ENODATA)
         if self._unlisted and opcode in fuse.CHANGING:
             self._check_folder_locks()
-        if opcode not in self._handlers:
-            # The kernel then uses its default, and does not send this request again.
+        if opcode in self._handlers:
+            return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
+        if opcode in fuse.OPTIONAL:
             raise Failure(errno.ENOSYS)
-        return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
+        raise Refusal('unsupported', detail='uses the operation %d of FUSE' % opcode)
 
     def end_part(self, request: JsonObject, /) -> JsonObject:
         """Returns the `PartWrites`."""
@@ -116,9 +119,11 @@ class Operations:
         return fuse.ATTR_OUT.pack(fuse.FOREVER_S) + fuse.pack_attributes(self._tree.refresh(node), self._owner)
 
     def _setattr(self, node: Node, body: bytes) -> bytes:
-        """The owner cannot change, because the namespace has no other user."""
         valid, size, access_s, seconds, access_ns, ns, mode = fuse.SETATTR_IN.unpack_from(body)
         self._tree.refresh(node)
+        # The kernel passes on only the IDs of the submitter.
+        if valid & fuse.SET_OWNERS and (node.entry.get('isForeign') or node.entry.get('hasForeignGroup')):
+            raise Refusal('unsupported', node.path, 'changes the owner or the group of a file')
         if valid & fuse.SET_SIZE:
             self._overlay.truncate(node, size)
         if valid & fuse.SET_MODE:
@@ -148,6 +153,11 @@ class Operations:
         is_appender = flags & (os.O_APPEND | os.O_EXCL | os.O_TRUNC) == os.O_APPEND
         node = self._overlay.create(folder, name, mode, umask, is_appender)
         return self._pack_entry(folder, name, node) + self._open_handle(node, flags & ~os.O_TRUNC)
+
+    def _tmpfile(self, folder: Node, body: bytes) -> bytes:
+        flags, mode, umask = fuse.CREATE_IN.unpack_from(body)
+        node = self._overlay.create_unnamed(folder, mode, umask)
+        return fuse.pack_entry(node, self._owner, False) + self._open_handle(node, flags)
 
     def _link(self, folder: Node, body: bytes) -> bytes:
         [number], [name] = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, fuse.NUMBER_IN.size)
@@ -208,6 +218,14 @@ class Operations:
         self._overlay.write(node, offset, body[fuse.TRANSFER_IN.size :], bool(flags & os.O_APPEND))
         return fuse.WRITE_OUT.pack(size)
 
+    def _fallocate(self, node: Node, body: bytes) -> None:
+        start, size, mode = fuse.FALLOCATE_IN.unpack_from(body)
+        end = min(start + size, node.content.size) if mode & fuse.KEEP_SIZE else start + size
+        if start < end:
+            if mode & ~fuse.KEEP_SIZE:
+                raise Refusal('unsupported', node.path, 'erases a range of a file')
+            self._overlay.allocate(node, start, end)
+
     def _opendir(self, folder: Node, _: bytes) -> bytes:
         handle = next(self._handles)
         self._unlisted[handle] = folder
@@ -252,5 +270,7 @@ class Operations:
         counts = (disk.f_blocks, disk.f_bfree, disk.f_bavail, disk.f_files, disk.f_ffree)
         return fuse.STATFS_OUT.pack(*counts, disk.f_bsize, NAME_BYTES_MAX, disk.f_frsize)
 
-    def _ioctl(self, *_: object) -> None:
-        raise Failure(errno.ENOTTY)
+    def _ioctl(self, node: Node, body: bytes) -> None:
+        if fuse.IOCTL_IN.unpack_from(body)[0] in fuse.DEVICE_CONTROLS:
+            raise Failure(errno.ENOTTY)
+        raise Refusal('unsupported', node.path, 'uses a special function of the file system')

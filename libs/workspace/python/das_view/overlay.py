@@ -90,6 +90,11 @@ class Overlay:
         node.content.truncate(size)
         node.touch()
 
+    def allocate(self, node: Node, start: int, end: int) -> None:
+        self.change(node, 'rewrite')
+        node.content.allocate(start, end)
+        node.touch()
+
     def set_mode(self, node: Node, mode: int) -> None:
         # Another part can have changed the mode of the work.
         if stat.S_IMODE(mode) != stat.S_IMODE(node.mode) or node.zone == 'work':
@@ -102,8 +107,8 @@ class Overlay:
 
     def change(self, node: Node, kind: str) -> None:
         """Checks and records a change within a node."""
-        if not is_writable_zone(node.zone) and not node.mode & stat.S_IWUSR:
-            # Without the right to write, the submitter is most likely not the owner.
+        if not is_writable_zone(node.zone) and node.entry.get('isForeign') and not node.mode & stat.S_IWUSR:
+            # The submitter is neither the owner nor root.
             raise Failure(errno.EPERM)
         if node.names > 0 or not is_writable_zone(node.zone):
             self._check_zone(node.path, node.zone)
@@ -128,11 +133,7 @@ class Overlay:
 
     def create(self, folder: Node, name: str, mode: int, umask: int, is_appender: bool = False) -> Node:
         path, zone = self._claim_free(folder, name)
-        acl, group = heritage = read_heritage(self.tree.source, folder) if zone == 'work' else NO_HERITAGE
-        if not stat.S_ISLNK(mode):
-            mode &= ~0o777 | (to_mode(acl) if acl else ~umask)
-        node = self.tree.create(path, zone, mode | (stat.S_ISGID if stat.S_ISDIR(mode) and group is not None else 0))
-        node.heritage, node.device = heritage, folder.device
+        node = self._create_node(folder, path, zone, mode, umask)
         if zone == 'work':
             node.content.origin = self.log.expect_free(folder, name)
             # A further lookup was a test whether the file exists, for example to write a header.
@@ -141,6 +142,21 @@ class Overlay:
             if node.is_folder and mode & 0o1700 != 0o700:
                 self.change(node, 'mode')
         self._set_name(folder, name, node, zone)
+        return node
+
+    def create_unnamed(self, folder: Node, mode: int, umask: int) -> Node:
+        """A file without a name changes no folder, so each zone permits it."""
+        zone = folder.zone if is_writable_zone(folder.zone) else 'cache'
+        node = self._create_node(folder, folder.path, zone, mode, umask)
+        node.names, node.content.origin = 0, ''
+        return node
+
+    def _create_node(self, folder: Node, path: str, zone: str, mode: int, umask: int) -> Node:
+        acl, group = heritage = read_heritage(self.tree.source, folder) if zone == 'work' else NO_HERITAGE
+        if not stat.S_ISLNK(mode):
+            mode &= ~0o777 | (to_mode(acl) if acl else ~umask)
+        node = self.tree.create(path, zone, mode | (stat.S_ISGID if stat.S_ISDIR(mode) and group is not None else 0))
+        node.heritage, node.device = heritage, folder.device
         return node
 
     def link(self, node: Node, folder: Node, name: str) -> None:

@@ -25,17 +25,24 @@ NS_PER_S = 10**9
 
 # FORGET and BATCH_FORGET. The tree decides itself when it drops a node.
 WITHOUT_REPLY = (2, 42)
-# SETATTR, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, CREATE and RENAME2.
-CHANGING = (4, 6, 9, 10, 11, 12, 13, 16, 35, 45)
+# SETATTR, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, CREATE, FALLOCATE and RENAME2.
+CHANGING = (4, 6, 9, 10, 11, 12, 13, 16, 35, 43, 45)
 # OPEN, FLUSH and OPENDIR. After the reply ENOSYS, the kernel omits them, and also the release of a handle.
 FOR_HANDLES = (14, 25, 27)
+# Only these requests may get ENOSYS, because the kernel then completes the call without an error: FSYNC, FSYNCDIR,
+# DESTROY, POLL, LSEEK, COPY_FILE_RANGE, SYNCFS, STATX and COPY_FILE_RANGE_64.
+OPTIONAL = (*FOR_HANDLES, 20, 30, 38, 40, 46, 47, 50, 52, 53)
+# The types of `ioctl` for terminals, tapes and disks. A file rejects them on each machine.
+DEVICE_CONTROLS = (ord('T'), ord('m'), 0x12)
 WRITE, GETXATTR, INTERRUPT = 16, 22, 36
 NOTIFY_INVAL_INODE, NOTIFY_INVAL_ENTRY, EXPIRE_ONLY = 2, 3, 1
 # The second flag is in `flags2`, which only a request with the first one has.
 INIT_EXT, HAS_EXPIRE_ONLY = 1 << 30, 1 << 3
 KEEP_CACHE, NO_FLUSH = 1 << 1, 1 << 5
 SET_MODE, SET_SIZE, SET_ATIME, SET_MTIME = 1 << 0, 1 << 3, 1 << 4, 1 << 5
+SET_OWNERS = 1 << 1 | 1 << 2
 RENAME_NOREPLACE = 1
+KEEP_SIZE, PUNCH_HOLE = 1, 2
 
 # The formats skip the fields that the view does not use.
 IN_HEADER = Struct('=4xIQQI12x')  # opcode, unique, nodeid, uid
@@ -49,6 +56,8 @@ OPEN_IN = Struct('=I4x')  # flags
 NUMBER_IN = Struct('=Q')  # a node or a handle
 RENAME2_IN = Struct('=QI4x')  # newdir, flags
 TRANSFER_IN = Struct('=QQI12xI4x')  # fh, offset, size, flags
+FALLOCATE_IN = Struct('=8xQQI4x')  # offset, length, mode
+IOCTL_IN = Struct('=13xB')  # the type within cmd
 XATTR = Struct('=II')  # size, flags
 FLUSH_IN = Struct('=16xQ')  # lock_owner
 LOCK_IN = Struct('=QQQQIII4x')  # fh, owner, start, end, type, pid, is_flock
