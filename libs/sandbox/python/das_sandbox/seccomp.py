@@ -65,11 +65,12 @@ class Program:
 
 
 @lru_cache
-def filter_for(machine: str, network: bool, namespaces: bool) -> bytes:
+def filter_for(machine: str, network: bool, namespaces: bool, denial: int = REFUSE | errno.EPERM) -> bytes:
     """Returns the BPF program. `network`: the job may use the internet. `namespaces`: the worker has its own
     namespaces, so it cannot reach sockets, processes and IPC objects of the machine.
     Without namespaces, the filter protects the processes and IPC objects of the machine instead. Without
-    namespaces and internet, the worker can create only connected pairs of sockets."""
+    namespaces and internet, the worker can create only connected pairs of sockets.
+    `denial`: the answer to a denied call."""
     column = list(ARCHITECTURES).index(machine)
     program = Program()
     program.put(LOAD, ARCHITECTURE)
@@ -90,7 +91,7 @@ def filter_for(machine: str, network: bool, namespaces: bool) -> bytes:
     check_namespaces(program)
     check_sockets(program, network, namespaces)
     for place, answer in (
-        ('denied', REFUSE | errno.EPERM),
+        ('denied', denial),
         # ENOSYS makes the C library use `clone` instead of `clone3`. The filter can check the flags of `clone`, but not
         # the flags of `clone3`, which are in memory.
         ('clone3', REFUSE | errno.ENOSYS),

@@ -46,10 +46,21 @@ class Crossings:
         real = self._resolve(self._complete(thread, AT_FDCWD, path))
         return real if os.path.isfile(self._root + real) else None
 
-    def _read_path(self, thread: int, folder: int, pointer: int) -> str:
+    def exists(self, thread: int, folder: int, pointer: int) -> bool:
+        """Returns whether the path of a call certainly leads to an entry. Without a pointer, the descriptor counts."""
+        try:
+            path = self._read_path(thread, folder, pointer) if pointer else self._complete(thread, folder, '')
+        except (OSError, OverflowError):
+            return False
+        return os.path.lexists(self._root + self._resolve(path))
+
+    def read_text(self, thread: int, pointer: int) -> str:
+        """Raises OSError or OverflowError."""
         with open('%s/%d/mem' % (self._processes, thread), 'rb', buffering=0) as memory:
-            path = os.fsdecode(os.pread(memory.fileno(), PATH_BYTES_MAX, pointer).partition(b'\0')[0])
-        return self._complete(thread, folder, path)
+            return os.fsdecode(os.pread(memory.fileno(), PATH_BYTES_MAX, pointer).partition(b'\0')[0])
+
+    def _read_path(self, thread: int, folder: int, pointer: int) -> str:
+        return self._complete(thread, folder, self.read_text(thread, pointer))
 
     def _complete(self, thread: int, folder: int, path: str) -> str:
         if path.startswith('/'):

@@ -9,10 +9,10 @@ import select
 import signal
 import socket
 
-from das_sandbox import landlock, limits, native, seccomp
+from das_sandbox import landlock, limits, native
 from das_sandbox.worker_identity import skip_process_ids
 
-from .connections import ConnectionWatch
+from .calls import CallWatch, apply_filter
 from .mounts import Mounts
 from .program import continue_in_fork, execute, load_code
 
@@ -40,10 +40,8 @@ class Init:
             if self._plan.get('isSoftware'):
                 self._keep_namespaces()
             self._add_folders()
-            self._step = 'connections'
-            shared = self._plan.get('software', {}).get('folders', [])
-            watch = ConnectionWatch(self._mounts.root, shared, self._refuse, self._announce_network)
-            self._serve(self._start_worker(), watch)
+            watch = CallWatch(self._plan, self._mounts.root, self._refuse, self._announce_network)
+            self._serve(*self._start_worker(), watch)
         except EOFError:
             pass
         except Exception as fault:
@@ -84,32 +82,34 @@ class Init:
         self._step = 'folders'
         mounts.add_node_folders(plan['mounts'], os.path.join(plan['store'], 'shm'))
 
-    def _start_worker(self) -> int:
-        """Returns when the worker runs its program."""
+    def _start_worker(self) -> tuple[int, int]:
+        """Returns the worker and the listener of its filter, when it runs its program."""
         skip_process_ids()
         native.prctl(native.PR_SET_DUMPABLE, 0)
-        reader, writer = os.pipe()
+        reader, writer = socket.socketpair()
         worker = os.fork()
         if worker == 0:
             self._become_worker(writer)
-        for handle in (writer, *WORKER_STREAMS):
+        for handle in (writer.detach(), *WORKER_STREAMS):
             os.close(handle)
-        with open(reader, 'rb') as pipe:
-            report = pipe.read()
-        if not report.isdigit():
-            raise EOFError
-        self._executor.send({'started': int(report)})
-        return worker
+        with reader:
+            pid, listeners, *_ = socket.recv_fds(reader, 32, 1)
+            if not listeners or reader.recv(1):
+                raise EOFError
+        self._executor.send({'started': int(pid)})
+        return worker, listeners[0]
 
-    def _become_worker(self, report: int) -> NoReturn:
-        """Writes its process ID on the node to `report`. After a failure, it adds a character."""
+    def _become_worker(self, report: socket.socket) -> NoReturn:
+        """Sends its process ID on the node and its listener to `report`. After a failure, it adds a character."""
         plan = self._plan
         try:
             self._step = 'worker'
-            os.write(report, os.readlink(b'/proc/self'))
+            pid = os.readlink(b'/proc/self')
             if 'preload' in plan:
                 load_code(plan['preload'])
             self._confine()
+            self._step = 'connections'
+            apply_filter(plan, report, pid)
             self._step = 'folder'
             os.chdir(plan['folder'])
             os.umask(plan['umask'])
@@ -119,7 +119,7 @@ class Init:
             execute(plan['argv'], plan['env'])
         except Exception as fault:
             self._executor.send_failure(self._step, fault)
-            os.write(report, b'!')
+            report.send(b'!')
         finally:
             os._exit(70)
 
@@ -141,24 +141,23 @@ class Init:
         # The worker shares the network of the node, and often the user ID of its owner.
         # And /proc/self/exe would start the node's Python with the loader of the submitter (CVE-2019-5736).
         landlock.restrict_to_root()
-        seccomp.apply(network=True)
 
-    def _serve(self, worker: int, watch: ConnectionWatch) -> None:
+    def _serve(self, worker: int, listener: int, watch: CallWatch) -> None:
         awake, wake = os.pipe2(os.O_NONBLOCK)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         # An item could send this signal, for which Python has a handler.
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.set_wakeup_fd(wake, warn_on_full_buffer=False)
         while not self._reap(worker):
-            ready = select.select([self._executor.socket, awake, watch.listener], [], [])[0]
+            ready = select.select([self._executor.socket, awake, listener], [], [])[0]
             if awake in ready:
                 os.read(awake, 4096)
             # `answer` can read this socket too, so it comes last.
             if self._executor.socket in ready:
                 for request in self._executor.receive():
                     self._handle(request)
-            if watch.listener in ready:
-                watch.answer()
+            if listener in ready:
+                watch.answer(listener)
 
     def _refuse(self, refusal: JsonObject) -> None:
         self._executor.send({'refused': refusal})

@@ -59,7 +59,7 @@ def continue_in_fork(text: str, env: dict[str, str]) -> NoReturn:
     native.prctl(native.PR_SET_DUMPABLE, 0)
     os.environ.clear()
     os.environ.update(env)
-    # The init waits until its pipe is closed.
+    # The init waits until its socket is closed.
     os.closerange(WORKER_CHANNEL + 1, max(map(int, os.listdir('/proc/self/fd'))) + 1)
     try:
         exec(text, {'__name__': '__main__'})
