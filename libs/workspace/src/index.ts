@@ -1,5 +1,6 @@
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { toStamp, toTypedPath } from './core/paths.js';
+export { measureClockOffset } from './core/copies/clock-offset.js';
 export { Habits } from './core/copies/habits.js';
 export { LinkMeter } from './core/copies/link-meter.js';
 export {

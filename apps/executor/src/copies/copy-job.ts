@@ -14,7 +14,7 @@ export interface CopyJobContext {
   readonly cache: ExtentCache;
   readonly profiles: Profiles;
   readonly owner: string;
-  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly clock: Pick<Clock, 'monotonic' | 'now'>;
 }
 
 /** The knowledge of a node about the software of a job. A change of the software replaces it as a whole. */

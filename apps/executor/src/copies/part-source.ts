@@ -1,6 +1,13 @@
 import { join } from 'node:path';
 import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, fileMessagePaths } from '@das/contracts';
-import { type Extent, type Listing, type ViewSource, type WantedExtent, listNextExtents } from '@das/workspace';
+import {
+  type Extent,
+  type Listing,
+  type ViewSource,
+  type WantedExtent,
+  listNextExtents,
+  measureClockOffset,
+} from '@das/workspace';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { PartGuesses } from './part-guesses.js';
@@ -15,6 +22,7 @@ const listingBytesMax = 128 * 1024 * 1024;
  * line that has no attempt, it serves a view that outlives the parts.
  */
 export class PartSource implements ViewSource {
+  clockOffsetMs = 0;
   readonly #own = new KnownPaths();
   readonly #guesses: PartGuesses;
   #chosen: Software | undefined;
@@ -95,8 +103,10 @@ export class PartSource implements ViewSource {
 
   async #askEdition(): Promise<number> {
     const changing = [...this.job.changing].slice(0, fileMessagePaths);
+    const asked = this.job.clock.now();
     const reply = await this.line.guard(this.job.link.ask({ ask: 'edition', changing }));
-    const { edition } = this.line.expect(reply, 'edition');
+    const { edition, now } = this.line.expect(reply, 'edition');
+    this.clockOffsetMs = measureClockOffset(asked, now, this.job.clock.now());
     for (const path of changing) this.job.changing.delete(path);
     this.job.adoptEdition(edition);
     return edition;

@@ -15,6 +15,10 @@ export class WorkerSource implements SoftwareUser {
     return this.#part?.extentPrefixes;
   }
 
+  get clockOffsetMs(): number | undefined {
+    return this.#part?.clockOffsetMs;
+  }
+
   /** Whether the worker waits for an answer. Another part can be the one that fetches it. */
   get isWaiting(): boolean {
     return this.#open > 0;

@@ -260,7 +260,11 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     paths: z.array(z.object({ path, facts: pathFactsSchema, extents: extentIndexes })).max(profileLimits.paths),
   }),
   /** If the number has changed, the node must forget the answers that hold for the whole job. */
-  z.object({ answer: z.literal('edition'), edition: z.int().min(0) }),
+  z.object({
+    answer: z.literal('edition'),
+    edition: z.int().min(0),
+    now: z.number().min(0).max(9e12).describe('ms since 1970, clock of the submitter'),
+  }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({
     answer: z.literal('list'),

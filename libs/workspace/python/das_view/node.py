@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import stat
-import time
+
+from .clock import clock
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,7 +29,7 @@ class Node:
         self.mode = mode
         self.content = content
         self.target = ''
-        self.modified_ns = self.accessed_ns = self.changed_ns = time.time_ns()
+        self.modified_ns = self.accessed_ns = self.changed_ns = clock.read_ns()
         # The `FileEntry` of the submitter. It is empty for a node that the view or an item has created.
         self.entry: JsonObject = {}
         # The known names of a folder. None means that an item has removed the name.
@@ -88,11 +89,11 @@ class Node:
         self.is_lasting = is_passage or is_lasting_zone(self.zone)
 
     def touch(self) -> None:
-        self.modified_ns = self.changed_ns = time.time_ns()
+        self.modified_ns = self.changed_ns = clock.read_ns()
         self.changes.discard('time')
 
     def note_access(self) -> None:
-        now = time.time_ns()
+        now = clock.read_ns()
         if self.accessed_ns <= max(self.modified_ns, self.changed_ns, now - ACCESS_AGE_NS):
             self.accessed_ns = now
 

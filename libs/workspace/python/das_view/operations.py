@@ -11,6 +11,7 @@ import stat
 from . import protocol as fuse
 from .attributes import Attributes
 from .changes import list_writes
+from .clock import clock
 from .locks import Lock, Locks, list_kernel_locks
 from .outcomes import Failure, Refusal
 from .tree import NAME_BYTES_MAX
@@ -128,10 +129,11 @@ class Operations:
             self._overlay.truncate(node, size)
         if valid & fuse.SET_MODE:
             self._overlay.set_mode(node, mode)
+        now = clock.read_ns()
         if valid & fuse.SET_ATIME:
-            self._overlay.set_time(node, 'access', access_s * fuse.NS_PER_S + access_ns)
+            self._overlay.set_time(node, 'access', now if valid & fuse.ATIME_NOW else access_s * fuse.NS_PER_S + access_ns)
         if valid & fuse.SET_MTIME and not valid & fuse.SET_SIZE:
-            self._overlay.set_time(node, 'time', seconds * fuse.NS_PER_S + ns)
+            self._overlay.set_time(node, 'time', now if valid & fuse.MTIME_NOW else seconds * fuse.NS_PER_S + ns)
         return self._getattr(node, body)
 
     def _symlink(self, folder: Node, body: bytes) -> bytes:

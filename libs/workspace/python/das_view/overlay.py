@@ -6,9 +6,9 @@ from __future__ import annotations
 import errno
 import os
 import stat
-import time
 
 from .acl import read_heritage, to_mode
+from .clock import clock
 from .log import Log
 from .node import NO_HERITAGE, is_discarded_zone, is_writable_zone
 from .outcomes import Failure, Refusal
@@ -121,7 +121,7 @@ class Overlay:
         self.log.changed[node] = None
         self.tree.renew(node)
         node.changes.add(kind)
-        node.changed_ns = time.time_ns()
+        node.changed_ns = clock.read_ns()
 
     def lock(self, node: Node) -> None:
         """Is called for an exclusive lock, which other machines cannot see. The executor knows what the items name."""
@@ -204,7 +204,7 @@ class Overlay:
             self.log.mergeable.pop(inner, None)
             if inner.is_new:
                 inner.content.origin = ''
-        node.zone, node.names, node.changed_ns = zone, node.names + 1, time.time_ns()
+        node.zone, node.names, node.changed_ns = zone, node.names + 1, clock.read_ns()
         self.tree.renew(node)
         self._set_name(new_folder, new_name, node, zone)
         self._set_name(folder, name, None, old_zone)

@@ -8,6 +8,7 @@ import select
 from functools import partial
 
 from . import protocol as fuse
+from .clock import clock
 from .kept_names import KeptNames
 from .operations import Operations
 from .outcomes import Blocked, Failure, Pending, Refusal
@@ -137,6 +138,7 @@ class Server:
         elif message['ask'] == 'ping':
             self._executor.send({'reply': message['id'], 'value': {}})
         elif message['ask'] == 'beginPart':
+            clock.offset_ms = message.get('clockOffsetMs', 0)
             for folder in self._overlay.begin_part():
                 self._tell_kernel(fuse.pack_expiry(folder))
             self._beginning = message['id']

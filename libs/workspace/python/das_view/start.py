@@ -13,6 +13,7 @@ from das_sandbox.title import show_role
 from das_sandbox.worker_namespace import write
 
 from .channel import Channel
+from .clock import clock
 from .content import Disk
 from .init import WORKER_STREAMS, Init
 from .mounts import list_mount_points
@@ -78,6 +79,7 @@ def create_store(plan: JsonObject) -> None:
 
 
 def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
+    clock.offset_ms = plan.get('clockOffsetMs', 0)
     source = Source(executor.send, plan['extentBytes'], plan.get('extentPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
     kind = SoftwareOverlay if plan.get('isSoftware') else Overlay

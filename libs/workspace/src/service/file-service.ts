@@ -83,6 +83,7 @@ export class FileService {
   readonly #accessHints: AccessHints;
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
+  readonly #clock: Clock;
   /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
   #used: UsedPaths = [];
   #isClosed = false;
@@ -105,6 +106,7 @@ export class FileService {
     this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants, note);
     this.#attempts = new LiveAttempts(findNode);
     this.#writer = new Writer(this.#inspector, proofs, clock, returns);
+    this.#clock = clock;
   }
 
   /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
@@ -141,7 +143,7 @@ export class FileService {
         this.#used = request.used ?? this.#used;
         return request.used === undefined ? { answer: 'profile', used: this.#used } : { answer: 'done' };
       case 'edition':
-        return { answer: 'edition', edition: this.rules.markChanging(request.changing) };
+        return { answer: 'edition', edition: this.rules.markChanging(request.changing), now: this.#clock.now() };
       case 'stat':
         return this.#reader.stat(request);
       case 'list':

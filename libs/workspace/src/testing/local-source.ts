@@ -32,6 +32,7 @@ const getCode = (error: unknown): string => (error as { code: string }).code;
 /** The files of this machine as those of a submitter. */
 export class LocalSource implements ViewSource {
   readonly helper = new Helper();
+  clockOffsetMs = 0;
   readonly refusals: CopyRefusal[] = [];
   /** The path and the index of each extent that the view has requested. */
   readonly fetched: string[] = [];

@@ -51,6 +51,7 @@ export interface ViewPlan {
   readonly keepsNames: boolean;
   readonly extentBytes: number;
   readonly extentPrefixes?: readonly string[] | undefined;
+  readonly clockOffsetMs?: number | undefined;
   readonly reserveBytes: number;
   readonly sharedMemoryBytes: number;
   /** The node's limit for the processes of a worker. */
@@ -69,7 +70,8 @@ export interface SoftwareUse {
 
 /** The init answers the last two, and the daemon the others. */
 export type Request =
-  | { readonly ask: 'ping' | 'beginPart' }
+  | { readonly ask: 'ping' }
+  | { readonly ask: 'beginPart'; readonly clockOffsetMs: number | undefined }
   | { readonly ask: 'endPart'; readonly software?: SoftwareUse | undefined }
   | { readonly ask: 'show'; readonly mount: ViewMount }
   | { readonly ask: 'resize'; readonly bytes: number };

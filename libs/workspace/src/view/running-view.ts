@@ -108,7 +108,8 @@ export class RunningView implements LaunchedProcess, View {
     // Node.js discards the unread output of a process that has exited.
     const keepErrors = (): void => undefined;
     this.stderr.on('readable', keepErrors);
-    this.#daemon.send({ plan: { ...this.plan, extentPrefixes: this.source.extentPrefixes }, bytecode });
+    const { extentPrefixes, clockOffsetMs } = this.source;
+    this.#daemon.send({ plan: { ...this.plan, extentPrefixes, clockOffsetMs }, bytecode });
     await Promise.race([started, this.exited]);
     const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
     this.stderr.off('readable', keepErrors);
@@ -148,7 +149,7 @@ export class RunningView implements LaunchedProcess, View {
   /** @throws ViewEndedError. */
   async beginPart(): Promise<void> {
     this.worker?.software?.beginPart();
-    await this.#daemon.request({ ask: 'beginPart' });
+    await this.#daemon.request({ ask: 'beginPart', clockOffsetMs: this.source.clockOffsetMs });
   }
 
   /** Resolves when the daemon has handled all earlier messages. @throws ViewEndedError. */
