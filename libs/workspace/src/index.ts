@@ -22,7 +22,7 @@ export {
   type ProvenCode,
   findForgery,
 } from './core/proof.js';
-export { fitProcessLimits, lowerProcessLimit } from './core/process-limits.js';
+export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
 export { explainRefusal } from './core/copies/refusals.js';

@@ -19,7 +19,10 @@ import type { AttemptScope, Runner } from './attempt-scope.js';
 export function withLogs(inner: Runner): Runner {
   return async (scope, worker) => {
     const logs = new AttemptLogs(scope.context, scope.assignment, scope.bounds, scope.environment.mask);
-    worker.onPrint = logs.hear;
+    worker.onPrint = (stream, text) => {
+      if (stream === 'stderr') doubtCopy(scope);
+      logs.hear(stream, text);
+    };
     const outputs = (scope.outputs = openOutputs(scope, logs));
     try {
       return await inner(scope, worker);
@@ -28,6 +31,11 @@ export function withLogs(inner: Runner): Runner {
       scope.logged = logs.finish();
     }
   };
+}
+
+/** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
+function doubtCopy({ environment: { copy, lowerLimits = [] } }: AttemptScope): void {
+  if (lowerLimits.length > 0) copy?.doubt(`writes to standard error, and may have reached ${lowerLimits.join(' or ')}`);
 }
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
@@ -115,6 +123,9 @@ function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
     origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
-    log: (text) => logs.hearItem(text, command?.results === 'text'),
+    log: (text) => {
+      doubtCopy(scope);
+      logs.hearItem(text, command?.results === 'text');
+    },
   });
 }

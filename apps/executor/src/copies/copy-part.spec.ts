@@ -101,7 +101,9 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   const signal = jest.fn();
   let source!: ViewSource;
   const launcher = part.createLauncher(async (given) => ((source = given), { view, signal } as never));
-  const worker = { process: await launcher.launch({} as Command, {} as LaunchContext), alive: true } as PooledWorker;
+  const hits = { memory: false, processes: false };
+  const launched = await launcher.launch({} as Command, {} as LaunchContext);
+  const worker = { process: launched, alive: true, readLimitHits: async () => hits } as PooledWorker;
   await part.begin(worker);
   const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
   await part.watchItems(async () => ({ count: items.length, source: 0, raw }))();
@@ -127,6 +129,8 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
     read,
     write,
     locked,
+    hits,
+    source,
     complete: (commit = succeeded, onDetached?: () => void) =>
       part.complete(commit, worker, async () => [], onDetached),
   };
@@ -410,6 +414,30 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
   });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);
+});
+
+it.each(['memory', 'processes'] as const)(
+  'goes home after it has reached the limit of %s, although it succeeds',
+  async (limit) => {
+    const { hits, complete } = await startPart(await createMachines());
+    hits[limit] = true;
+    await expect(complete()).rejects.toThrow(`an item reaches the limit of ${limit}`);
+  },
+);
+
+it('goes home after a doubt, unless the attempt is final', async () => {
+  const machines = await createMachines();
+  const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
+  for (const { part } of [trial, final]) part.doubt('prints');
+  await expect(trial.complete()).rejects.toMatchObject({ failure: 'COPY_REFUSED', message: 'an item prints' });
+  await final.complete();
+});
+
+it('gives its view the distance to the clock of the submitter', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  jest.spyOn(job.clock, 'now').mockReturnValue((job.clock.now() - 90_000) as never);
+  expect((await startPart(machines, job)).source.clockOffsetMs).toBe(90_000);
 });
 
 it('counts as waiting while another part fetches the file that it needs', async () => {

@@ -61,6 +61,7 @@ export class CopyPart {
   #itemBytes = 0;
   #hasForeseen = false;
   #hasReturned = false;
+  #doubt: string | undefined;
   #view: View | undefined;
   /** Set when the part has ended. */
   #isFinal = false;
@@ -106,6 +107,11 @@ export class CopyPart {
     this.#line.fail(new Error(spareReasons.takenBack));
     const message = `your machine runs ${describePart(assignment.part)} again, because it is faster than ${node}. The first run has changed no file`;
     if (hasFinishedItems) void note(`back-${assignment.from}`, message);
+  }
+
+  /** Sends the part home at its end, if a node is in place. `detail` completes "an item …". */
+  doubt(detail: string): void {
+    this.#doubt = detail;
   }
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
@@ -219,6 +225,7 @@ export class CopyPart {
       if (commit.keepsOutput || !(error instanceof ViewEndedError)) throw error;
       return noWrites;
     });
+    await this.#checkLimits(worker);
     source.connect();
     this.#line.check();
     this.#checkLocks(locked);
@@ -260,6 +267,14 @@ export class CopyPart {
     throw this.#line.fail(
       new NodeIncompatibleError('COPY_FAILED', message, '', { item, exitCode, message: failure.message }),
     );
+  }
+
+  /** A pipeline can succeed although a limit of the node has stopped one of its programs. */
+  async #checkLimits(worker: PooledWorker): Promise<void> {
+    if (this.context.assignment.copy !== 'trial') return;
+    const { memory, processes } = await worker.readLimitHits();
+    const detail = memory || processes ? `reaches the limit of ${memory ? 'memory' : 'processes'} there` : this.#doubt;
+    if (detail !== undefined) throw this.#line.refuse({ kind: 'unsupported', detail });
   }
 
   async #noteState(paths: readonly string[]): Promise<void> {

@@ -94,8 +94,7 @@ export class Copies implements Environments {
     const edition = await copy.renew(firstPage?.then((page) => page?.raw));
     // The namespace of a view counts its own processes, so this limit works without control groups.
     const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
-    const limits = lowerProcessLimit(settings.limits, 'NPROC', processes);
-    const own = await createOwnEnvironment(this.context, spec, { ...settings, limits });
+    const own = await createOwnEnvironment(this.context, spec, settings);
     const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
@@ -107,6 +106,7 @@ export class Copies implements Environments {
     };
     return {
       ...own,
+      processLimits: lowerProcessLimit(own.processLimits ?? {}, 'NPROC', processes),
       script: withViewVariables(own.script, gpus > 0, settings),
       binding,
       copy,

@@ -12,6 +12,8 @@ export interface JobEnvironment {
   readonly script: Pick<ScriptJob, 'env' | 'umask' | 'workspace'>;
   /** Limits that replace those which the worker has inherited. */
   readonly processLimits?: ProcessLimits | undefined;
+  /** The names of the limits that are lower on this node than for the submitter. */
+  readonly lowerLimits?: readonly string[];
   /** Hides the values of `--env` in logs and failures. */
   readonly mask: SecretMask;
   /** The steps that only a part on a copy has. */

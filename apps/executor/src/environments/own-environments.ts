@@ -2,7 +2,7 @@ import type { JobSpec, ProcessLimits, Variables } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
-import { type Proof, combineVariables, fitProcessLimits, readProcessSettings } from '@das/workspace';
+import { type Proof, combineVariables, fitProcessLimits, listLowerLimits, readProcessSettings } from '@das/workspace';
 import { SecretMask, noMask } from '../script-variables.js';
 import type { JobEnvironment } from './environment.js';
 
@@ -48,14 +48,14 @@ export async function createOwnEnvironment(
     DAS_NODE: context.node,
   };
   const interpreter = path === undefined ? undefined : { path, folder, variables };
-  const wanted = { ...settings.limits, ...limitFiles(spec, context.limits) };
-  const { limits, lowered } = fitProcessLimits(wanted, nodeProcessLimits);
-  if (lowered.length > 0) await noteLowered(context, spec, lowered);
+  const lowerLimits = listLowerLimits(settings.limits, nodeProcessLimits);
+  if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
   const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
   return {
     binding: { isOwnEnvironment: true, interpreter },
     script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
-    processLimits: limits,
+    processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeProcessLimits),
+    lowerLimits,
     mask: secrets.length === 0 ? noMask : new SecretMask(secrets),
   };
 }
@@ -67,8 +67,7 @@ function limitFiles({ options }: JobSpec, { fileBytes, total }: NodeLimits): Pro
 }
 
 /** Callers wait for the note, because a short job could otherwise end before its client has read it. */
-function noteLowered({ node, note }: OwnContext, { job }: JobSpec, lowered: readonly string[]) {
-  const names = lowered.map((name) => `RLIMIT_${name}`).join(', ');
+function noteLowered({ node, note }: OwnContext, { job }: JobSpec, names: string) {
   return note(
     job,
     `limits-${node}`,

@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 class Overlay:
-    def __init__(self, tree: Tree) -> None:
+    """`handles_max`: the number of open files beyond which a limit of the node could fail a program."""
+
+    def __init__(self, tree: Tree, handles_max: int | None) -> None:
+        self._handles, self._handles_max = 0, handles_max
         self.tree = tree
         self.log = Log(tree)
         self.has_ended = False
@@ -48,6 +51,8 @@ class Overlay:
 
     def open(self, node: Node, flags: int) -> bool:
         """Returns whether the handle can write."""
+        if self._handles == self._handles_max:
+            raise Refusal('unsupported', detail='opens too many files for RLIMIT_NOFILE of that machine')
         access = flags & os.O_ACCMODE
         is_writer = access != os.O_RDONLY
         if is_writer:
@@ -66,11 +71,14 @@ class Overlay:
             self.log.read.add(node)
             if not flags & os.O_NOATIME and not is_writer:
                 node.note_access()
+        # A library stays open without a descriptor.
+        self._handles += node.zone != 'software'
         node.handles += 1
         node.writers += is_writer
         return is_writer
 
     def close(self, node: Node, is_writer: bool) -> None:
+        self._handles -= node.zone != 'software'
         node.handles -= 1
         node.writers -= is_writer
         node.discard_if_unused()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import resource
 import signal
 import socket
 
@@ -83,7 +84,10 @@ def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
     source = Source(executor.send, plan['extentBytes'], plan.get('extentPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
     kind = SoftwareOverlay if plan.get('isSoftware') else Overlay
-    return kind(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))
+    # A program also has pipes and sockets, which the view does not see. They get half of the descriptors.
+    limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    handles_max = limit // 2 if limit < plan.get('openFiles', 0) else None
+    return kind(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']), handles_max)
 
 
 def start_init(plan: JsonObject, executor: Channel, cleanup: contextlib.ExitStack) -> socket.socket:

@@ -25,27 +25,28 @@ export function parseProcessLimits(text: string): ProcessLimits {
   );
 }
 
-/** Node.js raises this soft limit to the hard one when it starts, so the value of a client says nothing about the needs of its user. */
-const raisedByNode = 'NOFILE';
-
 /**
- * Returns the limits that a node can give to a worker, because no process may raise a hard limit. `lowered` names those whose soft value
- * is lower than the submitter's.
+ * Machines differ in these limits by their size and distribution, so a node with this value does not count as limited. The last two are
+ * the limit of each worker, and the default of Linux (bytes).
  */
-export function fitProcessLimits(
-  wanted: ProcessLimits,
-  ofNode: ProcessLimits,
-): { readonly limits: ProcessLimits; readonly lowered: readonly string[] } {
+const ample: Readonly<Record<string, number>> = { CORE: 0, NOFILE: 65_535, NPROC: 4_096, MEMLOCK: 8 * 1024 * 1024 };
+
+/** Returns the limits that an item could reach only on the node. The hard values count, because an item can raise the soft ones. */
+export function listLowerLimits(wanted: ProcessLimits, ofNode: ProcessLimits): string[] {
+  return Object.entries(wanted)
+    .filter(([name, [, hard]]) => (ofNode[name]?.[1] ?? Infinity) < Math.min(hard ?? Infinity, ample[name] ?? Infinity))
+    .map(([name]) => `RLIMIT_${name}`);
+}
+
+/** Returns the limits that a node can give to a worker, because no process may raise a hard limit. */
+export function fitProcessLimits(wanted: ProcessLimits, ofNode: ProcessLimits): ProcessLimits {
   const fit = (name: string, value: number | null): number | null => {
     const most = ofNode[name]?.[1] ?? null;
     return most === null ? value : Math.min(value ?? most, most);
   };
   // The submitter of a copy could name other limits, such as RTPRIO, which a node of root would raise.
   const entries = Object.entries(wanted).filter(([name]) => Object.values(names).includes(name));
-  return {
-    limits: Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]])),
-    lowered: entries.flatMap(([name, [soft]]) => (name !== raisedByNode && fit(name, soft) !== soft ? name : [])),
-  };
+  return Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]]));
 }
 
 /** Returns limits in which neither value of `name` exceeds `most`. */

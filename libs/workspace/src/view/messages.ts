@@ -56,6 +56,8 @@ export interface ViewPlan {
   readonly sharedMemoryBytes: number;
   /** The node's limit for the processes of a worker. */
   readonly processes: number;
+  /** The submitter's hard limit of open files. */
+  readonly openFiles?: number | undefined;
 }
 
 /** All that the workers have done in a view of software. The checks at the end of a part must assume that this part has done it. */

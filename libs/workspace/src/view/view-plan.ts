@@ -98,6 +98,7 @@ export async function createViewPlan(
     reserveBytes: limits.freeDiskBytesMin,
     sharedMemoryBytes: context.limits.memoryBytes,
     processes: context.limits.processes,
+    openFiles: settings.limits['NOFILE']?.[1] ?? undefined,
   };
 }
 
