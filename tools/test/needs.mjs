@@ -155,6 +155,8 @@ export const table = {
   git: { programs: ['git'], apt: ['git'] },
   curl: { programs: ['curl'], apt: ['curl'] },
   sqlite: { programs: ['sqlite3'], apt: ['sqlite3'] },
+  'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_os.py'], apt: ['libpython3.11-testsuite'] },
+  'stress-ng': { programs: ['stress-ng'], apt: ['stress-ng'] },
   // Only tools/survey.mjs installs these.
   rsync: { programs: ['rsync'], apt: ['rsync'] },
   jq: { programs: ['jq'], apt: ['jq'] },

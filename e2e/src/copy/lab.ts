@@ -15,6 +15,8 @@ export interface LabOptions {
   readonly hasFuse?: boolean;
   /** @default 1 */
   readonly slots?: number;
+  /** The hard limit. @default that of the test */
+  readonly openFiles?: number | undefined;
   /** Folders of the test that the machine sees, by their paths there. */
   readonly folders?: Readonly<Record<string, string>>;
   /** The timeouts after which the cluster considers a node lost. @default patient ones */
@@ -47,7 +49,7 @@ export class Lab {
 
   constructor(
     readonly name: string,
-    { network, uid = 1, hasFuse = true, slots = 1, folders = {}, detectors = patientDetectors }: LabOptions,
+    { network, uid = 1, hasFuse = true, slots = 1, openFiles, folders = {}, detectors = patientDetectors }: LabOptions,
   ) {
     this.#env = { ...detectors, DAS_SLOTS: String(slots) };
     const devices = join(this.#root, 'devices');
@@ -62,6 +64,7 @@ export class Lab {
       ...Object.entries(folders).flatMap(([path, folder]) => ['--ro-bind', folder, path]),
       ...['--ro-bind', repository, '/opt/das', '--ro-bind', process.execPath, '/opt/node'],
       ...['--bind', this.home, '/home/lab', '--chdir', '/home/lab'],
+      ...(openFiles === undefined ? [] : ['prlimit', `--nofile=${openFiles}`]),
       ...['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'],
     ];
   }

@@ -21,6 +21,8 @@ interface SiteOptions extends Pick<LabOptions, 'detectors'> {
   readonly nodes?: number;
   /** Number of slots of each of these nodes. @default 1 */
   readonly slots?: number;
+  /** The hard limit of `lab-2`. @default that of the test */
+  readonly labOpenFiles?: number;
 }
 
 /** The port of the submitter's machine for `das join --via`. */
@@ -39,7 +41,7 @@ export class CopySite {
   #user: User | undefined;
   #broker: Mosquitto | undefined;
 
-  constructor(labSlots = 1, { nodes = 1, slots = 1, detectors }: SiteOptions = {}) {
+  constructor(labSlots = 1, { nodes = 1, slots = 1, detectors, labOpenFiles }: SiteOptions = {}) {
     needs('mount', 'iproute', 'fuse');
     if (process.env['DAS_TEST_BUS'] === 'mqtt') needs('mosquitto');
     const { machines } = this;
@@ -57,7 +59,7 @@ export class CopySite {
     beforeAll(async () => {
       this.terminal = open();
       await this.#connect();
-      this.lab = (await this.addLab('lab-2', { slots: labSlots, detectors })).lab;
+      this.lab = (await this.addLab('lab-2', { slots: labSlots, detectors, openFiles: labOpenFiles })).lab;
     });
     beforeEach(() => void (this.terminal = open()));
     // The job of a failed test must not keep the only slot of a node. In a folder without jobs, `last` is the newest of all.
