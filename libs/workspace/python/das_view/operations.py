@@ -131,7 +131,9 @@ class Operations:
             self._overlay.set_mode(node, mode)
         now = clock.read_ns()
         if valid & fuse.SET_ATIME:
-            self._overlay.set_time(node, 'access', now if valid & fuse.ATIME_NOW else access_s * fuse.NS_PER_S + access_ns)
+            self._overlay.set_time(
+                node, 'access', now if valid & fuse.ATIME_NOW else access_s * fuse.NS_PER_S + access_ns
+            )
         if valid & fuse.SET_MTIME and not valid & fuse.SET_SIZE:
             self._overlay.set_time(node, 'time', now if valid & fuse.MTIME_NOW else seconds * fuse.NS_PER_S + ns)
         return self._getattr(node, body)
