@@ -99,7 +99,7 @@ export class FileService {
     const { variables, withheld } = selectCopyVariables(proof.variables, proof.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
     this.#settings = describeJob(proof, salt, rules.places, variables);
-    this.#inspector = new Inspector(rules, salt);
+    this.#inspector = new Inspector(rules, salt, tokens);
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);

@@ -121,6 +121,12 @@ it('gets no credential if items name them all', async () => {
   expect(await steal()).toEqual(['.cargo/bin/cargo', '.vimrc', 'p/a.txt']);
 });
 
+it('gets no script of the project with a token of the cluster', async () => {
+  home.write({ 'p/submit.py': `connect('${home.token}')` });
+  await open();
+  expect(await home.read('p/submit.py')).toBe('refused: read');
+});
+
 it('is never told that a refused file is missing', async () => {
   await open();
   for (const [, path] of planted) expect([path, await home.stat(path)]).toMatchObject([path, { entry: {} }]);

@@ -38,6 +38,7 @@ export class Inspector {
   constructor(
     private readonly rules: JobRules,
     private readonly salt: string,
+    private readonly tokens: readonly string[],
   ) {}
 
   /** Runs `change`, which changes these paths. A free name, such as one in /tmp, stays work if it exists afterwards. */
@@ -68,6 +69,7 @@ export class Inspector {
       kind: stats && getKind(stats),
       bytes,
       freeIn,
+      tokens: this.tokens,
       isLinkedCredential: stats !== undefined && this.rules.isLinkedCredential(stats),
       readHead: isContentUsed ? () => tryReadHead(walker, path, bytes) : undefined,
     });

@@ -1,5 +1,5 @@
 /* The one list and the one test for credentials. Copies and uploads to a sandbox share them (ADR 105). */
-import { isSecretSetting } from '@das/kernel';
+import { containsToken, isSecretSetting } from '@das/kernel';
 import { getName } from '../path-names.js';
 import { parsePlaces } from './home-places.js';
 
@@ -36,14 +36,16 @@ const harmless =
 /** A file for {@link isCredential}. */
 export interface TestedFile {
   readonly bytes: number;
+  /** The known tokens of the cluster. */
+  readonly tokens?: readonly string[];
   /** Returns the beginning of the file. Without it, only the name counts. */
   readonly readHead: (() => string) | undefined;
 }
 
-/** Returns whether a file contains a private key. Outside installed packages, secret names and settings count too. */
+/** Returns whether a file contains a private key or a token of `das`. Outside installed packages, secret names and settings count too. */
 export function isCredential(
   path: string,
-  { bytes, readHead }: TestedFile,
+  { bytes, readHead, tokens = [] }: TestedFile,
   use: 'software' | 'setting' | 'data' = 'data',
 ): boolean {
   const isSoftware = use === 'software';
@@ -52,7 +54,7 @@ export function isCredential(
   const head = readHead?.() ?? '';
   // Cryptographic libraries contain keys for their self-tests.
   if (head.includes('\0')) return false;
-  if (privateKey.test(head)) return true;
+  if (privateKey.test(head) || containsToken(head, tokens)) return true;
   if (
     use === 'setting' &&
     head !== '' &&
