@@ -1,5 +1,5 @@
 import { type Dirent, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { parsePlaces, softwarePlaces } from '../core/copies/home-places.js';
 import { findSystemFolder } from '../core/copies/zones.js';
 import { contains, listAncestors } from '../core/path-names.js';

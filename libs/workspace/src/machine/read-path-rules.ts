@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
 import { cachePlaces, settingPlaces, sharedInHome } from '../core/copies/home-places.js';
-import { JobWords, type Words } from '../core/copies/job-words.js';
+import { JobWords, type Words } from './job-words.js';
 import { type Role, findSystemFolder, temporaryFolders } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
 import { findProject } from '../core/project.js';

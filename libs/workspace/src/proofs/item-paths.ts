@@ -1,5 +1,5 @@
 import { tryOr } from '@das/kernel';
-import { JobWords, mayLeave } from '../core/copies/job-words.js';
+import { JobWords, mayLeave } from '../machine/job-words.js';
 import type { Proof } from '../core/proof.js';
 import { readProject } from '../machine/read-path-rules.js';
 import type { GrantFolder, StoredItem } from './grant-folder.js';

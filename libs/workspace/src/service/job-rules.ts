@@ -2,7 +2,7 @@ import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
-import { JobWords, type Words } from '../core/copies/job-words.js';
+import { JobWords, type Words } from '../machine/job-words.js';
 import { type PathRules, type Role, roles } from '../core/copies/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';

@@ -7,8 +7,8 @@ import {
   meansAllValues,
   runsItems,
 } from '@das/contracts';
-import { listPathTexts, splitShellWords } from '../command-words.js';
-import type { Proof } from '../proof.js';
+import { listPathTexts, splitShellWords } from '../core/command-words.js';
+import type { Proof } from '../core/proof.js';
 
 /** Tools read these variables as a part of their command line. */
 const argumentVariables = ['TAR_OPTIONS', 'JDK_JAVA_OPTIONS', 'JAVA_TOOL_OPTIONS', 'NODE_OPTIONS', 'PERL5OPT'];
@@ -45,7 +45,7 @@ export class JobWords {
     this.fixed = [...selectKnown(typed).filter((text) => !varies(text)), ...others];
     // A pattern such as `{}/*.txt` needs the folder of its item.
     this.#templates = typed.flatMap((text, at) =>
-      varies(text) ? { text: text.replace(/[^/]*[*?].*/s, ''), isMoved: at >= countUnmoved(typed) } : [],
+      varies(text) ? { text: text.replace(/(?<![^/])[^/*?]*[*?].*/s, ''), isMoved: at >= countUnmoved(typed) } : [],
     );
     this.leadsOutside = runsItems(shellText, values) || this.#templates.some(({ text }) => mayLeave(text));
   }
