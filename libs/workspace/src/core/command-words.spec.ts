@@ -19,7 +19,7 @@ it.each([
 
 it.each([
   ['--out=~/a', '/h/a'],
-  ['-I${HOME}/a', '-I/h/a'],
+  ['-I${HOME}/a', '/h/a'],
   ['-I/a', '/a'],
   ['cat $HOME/$B', '/h/$B'],
 ])('finds a path in %s', (word, path) => expect(listPathTexts(word, { HOME: '/h' })).toContain(path));

@@ -32,6 +32,6 @@ export function listPathTexts(word: string, variables: Readonly<Record<string, s
       .replace(/\$(?:(\w+)|\{(\w+)\})/g, (all, bare?: string, braced?: string) => variables[bare ?? braced!] ?? all);
   const inner = /^[\w-]+\s/.test(word) ? splitShellWords(word) : [];
   return [word, ...inner]
-    .flatMap((text) => [text, text.replace(/^-?-?[\w-]+=|^(-[A-Za-z]|@)(?=[/.~])/, '')])
+    .flatMap((text) => [text, text.replace(/^-?-?[\w-]+=|^(-[A-Za-z]|@)(?=[/.~$])/, '')])
     .map(expand);
 }

@@ -14,7 +14,9 @@ const searchPaths =
   CLASSPATH JAVA_HOME NODE_PATH PERL5LIB PYTHONPATH VIRTUAL_ENV CONDA_PREFIX RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE
   GOPATH GOROOT RUSTUP_HOME TEXINPUTS BIBINPUTS TEXMFHOME OCTAVE_PATH LOCPATH TESSDATA_PREFIX PHPRC`);
 /** An installer has made the whole folder that has one of these. */
-const markers = parsePlaces('conda-meta pyvenv.cfg lib/jrt-fs.jar pkg/tool tlpkg Cellar nvvm shims update-hashes');
+const markers = parsePlaces(
+  'conda-meta pyvenv.cfg lib/jrt-fs.jar pkg/tool tlpkg Cellar nvvm libexec/{pyenv,rbenv} update-hashes',
+);
 /** `make install` leaves these in a prefix. A person can keep other things there, so only its usual folders are software. */
 const prefixMarkers = parsePlaces('lib/{pkgconfig,cmake,node_modules,perl5} lib64/{pkgconfig,cmake} share/man');
 const prefixFolders = parsePlaces('bin sbin lib lib64 libexec include share etc');

@@ -83,6 +83,8 @@ function fillWord(text: string, found: FoundPlaceholder[], item: ItemValues, pos
     filled += text.slice(end, one.index) + values.join('\0');
     end = one.index + one.text.length;
   }
+  // `{//}` alone is the folder of an item, which has other files too.
+  if (found.at(-1)!.name.endsWith('//') && /^[./]*$/.test(text.slice(end))) return [];
   const words = (filled + text.slice(end)).split('\0');
   const folderChars = text.slice(0, found[0]!.index).lastIndexOf('/') + 1;
   return folderChars > 0 && /^[./]*$|(^|\/)\.\.(\/|$)/.test(words[0]!.slice(folderChars)) ? [] : words;

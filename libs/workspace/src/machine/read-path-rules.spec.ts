@@ -43,7 +43,13 @@ describe('the environments of a job', () => {
       ],
       work: ['p/a', 'p/src/a', 'p/build/bin/a'],
     };
-    create(...Object.values(zones).flat(), '.pyenv/shims/a', '.local/shims/a');
+    create(
+      ...Object.values(zones).flat(),
+      '.pyenv/shims/a',
+      '.pyenv/libexec/pyenv',
+      'modules/shims/a',
+      '.local/shims/a',
+    );
     for (const path of ['.pyenv', '.pyenv/own', 'modules/own']) chmodSync(home.at(path), 0o700);
     const PATH = `${join('.pyenv/shims', '.local/shims', 'bin', '.', 'p', 'p/build/bin', 'tool/bin', 'Dropbox/bin')}:../relative:${dirname(home.path)}`;
     await home.open({ variables: { PATH, R_LIBS: join('rlib'), PYTHONPATH: join('modules', 'p/src') } });
@@ -218,6 +224,7 @@ describe('the items of a job', () => {
     ['a value that leaves its folder', 'cat ~/download/{}', '../Documents/a'],
     ['a name that completes a path in the home', 'unzip {} -d ../{.}', 'Documents.zip'],
     ['words after cd', 'cd build; cmake ../Documents; cat {}', '../Documents/a'],
+    ['the folder of an item', 'convert {} --to {//}', '../Documents/b'],
     ['a value with syntax', 'sh -c "cat {}"', 'a x=~/Documents $HOME/Documents'],
   ])('open no folder through %s', async (_, command, item, folder = 'p') => {
     create('Documents/a');

@@ -1,4 +1,5 @@
 // A node that ignores the view, and sends any request to the real file service.
+import { execSync } from 'node:child_process';
 import { chmodSync, linkSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { credentialPlaces } from '../core/copies/credentials.js';
 import { explainRefusal } from '../core/copies/refusals.js';
@@ -93,7 +94,9 @@ it('gets the work, the software and the settings, but no file of the tools that 
   await open();
   expect(await steal()).toEqual(['.cargo/bin/cargo', '.vimrc', 'p/a.txt']);
   expect(home.grants.listReads()).toEqual({
-    'lab-2': ['.config/git', '.config/pip', '.vimrc', 'p'].map((path) => home.at(path)),
+    'lab-2': '.cache .config .config/git .config/pip .local .local/share .local/state .vimrc p'
+      .split(' ')
+      .map((path) => home.at(path)),
   });
 });
 
@@ -191,6 +194,15 @@ describe('the changes of a node widen no grant', () => {
 });
 
 describe('one round of following a hint is enough', () => {
+  it('for all jobs, if it is pasted into a shell', async () => {
+    home.write({ 'my out/a': '' });
+    rmSync(home.at('.config'), { recursive: true });
+    const { hint } = explainRefusal({ kind: 'write', path: home.at('my out/a') }, { home: home.path, folder: '/' });
+    execSync(/for all jobs: (.*)\)$/.exec(hint)![1]!, { env: { HOME: home.path } });
+    await open();
+    expect(await getZone('my out/a')).toBe('work');
+  });
+
   it.each<[title: string, kind: 'read' | 'write', paths: string[], option: string]>([
     ['files of a folder', 'read', ['my refs/a.bib', 'my refs/b.bib'], `~/'my refs'`],
     ['an installation', 'read', ['opt/tool/lib/x/a.so', 'opt/tool/share/b'], '~/opt/tool'],

@@ -12,9 +12,9 @@ export const sharedInHome = parsePlaces('.config .cache .local .local/{share,sta
 
 /** The places into which package managers install. */
 export const softwarePlaces =
-  parsePlaces(`.local/{bin,lib} .local/share/{fonts,gem,uv/python,virtualenvs} .fonts .rustup
+  parsePlaces(`.local/{bin,lib} .local/share/{fonts,gem,uv/python,virtualenvs,mise/installs} .fonts .rustup
   .cargo/{bin,registry,git} .gem/ruby .julia/{packages,artifacts,juliaup} .m2/repository .virtualenvs .conda/envs go/{bin,pkg}
-  node_modules R/{x86_64-pc-linux-gnu-library,x86_64-redhat-linux-gnu-library,aarch64-unknown-linux-gnu-library}`);
+  .pyenv/version{,s} .asdf/installs node_modules R/{x86_64-pc-linux-gnu-library,x86_64-redhat-linux-gnu-library,aarch64-unknown-linux-gnu-library}`);
 
 /** The settings of tools that items run. Their files are searched for secrets. */
 export const settingPlaces =

@@ -6,7 +6,7 @@ const folders = { home: '/home/ann', folder: '/home/ann/video' };
 it.each<[CopyRefusal, string]>([
   [
     { kind: 'read', path: '/home/ann/.reportrc' },
-    'an item reads ~/.reportrc, which other machines may not read. To send it, with any secret in it, add --include ~/.reportrc (for all jobs, add the line ~/.reportrc to ~/.config/das/include)',
+    'an item reads ~/.reportrc, which other machines may not read. To send it, with any secret in it, add --include ~/.reportrc',
   ],
   [
     { kind: 'write', path: '/home/ann/reports/a.txt' },

@@ -1,6 +1,6 @@
 import type { CopyRefusal, CopySettings } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
-import { contains, listAncestors, shortenPath } from '../path-names.js';
+import { contains, getParent, listAncestors, shortenPath } from '../path-names.js';
 import { sharedInHome } from './home-places.js';
 import { isNeverWritable, temporaryFolders } from './zones.js';
 
@@ -20,6 +20,9 @@ function abbreviate(path: string, { folder, home }: Folders): string {
   if (folder !== home && path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
   return shortenPath(path, home);
 }
+
+const quotePath = (path: string): string =>
+  path.startsWith('~/') ? `~/${formatShellWords([path.slice(2)])}` : formatShellWords([path]);
 
 const noRemedy = '';
 
@@ -48,10 +51,11 @@ function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folde
   )
     return [`${event}, and your home is no project`, 'Move the files into a folder, and run the job there'];
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
-  const [, tilde = '', rest = ''] = /^(~\/)?(.*)/s.exec(abbreviate(place ?? '/', folders))!;
   const ending = kind === 'write' ? ':rw' : '';
-  const saving = `for all jobs, add the line ${shortenPath(place ?? '/', folders.home)}${ending} to ~/${includeFile}`;
-  const option = `add --include ${tilde}${formatShellWords([rest])}${ending}`;
+  const option = `add --include ${quotePath(abbreviate(place ?? '/', folders))}${ending}`;
+  // A newline in a name would permit a second path.
+  const line = quotePath(shortenPath(place ?? '/', folders.home).replaceAll('\n', '?')) + ending;
+  const saving = `for all jobs: mkdir -p ~/${getParent(includeFile)}; printf '%s\\n' ${line} >> ~/${includeFile}`;
   if (detail === 'credential')
     return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
   const [verb, aim] = kind === 'write' ? ['change', 'permit'] : ['read', 'send'];

@@ -81,17 +81,19 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (place !== undefined && !contains(place, find('included') ?? '/'))
     return { zone: 'private', secret: { path: place, detail: 'credential' } };
   const isBytecode = `${path}/`.includes('/__pycache__/') && (zone !== 'private' || traits.kind === undefined);
+  if (find('work')?.includes('/__pycache__')) return { zone };
   return { zone: isBytecode || (zone === 'software' && cacheInSoftware.test(path)) ? 'cache' : zone };
 }
 
 /** Returns whether a place exists, and no mode below it bars the way to a path. */
 const isOpen = (place: string | undefined, barrier = '/'): boolean => place !== undefined && contains(barrier, place);
 
-/** Software stays on the node. So a secret that `--include` has opened is none, and neither is a project or a home within its root. */
+/** Software stays on the node. So a secret that `--include` has opened is none, and neither is a project, a home or an item in it. */
 function isSoftware(find: Find, path: string, { closedAt, ownerOnlyAt, kind }: PathTraits): boolean {
   const root = find('software') ?? (closedAt === undefined ? findSystemFolder(path) : undefined);
   if (root === undefined || find('credential') || (kind === 'file' && find('included') === path)) return false;
-  if ([find('project'), find('home')].some((inner) => inner && contains(root, inner))) return false;
+  const item = kind && find('software') && find('work');
+  if ([find('project'), find('home'), item].some((inner) => inner && contains(root, inner))) return false;
   return isOpen(root, ownerOnlyAt) || find('closedSoftware') !== undefined;
 }
 
@@ -109,8 +111,11 @@ function decideData(rules: PathRules, find: Find, path: string, traits: PathTrai
 
   const listed = find('listed');
   const isListed = cache ? listed !== undefined : isOpen(listed, closedAt) && !(kind === 'file' && closedAt === path);
-  const isUnused = freeIn === cache || (isHidden && ['', ...sharedInHome].includes(freeIn.slice(home.length + 1)));
-  if (!find('included') && !isListed && !(freeIn !== '' && isUnused)) return 'private';
+  // A node may list the folders of all programs, and create what is missing in them.
+  const folder = kind === 'folder' ? path : freeIn;
+  const isShared =
+    folder === cache || (isHidden && (folder === home || sharedInHome.includes(folder.slice(home.length + 1))));
+  if (!find('included') && !isListed && !isShared) return 'private';
   if (work ?? find('named')) return 'readable';
   return cache ? 'cache' : isHidden ? 'state' : 'readable';
 }
