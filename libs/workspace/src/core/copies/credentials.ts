@@ -62,7 +62,8 @@ export function isCredential(
   )
     return true;
   // People keep their own scripts among the installed ones.
-  const isSearched = isSoftware && head.startsWith('#!') ? path.includes('/.local/bin/') : settingName.test(name);
+  const isSearched =
+    path.includes('/.local/bin/') || (settingName.test(name) && !(isSoftware && head.startsWith('#!')));
   if (isPackage || !isSearched) return false;
   return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
 }
