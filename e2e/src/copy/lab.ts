@@ -15,7 +15,7 @@ export interface LabOptions {
   readonly hasFuse?: boolean;
   /** @default 1 */
   readonly slots?: number;
-  /** The hard limit. @default that of the test */
+  /** The hard limit. @default the test's limit */
   readonly openFiles?: number | undefined;
   /** Folders of the test that the machine sees, by their paths there. */
   readonly folders?: Readonly<Record<string, string>>;

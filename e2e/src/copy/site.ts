@@ -21,7 +21,7 @@ interface SiteOptions extends Pick<LabOptions, 'detectors'> {
   readonly nodes?: number;
   /** Number of slots of each of these nodes. @default 1 */
   readonly slots?: number;
-  /** The hard limit of `lab-2`. @default that of the test */
+  /** The hard limit of `lab-2`. @default the test's limit */
   readonly labOpenFiles?: number;
 }
 

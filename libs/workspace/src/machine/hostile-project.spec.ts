@@ -52,7 +52,7 @@ it('no name or link inside the project changes what is granted outside it', asyn
     language: 'command',
     filename: '',
     digest: '',
-    command: { run: 'shell', values: { count: 1 } },
+    command: { run: 'shell', words: [], values: { count: 1 } },
   } as const;
 
   async function listZones(shellText: string, entries: ReadonlyArray<readonly [string, string]>): Promise<string[]> {

@@ -104,5 +104,5 @@ export function formatCopyNote({ node, workFolders }: CopyStart, home: string): 
   const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
   const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
-  return `${node} can now run items. It gets your software, variables and settings of tools, the paths in your command, and what all users can read outside your home. It can change the paths that items name${writes}. Whoever controls it can thereby run code as you.`;
+  return `${node} can now run items. It gets your software, variables and settings of tools, the paths in your command, and what all users can read outside your home. It can change the paths that items name${writes}. So an intruder there could run code as you.`;
 }

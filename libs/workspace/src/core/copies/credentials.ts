@@ -26,7 +26,7 @@ const packageFolder =
 const privateKey =
   /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
 const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
-/** Nobody has asked to send the settings of a tool, and they have many languages. So a weak sign counts, even in a comment. */
+/** The settings of tools travel without an option, and have many languages. So a weak sign counts, even in a comment. */
 const secretInSetting =
   /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|_pat|_pwd?|(api|access|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
 /** Matches the start of a value that is empty, a reference, an object or a version, and the special tokens of language models. */

@@ -6,7 +6,7 @@ import { sharedInHome } from './home-places.js';
 
 /** The roles that a place can have. A role also covers all below the place, except for `stem` and `fresh`. */
 export const roles = [
-  'home', // of any user
+  'home', // also the homes of other users
   'sealed', // the credentials of `das`
   'credential',
   'software',
@@ -88,7 +88,7 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
 /** Returns whether a place exists, and no mode below it bars the way to a path. */
 const isOpen = (place: string | undefined, barrier = '/'): boolean => place !== undefined && contains(barrier, place);
 
-/** Software stays on the node. So a secret that `--include` has opened is none, and neither is a project, a home or an item in it. */
+/** Software stays on the node. So it excludes a secret that `--include` has opened, and a project, a home or an item in its root. */
 function isSoftware(find: Find, path: string, { closedAt, ownerOnlyAt, kind }: PathTraits): boolean {
   const root = find('software') ?? (closedAt === undefined ? findSystemFolder(path) : undefined);
   if (root === undefined || find('credential') || (kind === 'file' && find('included') === path)) return false;
