@@ -85,6 +85,7 @@ it('converts the home after a killed conversion, and completes its unfinished jo
   expect(readVersion()).not.toBe(oldVersion);
   expect(readVersion('data.old')).toBe(oldVersion);
   expect(existsSync(locate('converting'))).toBe(false);
+  await run(['job', 'resume', jobs[1]!]);
   await expectResults();
 });
 

@@ -78,6 +78,7 @@ it('das down and das up upgrade a home with a running job, and the old version t
   installation.install('next');
   await das('up', '--detach');
   gate.open();
+  await das('job', 'resume', job);
   expect(await das('results', job, '--follow')).toBe(results);
   expect(await das('run', 'job.py', '--range', '0:6', '--read', gate.folder, '--colour', 'red')).toBe(results);
 });
