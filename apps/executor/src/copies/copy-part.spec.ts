@@ -27,7 +27,7 @@ afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
 async function createMachines() {
   const [home, node] = [realpathSync(createTestFolder()), createTestFolder()];
   const folder = join(home, 'project');
-  for (const path of [folder, join(home, 'bin')]) mkdirSync(path);
+  for (const path of [folder, join(home, 'bin/conda-meta')]) mkdirSync(path, { recursive: true });
   for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes'])
     writeFileSync(join(home, name), name);
   const proof: Proof = {

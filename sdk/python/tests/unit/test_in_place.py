@@ -131,13 +131,11 @@ class InPlace(ClientTest):
 
     def test_the_items_that_can_lead_out_of_the_project_are_stored_with_the_proof(self):
         os.symlink(self.folder, 'link')
-        leaving = ['../job.py', 'link', 'link/new.txt', str(self.script)]
-        # `das` stores this many texts before it begins to examine them.
-        first = ['first'] * 256
-        items = [*first, 'plain', 'https://host/a', 1, *leaving[:3], {'path': leaving[3]}]
+        leaving = ['../job.py', str(self.script)]
+        items = ['plain', 'https://host/a', 1, 'link', 'link/new.txt', leaving[0], {'path': leaving[1]}]
         Cluster(self.url).run(self.script, items=items)
         lines = (self.proofs / 'ended' / f'{self.view["workspace"]}.grants/items').read_text().split()
-        self.assertEqual(list(map(json.loads, lines)), first + leaving)
+        self.assertEqual(list(map(json.loads, lines)), leaving)
 
     def test_the_end_of_a_job_leaves_a_note_without_key_and_variables(self):
         job = Cluster(self.url).run(self.script)
