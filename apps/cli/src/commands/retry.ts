@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
+import { ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
@@ -12,6 +13,7 @@ import { createOrigin, describeChanges, isOwn, readSubmission, recallHabits, rec
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
+import { awaitAbandonedJob } from '../modes/series/abandoned-jobs.js';
 import { continueOpenJob } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
@@ -33,7 +35,8 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const given = withOneClient(base);
   const changes = await createSpec(given);
   const reader = await given.createClient();
-  const job = await withWaitNotes({ client: reader }, reader.call(api.getJob, { job: id }));
+  const found = await withWaitNotes({ client: reader }, reader.call(api.getJob, { job: id }));
+  const job = await awaitAbandonedJob({ client: reader, proofs: new ProofFolder(given.io.env) }, found);
   if (getMode(job) === 'inPlace' && !isJobEnded(job.state) && !hasChanges(given.options, changes))
     return awaitJob(given, reader, job);
   const old = await readSubmission(reader, job);

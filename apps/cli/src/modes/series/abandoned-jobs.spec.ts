@@ -4,7 +4,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { type Proof, ProofFolder, readPlace, toWorkspaceId } from '@das/workspace';
 import { view } from '../../testing/stub-cluster.js';
-import { stopAbandonedJobs } from './abandoned-jobs.js';
+import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';
 
 interface Case {
   readonly proof?: Partial<Proof>;
@@ -12,25 +12,40 @@ interface Case {
   readonly hasClient?: boolean;
   /** The job succeeds just before the cancellation. */
   readonly isLate?: boolean;
+  /** The job outlives this many requests for its cancellation. */
+  readonly slowRequests?: number;
 }
 
 const key = 'a'.repeat(64);
 const workspace = toWorkspaceId(key);
 
 /** Returns a client of a cluster with one job, and the changes that it has been asked for. */
-function createCluster({ job: fields, isLate }: Case) {
+function createCluster({ job: fields, isLate, slowRequests = 0 }: Case) {
   const [job, changes] = [view('running', { workspace, ...fields }), [] as string[]];
   async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
     if (operation === api.getJobDefaults) return { cluster: 'c', user: 'ann' };
     if (operation === api.listJobs) return { jobs: [job] };
     if (operation === api.setJobOptions) changes.push(`concurrency ${concurrency}`);
     if (operation !== api.cancelJob) return job;
-    changes.push('cancel');
+    if (changes.push('cancel') <= slowRequests) return job;
     job.state = isLate === true ? 'succeeded' : 'cancelled';
     if (isLate === true) throw new ProblemError({ type: 't', title: 't', status: 409, detail: 'd', code: 'JOB_ENDED' });
     return job;
   }
   return { client: { call, clock: new FakeClock() } as unknown as ClusterClient, changes };
+}
+
+async function submit(given: Case) {
+  const [proofs, { client, changes }] = [new ProofFolder({ HOME: createTestFolder() }), createCluster(given)];
+  const proof: Proof = {
+    ...{ key, cluster: 'c', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
+    ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
+    code: { language: 'python', filename: 'a.py', digest: 'd' },
+    ...given.proof,
+  };
+  const release = await proofs.create(proof, client.clock);
+  if (given.hasClient !== true) release();
+  return { client, proofs, changes, release };
 }
 
 it.each<[string, Case, string[], string]>([
@@ -45,17 +60,19 @@ it.each<[string, Case, string[], string]>([
   ['was never accepted', { proof: { job: undefined }, job: { workspace: 'other' } }, [], 'nothing'],
   ['was sent to another cluster', { proof: { job: undefined, cluster: 'other' } }, [], 'proof of undefined'],
 ])('a job that %s', async (_, given, expected, remains) => {
-  const [proofs, { client, changes }] = [new ProofFolder({ HOME: createTestFolder() }), createCluster(given)];
-  const proof: Proof = {
-    ...{ key, cluster: 'c', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
-    ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
-    code: { language: 'python', filename: 'a.py', digest: 'd' },
-    ...given.proof,
-  };
-  const release = await proofs.create(proof, client.clock);
-  if (given.hasClient !== true) release();
+  const { client, proofs, changes, release } = await submit(given);
   await stopAbandonedJobs({ client, proofs }).finally(release);
   const [note, isOpen] = [await proofs.readNote(workspace), (await proofs.readProof(workspace)) !== undefined];
   const kind = isOpen ? 'proof of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
   expect([changes, note === undefined ? 'nothing' : `${kind} ${note.job}`]).toEqual([expected, remains]);
+});
+
+it.each<[string, Case, string]>([
+  ['waits for a slow cancellation', { slowRequests: 2 }, 'cancelled'],
+  ['does not stop a detached job', { proof: { isDetached: true } }, 'running'],
+  ['does not stop a job that has its client', { hasClient: true }, 'running'],
+])('a retry %s', async (_, given, state) => {
+  const { client, proofs, release } = await submit(given);
+  const job = await client.call(api.getJob, { job: 'j-1' });
+  expect(await awaitAbandonedJob({ client, proofs }, job).finally(release)).toMatchObject({ state });
 });

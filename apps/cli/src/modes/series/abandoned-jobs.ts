@@ -6,6 +6,8 @@ import { hasCode } from '../../errors.js';
 
 /** A client that was killed during its submission has not stored the ID of its job. It is searched among this many new jobs. */
 const searchedJobsMax = 200;
+/** Each request for a cancellation waits up to 15 s. */
+const cancelTriesMax = 8;
 
 export interface OwnJobs {
   readonly client: ClusterClient;
@@ -57,6 +59,23 @@ export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void
     });
   }
   if (view !== undefined && isJobEnded(view.state)) await endProof(proofs, id, toEnding(view, client.clock.now()));
+}
+
+/**
+ * Returns the final view of a job that is cancelled because its client has exited, and any other job unchanged. A cancellation can last
+ * longer than one request. @throws file system errors, and the errors of requests.
+ */
+export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<JobView> {
+  const proof =
+    given.workspace === undefined || isJobEnded(given.state) ? undefined : await own.proofs.readProof(given.workspace);
+  if (proof?.job !== given.id || proof.isDetached === true) return given;
+  if ((await new ClientWatch(own.proofs, own.client.clock).observe(proof)) !== 'gone') return given;
+  let view = given;
+  for (let tries = 0; tries < cancelTriesMax && !isJobEnded(view.state); tries += 1) {
+    await stopAbandonedJob(own, proof);
+    view = (await findJob(own, view.id)) ?? view;
+  }
+  return view;
 }
 
 /** Adds the ID of its job to a proof, or deletes the proof if its cluster has no such job. */
