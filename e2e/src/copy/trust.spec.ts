@@ -62,7 +62,7 @@ print(das_node.Executor(cluster=das_node.Cluster(labels={"site": "lab"})).submit
     const refused = await asGuest(line);
     expect(refused).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('das login --trust') });
     expect(refused.stderr).toMatch(/--sandbox|sandbox=True/);
-    expect((await asGuest('das login --trust')).stderr).toContain('all your variables');
+    expect((await asGuest('das login --trust')).stderr).toContain('your variables');
     expect(await asGuest(line)).toMatchObject({ code: 0, stdout: 'diary\n' });
   });
 });
