@@ -36,16 +36,16 @@ until das job last | grep -Eq '^[23] +2 +lab-2'; do sleep 0.2; done; das cancel 
 it('a node keeps its view of the software for the next job, until the software changes', async () => {
   const runJob = async () => {
     const before = listSoftwareProcesses(site.machines);
-    const output = await site.run('cd ~/kept; PATH=~/bin:$PATH das run --node lab-2 greet ::: a');
+    const output = await site.run('cd ~/kept; PATH=~/.local/bin:$PATH das run --node lab-2 greet ::: a');
     await site.waitUntilUnmounted();
     return [output.trim(), listSoftwareProcesses(site.machines).some((pid) => !before.includes(pid))];
   };
-  await site.run('mkdir -p ~/bin ~/kept; echo echo old > ~/bin/greet; chmod +x ~/bin/greet');
+  await site.run('mkdir -p ~/.local/bin ~/kept; echo echo old > ~/.local/bin/greet; chmod +x ~/.local/bin/greet');
   expect([await runJob(), await runJob()]).toEqual([
     ['old', true],
     ['old', false],
   ]);
-  await site.run('echo echo new > ~/bin/greet');
+  await site.run('echo echo new > ~/.local/bin/greet');
   expect(await runJob()).toEqual(['new', true]);
 });
 

@@ -71,10 +71,10 @@ echo $?; das results last 2> /dev/null`);
   expect(printed).toBe('1\n2\n130\n1\n2\n');
 });
 
-it('a closed pipe ends the job and its processes', async () => {
-  const command = `'echo {}; until [ {} = 1 -o -e read ]; do sleep 0.01; done; [ {} -lt 3 ] || exec sleep 60123'`;
+it('a closed pipe cancels the job, and lets its running items end', async () => {
+  const command = `'echo {}; until [ {} = 1 -o -e read ]; do sleep 0.01; done; [ {} -lt 3 ] || { touch {}.running; sleep 3; rm {}.running; }'`;
   const printed = await inProject(`das run ${command} ::: $(seq 50) | { head -n 1; exec <&-; touch read; }
-echo \${PIPESTATUS[0]}; das job last | grep ^state; while pgrep -fx 'sleep 60123' > /dev/null; do sleep 0.05; done`);
+echo \${PIPESTATUS[0]}; das job last | grep ^state; find . -name '*.running'`);
   expect(printed).toMatch(/^1\n141\nstate +cancelled\n$/);
 });
 
