@@ -69,7 +69,7 @@ async function listOwnNames({ io, options }: Caller): Promise<string[]> {
   return (await Promise.all(Object.values(resolveHomes(options, io)).map(listNames))).flat();
 }
 
-/** Returns the token of a client without its pin, and those of the user's homes. @throws HomeAccessError. */
+/** Returns the token of a client without its pin, and the tokens of the user's homes. @throws HomeAccessError. */
 export function listKnownTokens({ io, options }: Caller, client: ClusterClient): string[] {
   const homes = resolveOwnHome(options, io) === undefined ? [] : Object.values(resolveHomes(options, io));
   const own = client instanceof CliClient ? client.endpoint.token?.replace(/\.[\w-]{43}$/, '') : undefined;

@@ -111,7 +111,7 @@ function listInstallations(project: string | undefined): string[] {
   return found.map(({ path }) => path).filter(isEnvironment);
 }
 
-/** Returns the Python from which a venv was made. Anybody can have written `pyvenv.cfg`, so it counts only with its own marker. */
+/** Returns the Python from which a venv was made. A node can have written `pyvenv.cfg`, so that Python needs its own marker. */
 function findBase(prefix: string): string[] {
   const file = join(prefix, 'pyvenv.cfg');
   const settings = tryRead(() => statSync(file).isFile() && readFileSync(file, 'utf8')) || '';

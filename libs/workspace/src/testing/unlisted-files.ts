@@ -13,7 +13,7 @@ export const unlistedFiles: Readonly<Record<string, readonly string[]>> = {
   Geary: ['.local/share/geary/account_01/geary.db', '.config/geary/account_01/geary.ini'],
   'Claws Mail': ['.claws-mail/passwordstorerc:600', '.claws-mail/imapcache/host/ann/INBOX/1'],
   OfflineIMAP: ['.offlineimaprc', '.mail/INBOX/cur/1'],
-  aerc: ['.config/aerc/accounts.conf:600', '.cache/aerc/work/000001.log'],
+  aerc: ['.config/aerc/accounts.conf:600', '.cache/aerc/lab/000001.log'],
   Irssi: ['.irssi/config:640', 'irclogs/libera/bob.log:600'],
   WeeChat: ['.config/weechat/sec.conf:600', '.local/share/weechat/logs/irc.libera.bob.weechatlog'],
   Pidgin: ['.purple/accounts.xml:600', '.purple/logs/jabber/ann/bob/1.html'],

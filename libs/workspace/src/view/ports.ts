@@ -16,7 +16,7 @@ export type Extent = { readonly file: string } | { readonly error: string };
 export interface ViewSource {
   /** A view first looks for an extent in the file `PREFIX` + `VERSION-INDEX`, for each of these prefixes. */
   readonly extentPrefixes?: readonly string[] | undefined;
-  /** How far the clock of the submitter is ahead of that of the node, in the current part. @default 0 */
+  /** How far the submitter's clock is ahead of the node's clock, in the current part. @default 0 */
   readonly clockOffsetMs?: number | undefined;
   stat(path: string): Promise<PathFacts>;
   list(path: string): Promise<Listing>;
