@@ -2,7 +2,7 @@
 import type { JobEvent } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { FieldFlag } from './core/cli-errors.js';
-import { formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
+import { type JobProgress, formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
 import { formatErrorAsJson, formatErrorAsText } from './errors.js';
 import type { ProcessIo } from './process-io.js';
 
@@ -47,8 +47,10 @@ interface ProgressOptions {
   readonly output?: 'pipe' | 'command' | undefined;
 }
 
-interface ProgressView {
+export interface ProgressView {
   showEvent(event: JobEvent): void;
+  /** Adds the items of each machine to the bar. Undefined if there is no bar. */
+  readonly showShares?: ((shares: readonly string[]) => void) | undefined;
   /** Removes the progress bar, so that other lines can follow. */
   close(): void;
 }
@@ -104,12 +106,18 @@ function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions)
     if (line !== lastLine) io.err(line);
     [lastLine, lastAt] = [line, clock.monotonic()];
   };
+  const shown: { progress?: JobProgress; shares?: readonly string[] } = {};
+  const showBar = (change: typeof shown): void => {
+    const { progress, shares } = Object.assign(shown, change);
+    if (progress !== undefined) io.showStatus?.(formatBar(progress, shares), bar);
+  };
   return {
+    showShares: hasBar && showsProgress ? (shares) => showBar({ shares }) : undefined,
     showEvent(event) {
       if (event.event === 'log') io.err(formatLogLines(event));
       if (event.event === 'note') io.err(`note: ${event.message}`);
       if (event.event !== 'progress' || !showsProgress) return;
-      if (hasBar) io.showStatus?.(formatBar(toJobProgress(event)), bar);
+      if (hasBar) showBar({ progress: toJobProgress(event) });
       else showLine(formatProgress(toJobProgress(event)));
     },
     close: () => void (hasBar && io.showStatus?.(undefined, bar)),

@@ -83,13 +83,6 @@ describe('a command that waits', () => {
     expect(await waitIn('run job.py --range 0:3', events, end, [], job)).toEqual([]);
   });
 
-  it('says once that a node fetches files while no item finishes', async () => {
-    const text = 'lab is fetching your files (9 MiB so far).';
-    const running = [{ step: 'map', item: 1, part: 'map:0-3', node: 'lab', ms: 1 }];
-    const job = () => view('running', { items, running, waiting: { code: 'fetch', text, used: 1 } });
-    expect(await waitIn('run job.py --range 0:3', events, end, [], job)).toEqual([`note: waiting: ${text}`]);
-  });
-
   const broken = 'executor: workers do not start';
   it('reports that its node cannot start workers', async () => {
     const notes = await waitIn('run job.py --range 0:3', events, end, [broken], () => view('running', { items }));

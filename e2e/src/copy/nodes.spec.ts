@@ -58,7 +58,7 @@ describe('a copy', () => {
     using _ = throttle(site.machines);
     const command = `--command 'echo $DAS_NODE >> {}.log; eval "$HOLD"; cksum < input'`;
     const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:4 ${command})`);
-    const isFetching = async () => /lab-2 is fetching your files \(.* so far\)/.test(await run(`das job ${job}`));
+    const isFetching = async () => /lab-2 is fetching your files \(.*B\)/.test(await run(`das job ${job}`));
     await until('das job names the node that fetches', isFetching).finally(release);
     expect(await run(`das results ${job}`)).toBe(await run('for i in 0 1 2 3; do cksum < ~/project/input; done'));
     expect(await run('cd ~/project; ls -A; cat ?.log')).toBe(

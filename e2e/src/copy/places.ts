@@ -59,9 +59,12 @@ export function expectRefusals(site: CopySite, tasks: readonly RefusedTask[]): v
     async (run) => {
       const { prelude, readNotes, release } = holdInPlace(site);
       const ended = run(prelude);
-      const note = new RegExp(`note: \\[?lab-2\\b.*${reason.source}`);
-      await until(`the job has the ${note.source}`, async () => note.test(readNotes())).finally(release);
-      return ended;
+      const hasCause = async () =>
+        /^state +running[^]*^why /m.test((await site.terminal.shell('cd /; das job last')).stdout);
+      await until('lab-2 has refused an item', hasCause).finally(release);
+      const outcome = await ended;
+      expect(readNotes()).toMatch(new RegExp(`note: \\[?lab-2\\b.*${reason.source}`));
+      return outcome;
     };
   for (const task of tasks) compareWithShell(() => site.terminal, [task], distribute(task));
 }

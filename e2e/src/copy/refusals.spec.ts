@@ -37,9 +37,7 @@ describe('an item that fails on a copy runs again in place', () => {
       release();
     }
     const outcome = await ended;
-    expect(readNotes()).toMatch(
-      /\[lab-2\] differs from your machine.* item \d+ failed there, but succeeded on your machine/,
-    );
+    expect(readNotes()).toMatch(/\[lab-2\] .* item \d+ failed there, but succeeded on your machine/);
     return outcome;
   };
   compareWithShell(() => site.terminal, [task], failOnCopy);
@@ -56,7 +54,7 @@ it('grep stays on the copy, although it answers with an exit code', async () => 
   );
   await until('lab-2 has counted a failure', site.hasCommitted).finally(() => writeFileSync(gate, ''));
   const { stdout, stderr } = await ended;
-  expect([stdout, stderr]).toEqual([`${items - 1}\n`, expect.not.stringContaining('left the job')]);
+  expect([stdout, stderr]).toEqual([`${items - 1}\n`, expect.not.stringContaining('[lab-2]')]);
 });
 
 it('a node deletes a permitted secret with the job, also if its last worker has ended long before', async () => {

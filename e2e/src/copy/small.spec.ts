@@ -63,7 +63,7 @@ it('an item runs again if another writer changes its file, although no node is i
   const sleeper = await until('the item has read the file', async () => findProcesses('cmdline', `\0${pause}\0`)[0]);
   appendFileSync(join(site.home, 'both/log'), 'mine\n');
   process.kill(sleeper);
-  expect(await ended).toMatchObject({ code: 0 });
+  expect(await ended).toMatchObject({ code: 0, stderr: expect.stringMatching(/warning: .* writes log.*can be wrong/) });
   expect(await site.run('cat ~/both/log')).toBe('mine\nitem');
 });
 

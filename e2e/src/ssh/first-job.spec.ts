@@ -46,7 +46,7 @@ describe('a server that has only sshd', () => {
 
     expect(await held.releaseUntil(job)).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining('m2: uploading das'),
+      stderr: expect.stringMatching(/m2: uploading das[^]*m2, and any other[^]*4 items \(this machine \d, m2 [1-3]\)/),
     });
     expect(await laptop.run('cd videos; sha256sum *.mp4')).toBe(await laptop.run('cd serial; sha256sum *.mp4'));
     expect(await listRunners()).toEqual(['m2', 'node-1']);
@@ -98,7 +98,7 @@ describe('a server that has only sshd', () => {
     const { stdout, stderr } = await laptop.shell('cd videos; das run -S 0/: echo ::: a');
 
     expect([stdout, await listRunners()]).toEqual(['a\n', ['m2']]);
-    expect(stderr).not.toContain('uploading');
+    expect(stderr).not.toMatch(/uploading|any other machine/);
     expect(await laptop.run('das status')).toContain('hosts   m2: 1 slot, for all jobs');
   });
 
@@ -113,6 +113,15 @@ with das_node.Executor(hosts=['0/:', 'm2']) as executor:
     );
 
     expect([output, await listRunners()]).toEqual(['[32, 9]', ['m2']]);
+  });
+
+  it('runs items that need two private folders, after the last line was pasted', async () => {
+    const { laptop } = site;
+    await laptop.run('mkdir a b; echo 1 > a/f; echo 2 > b/f');
+    const { stderr } = await laptop.shell("cd videos; das run -S 0/: 'cd; cat {}/f' ::: a b");
+
+    expect(stderr).toContain('omit 0/:');
+    expect(await laptop.run(stderr.trim().split('\n').at(-1)!)).toBe('1\n2');
   });
 
   it('keeps nothing after its removal, and the job that has lost it continues on the laptop', async () => {

@@ -64,7 +64,7 @@ describe('a host that cannot take part', () => {
     await until(`${name} has a note`, async () => (job.stdout() + job.stderr()).includes('takes no part'));
     const { code, stdout, stderr } = await new HeldItems([site.laptop]).releaseUntil(job.ended);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/(^|\s|\[K)1\s/)]);
-    return (stdout + stderr).match(new RegExp(`note: ${name}\\b(?!: (up|down)load).*`, 'g')) ?? [];
+    return (stdout + stderr).match(new RegExp(`note: ${name}\\b(?!: (up|down)load| ran no item).*`, 'g')) ?? [];
   }
   const once = (text: string | RegExp) => [expect.stringMatching(text)];
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
-import { participantSchema } from './values/participation.js';
+import { accountSchema } from './values/account.js';
 import { runningItemSchema } from './running-item.js';
 import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {
@@ -140,6 +140,7 @@ export const jobViewSchema = z.object({
     .object({ of: z.string().describe('the earlier job'), items: z.int() })
     .optional()
     .describe('items whose results come from the job in the option `reuse`'),
+  keptItems: z.int().optional().describe('number of items that have not run, because earlier jobs have their results'),
   mixedResults: mixedResultsSchema
     .optional()
     .describe('kept results that come from other code, parameters or variables'),
@@ -192,10 +193,9 @@ export const jobViewSchema = z.object({
   failure: failureSchema.optional(),
   limits: resourceLimitsSchema.optional().describe('resource limits that the user set'),
   sandboxes: weakSandboxesSchema,
-  nodes: z
-    .array(participantSchema)
+  account: accountSchema
     .optional()
-    .describe('for a job with a workspace: how each node takes part; omitted in lists'),
+    .describe('for a job with a workspace or with `hosts`: what each machine has done; omitted in lists'),
 });
 export type JobView = z.infer<typeof jobViewSchema>;
 

@@ -14,7 +14,8 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
-import { copyProgressSchema } from './values/participation.js';
+import { refusalTopicSchema } from './values/account.js';
+import { copyProgressSchema } from './values/copies/copy-progress.js';
 import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
@@ -211,6 +212,7 @@ const abandonedAttemptSchema = z.object({
   incompatible: failureSchema
     .optional()
     .describe('why this node cannot run any part of the job, and what to change on the node'),
+  refusal: refusalTopicSchema.optional(),
   quietExit,
 });
 /** The node has ended the attempt without a commit. */

@@ -10,7 +10,8 @@ export {
   storeOperations,
 } from './ports/result-store.js';
 export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
-export { type JobNode, type NodeWork, addNodeWork, listFits, listParticipants } from './ports/participants.js';
+export { type JobNode, type NodeWork, addNodeWork, listFits } from './ports/job-nodes.js';
+export { createAccount } from './ports/account/account.js';
 export { checkRows } from './core/commit-check.js';
 export {
   createPart,

@@ -25,7 +25,7 @@ export {
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
-export { explainRefusal } from './core/copies/refusals.js';
+export { type Include, explainRefusal, includeFile } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
@@ -53,3 +53,4 @@ export { StreamServer } from './stream/stream-server.js';
 export { FrameSocket, heartbeatMs } from './stream/frame-socket.js';
 export { type Frame, FrameError } from './stream/frames.js';
 export { StreamKey } from './stream/stream-key.js';
+export { markAnnounced } from './proofs/announcements.js';

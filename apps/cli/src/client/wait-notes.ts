@@ -58,8 +58,6 @@ class WaitNotes {
   #finishedItems = 0;
   /** A command that runs once never waits again after its start. */
   #hasCommandStarted = false;
-  /** A node fetches files for each item, but only the programs of its first one surprise the user. */
-  #hasNotedFetch = false;
 
   constructor(
     private readonly wait: Wait,
@@ -99,7 +97,6 @@ class WaitNotes {
     this.#finishedItems = items.committed + items.failed;
     this.#hasCommandStarted = command?.startedAt !== undefined;
     if (this.#finishedItems !== before) return undefined;
-    if (waiting?.code === 'fetch' && !this.#hasNotedFetch) return ((this.#hasNotedFetch = true), waiting);
     if (running.length > 0) return undefined;
     // A job that runs also has the field `waiting` if it could use more slots. `running` is empty while its workers start.
     return problem ?? ((waiting?.used ?? 0) > 0 ? undefined : waiting);

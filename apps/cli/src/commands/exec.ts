@@ -16,6 +16,7 @@ import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { chooseMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
+import { printCauses } from '../output/account.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { OutputClosedError } from '../process-io.js';
@@ -203,6 +204,7 @@ function reportEnd(context: Context, job: JobView): number {
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;
   if (code === undefined || (job.failure !== undefined && !isExplained))
     for (const line of formatOutcome(job)) context.say(line);
+  if (isLost) printCauses(context, job);
   return code ?? (job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.notRun);
 }
 

@@ -12,6 +12,7 @@ import { UsageError, parseInteger } from '../core/parse.js';
 import { countOtherSlots } from '../core/status/job-lines.js';
 import { listInterrupted } from '../modes/series/leftovers.js';
 import { continueOpenJob } from '../modes/serving/background.js';
+import { isSubmittedHere, listAllCauses } from '../output/account.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
 import { formatJob, hasItems, shortenDigest } from '../output/job.js';
@@ -84,27 +85,35 @@ export async function printJob(
   const client = await context.createClient();
   const found = await client.call(api.getJob, { job: id });
   const repeats = await readRepeatNotes(client, found);
-  const view = { ...found, ...(repeats.length > 0 && { repeats }), ...(await readLocalFacts(found, context.io)) };
+  const causeNotes = listAllCauses(context.io, found);
+  const view = {
+    ...found,
+    ...(repeats.length > 0 && { repeats }),
+    ...(causeNotes.length > 0 && { causeNotes }),
+    ...(await readLocalFacts(found, context.io)),
+  };
   const list = view.running && (await client.call(api.listRunning, { job: view.id }));
   const running = list !== undefined && list.items.length > 0 ? list : undefined;
   const value = running ? { ...view, running: running.items } : view;
   const printText = async (): Promise<void> => {
     const isCommand = (view.command ?? view.outputFormat) !== undefined;
     const submission = isCommand ? await client.call(api.getSubmission, { job: view.id }) : undefined;
-    const text = formatJob(running ? { ...view, running: [] } : view, submission);
+    const text = formatJob(
+      running ? { ...view, running: [] } : view,
+      submission,
+      await isSubmittedHere(context, client, view),
+    );
     await context.print(value, running ? `${text}\n\n${formatRunningItems(view.id, running)}` : text);
   };
   await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
 
-/** Returns the interrupted items, the hints about paths, and the other folders that each copy has read. Only the submitter's machine knows them. */
+/** Returns the interrupted items, and the other folders that each copy has read. Only the submitter's machine knows them. */
 async function readLocalFacts(job: JobView, { env }: Context['io']) {
   if (job.workspace === undefined) return {};
   const proofs = new ProofFolder(env);
   const [foldersRead, interrupted] = [proofs.getGrants(job.workspace).listReads(), await listInterrupted(proofs, job)];
-  const hints = [...new Set(proofs.getGrants(job.workspace).read<string>('hints').values)];
   return {
-    ...(hints.length > 0 && { hints }),
     ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
     ...(interrupted.length > 0 && { interrupted }),
   };

@@ -126,9 +126,9 @@ class ProofWriter {
     await sleep(this.context.clock, serveAfterMs, stop.signal);
     if (stop.signal.aborted) return;
     try {
-      await (
-        await import('./serve-files.js')
-      ).serveProof(this.context, await this.#createClient(), { ...proof, job }, stop.signal);
+      const [{ serveProof, adviseProgram }, client] = [await import('./serve-files.js'), await this.#createClient()];
+      const served = [this.context, client, { ...proof, job }, stop.signal] as const;
+      await Promise.all([serveProof(...served), adviseProgram(...served)]);
     } catch (error) {
       if (stop.signal.aborted) return;
       const remedy = `To serve them again, run \`das job resume ${job}\``;

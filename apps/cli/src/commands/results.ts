@@ -8,6 +8,7 @@ import type { Context, GlobalOptions } from '../context.js';
 import { UsageError, parseOutputName } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { listInterrupted } from '../modes/series/leftovers.js';
+import { printCauses } from '../output/account.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { readRepeatNotes } from '../output/event.js';
@@ -78,6 +79,7 @@ async function printCommand(context: Context<ResultsOptions>, client: ClusterCli
   const output = results.isStreamed ? pending.output : (options.output ?? '-');
   if (output !== undefined) await copyResults({ ...context, options: { ...options, ...pending } }, client, job, output);
   if (pending.output !== undefined) context.note(`the result is in ${pending.output}`);
+  printCauses(context, job);
   if (job.state === 'succeeded') return deliverFiles(context, job, options.outputDir ?? pending.outputDir);
   failWithOutcome(context, job);
 }
@@ -95,6 +97,7 @@ async function downloadAfterEnd(
 ): Promise<void> {
   const { io, options } = context;
   const job = await waitForEnd(context, client, given);
+  printCauses(context, job);
   if (job.state !== 'succeeded') {
     await printExisting(context, client, job);
     // A program gets the error with which the cluster refuses the result.

@@ -1,13 +1,15 @@
+import { api } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/supervisor';
-import { type Proof, ProofFolder } from '@das/workspace';
+import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { findOwnProof } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
 import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
+import { createAdviser, pollAccount } from '../output/account.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
@@ -53,6 +55,23 @@ export async function serveProof(
   const served = { client, job: proof.job, proof, proofs: new ProofFolder(context.io.env), note: context.note };
   const listTokens = () => listKnownTokens(context, client);
   await serveJob({ ...served, listTokens, isTrusted: await isTrusted(context, client, proof.cluster) }, signal);
+}
+
+/** A session of Python can last for hours, so its notes cannot wait for its end (ms). */
+const adviseEveryMs = 10_000;
+/** Time for which the end of a job waits for its last notes (ms). */
+const lastAdviceMs = 2_000;
+
+/** Sends a program the notes about machines that need the person, until the job ends, or until the signal. Never rejects. */
+export async function adviseProgram(
+  context: Context,
+  client: CliClient,
+  { job, key }: Proof & { readonly job: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const advise = createAdviser({ ...context, warn: context.note });
+  await pollAccount(client, { id: job, workspace: toWorkspaceId(key) }, { everyMs: adviseEveryMs, signal }, advise);
+  await succeeds(client.call(api.getJob, { job }, { signal: AbortSignal.timeout(lastAdviceMs) }).then(advise));
 }
 
 /** Returns a test for whether the supervisor that runs now is still at work. A later one must not continue the job. */

@@ -4,6 +4,9 @@ import { sleep } from '@das/platform/basics';
 import { CliClient } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
+import { listShares } from '../core/status/share-lines.js';
+import type { ProgressView } from '../form.js';
+import { createAdviser, earlyNotesMs, isSubmittedHere, pollAccount } from '../output/account.js';
 import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
@@ -33,16 +36,37 @@ async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<v
   void sleep(client.clock, learnAfterMs, signal).then(() => (signal.aborted ? undefined : client.learn(signal)));
 }
 
+/** Pause between two requests for the shares in a bar (ms). */
+const sharesMs = 1_000;
+
+/** Keeps the shares in the bar up to date, and prints the advice for a long job. */
+function followAccount(
+  context: Context,
+  client: ClusterClient,
+  job: JobView,
+  { showShares }: ProgressView,
+  signal: AbortSignal,
+): void {
+  void pollAccount(client, job, { everyMs: earlyNotesMs, signal }, createAdviser(context));
+  if (showShares === undefined) return;
+  let isHere: boolean | undefined;
+  void pollAccount(client, job, { everyMs: sharesMs, signal }, async (view) => {
+    isHere ??= await isSubmittedHere(context, client, view).catch(() => false);
+    if (!signal.aborted) showShares(listShares(view, isHere));
+  });
+}
+
 /**
  * Shows the progress, the notes and the standard error of a job, and resolves with the ended job.
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
-  { options, clock, openProgress, jobErrors }: Context<WatchOptions>,
+  context: Context<WatchOptions>,
   client: ClusterClient,
   job: JobView,
   { signal, opening, results, ...wait }: Watch,
 ): Promise<JobView> {
+  const { options, clock, openProgress, jobErrors } = context;
   const view = openProgress({
     clock,
     bar: options.bar,
@@ -65,6 +89,7 @@ export async function watchJob(
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const over = new AbortController();
+  followAccount(context, client, job, view, AbortSignal.any([signal, over.signal]));
   const follow = async (): Promise<JobView> => {
     await learnNodes(client, AbortSignal.any([signal, over.signal]));
     return followJob(client, job.id, onEvent, signal, {

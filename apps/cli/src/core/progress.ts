@@ -4,6 +4,7 @@ import { formatDuration } from '@das/kernel';
 import { formatCount, formatNumber } from './format.js';
 
 const barColumns = 28;
+const shortBarColumns = 12;
 
 type Progress = Extract<JobEvent, { event: 'progress' }>;
 export type LogEvent = Extract<JobEvent, { event: 'log' }>;
@@ -40,14 +41,15 @@ export function toJobProgress({ committed, failed, items, sealed, running, waiti
 
 /**
  * Formats the progress of a job: `1,200/5,000 items (24 %), 3 failed, 8 running, ETA 12 s`. The first number includes the failed items. If the job has no items, their number is
- * omitted. If no part is running, or if a node fetches files, the text ends with the reason.
+ * omitted. If no part is running, or if a node fetches files, the text ends with the reason. `shares` replace the percentage.
  */
-export function formatProgress(progress: JobProgress): string {
+export function formatProgress(progress: JobProgress, shares: readonly string[] = []): string {
   const { done, failed, total, final, running, waiting, isFetching = false, etaMs } = progress;
-  const share = final && total > 0 ? ` (${Math.floor((100 * (done + failed)) / total)} %)` : '';
+  const percent = final && total > 0 ? ` (${Math.floor((100 * (done + failed)) / total)} %)` : '';
+  const share = shares.length > 0 ? ` (${shares.join(', ')})` : percent;
   const parts = final && total === 0 ? [] : [`${formatNumber(done + failed)}/${formatTotal(total, final)}${share}`];
   if (failed > 0) parts.push(`${formatNumber(failed)} failed`);
-  parts.push(`${formatNumber(running)} running`);
+  if (shares.length <= 2 && !(isFetching && shares.length > 0)) parts.push(`${formatNumber(running)} running`);
   if (etaMs !== undefined) parts.push(`ETA ${formatDuration(etaMs)}`);
   const line = parts.join(', ');
   return (running === 0 || isFetching) && waiting !== undefined ? `${line}. ${waiting}` : line;
@@ -58,12 +60,16 @@ const formatTotal = (total: number, final: boolean): string =>
   final ? formatCount(total, 'item') : `${formatNumber(total)}+ items`;
 
 /** Returns a bar for a share between 0 and 1. */
-export const drawBar = (share: number): string => '█'.repeat(Math.round(share * barColumns)).padEnd(barColumns, '░');
+export const drawBar = (share: number, columns = barColumns): string =>
+  '█'.repeat(Math.round(share * columns)).padEnd(columns, '░');
 
-export function formatBar(progress: JobProgress): string {
+/** The `shares` of the machines, and the news that one fetches files, take the room of the bar. So the line fits 80 columns. */
+export function formatBar(progress: JobProgress, shares: readonly string[] = []): string {
+  if (progress.isFetching === true) return ` ${formatProgress({ ...progress, etaMs: undefined }, shares)}`;
   // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.
   const share = progress.final ? (progress.done + progress.failed) / Math.max(progress.total, 1) : 0;
-  return ` ${drawBar(share)}  ${formatProgress(progress)}`;
+  const bar = shares.length > 2 ? '' : `${drawBar(share, shares.length > 0 ? shortBarColumns : barColumns)}  `;
+  return ` ${bar}${formatProgress(progress, shares)}`;
 }
 
 /** Returns the label with which a worker begins the lines of a command that runs for one item, such as `item 4`. */

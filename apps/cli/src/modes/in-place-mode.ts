@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
-import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
+import { type JobOptions, type JobView, isJobEnded, listWantedHosts, workspaceKeyHeader } from '@das/contracts';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
@@ -76,10 +76,21 @@ export class InPlaceMode implements JobMode {
       const joined = await this.#store(client, proof, draft, signal);
       // A retry runs in the folder of the old job, so it belongs to that folder.
       const origin = { ...(draft.spec as JobOptions).origin, folder: proof.folder };
-      const spec = { ...draft.spec, ...joined?.fields, origin, isUntrusted: mayCopy ? undefined : true };
+      const ownNodes: string[] =
+        client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
+      const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, isUntrusted: mayCopy ? undefined : true };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
+      const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
       const bound = { ...proof, job: job.id, series: joined?.place };
-      this.#serve({ client, job: job.id, proof: bound, proofs: this.#proofs, note: this.note, isTrusted: mayCopy });
+      this.#serve({
+        client,
+        job: job.id,
+        proof: bound,
+        proofs: this.#proofs,
+        note: this.note,
+        isTrusted: mayCopy,
+        announcedHosts,
+      });
       return job;
     } catch (thrown) {
       draft.close?.();
@@ -153,11 +164,9 @@ export class InPlaceMode implements JobMode {
     for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
     const sent = program && (await createCodeParts(client, program.code, submission.signal));
     const input = list === undefined ? watched : toFileInput(list, () => readPathItems(list));
-    const ownNodes =
-      client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
     const all = {
       ...parts,
-      spec: { ...shared, ...program?.spec, ownNodes },
+      spec: { ...shared, ...program?.spec },
       code: sent?.code,
       input,
       headers: this.headers,

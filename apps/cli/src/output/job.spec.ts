@@ -1,4 +1,5 @@
 import type { JobView } from '@das/contracts';
+import { createAccount } from '../testing/accounts.js';
 import { view } from '../testing/stub-cluster.js';
 import { formatJob, formatNextSteps, formatOutcome } from './job.js';
 
@@ -17,7 +18,7 @@ const job = {
 
 describe('das job', () => {
   it('does not claim that a retry ran all items', () =>
-    expect(formatOutcome({ ...job, state: 'succeeded', retryOf: job.id })[0]).toMatch(/did not have to run$/));
+    expect(formatOutcome({ ...job, state: 'succeeded', keptItems: 5 })[0]).toMatch(/ \(5 kept\)$/));
 
   it('prints the limits that the user set, with the names of the options', () => {
     const limits = { memoryBytes: 512 * 2 ** 20, cpuMs: 60_000, processes: 64 };
@@ -25,20 +26,10 @@ describe('das job', () => {
     expect(formatJob(job)).not.toContain('limits');
   });
 
-  it('prints how each node takes part', () => {
-    const nodes = [
-      { node: 'laptop', mode: 'inPlace', items: 1 },
-      { node: 'lab-2', mode: 'copy', items: 12, fetchedBytes: 285 * 2 ** 20 },
-      { node: 'lab-3', mode: 'copy', items: 0, leftBecause: 'an item reads ~/.rc' },
-    ] as JobView['nodes'];
-    expect(formatJob({ ...job, nodes })).toContain(
-      [
-        'nodes       laptop: in place, 1 item',
-        '            lab-2: on a copy, 12 items, 285 MiB fetched',
-        '            lab-3: on a copy, 0 items; left the job, because an item reads ~/.rc',
-      ].join('\n'),
-    );
-    expect(formatJob({ ...job, nodes: [] })).not.toContain('nodes');
+  it('names the machines, and counts kept items for none of them', () => {
+    const account = createAccount({ 'node-1': 1, m2: 12 });
+    const text = formatJob({ ...job, account, keptItems: 6, items: { ...job.items, committed: 19 } }, undefined, true);
+    expect(text).toMatch(/19 done \(6 kept\)[^]*machines {4}this machine: 1 item\n {12}m2: 12 items\n/);
   });
 
   it('prints the sandbox mode if it was not the full sandbox, also with the outcome of the job', () => {

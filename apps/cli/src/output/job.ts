@@ -1,7 +1,6 @@
 import {
   type Failure,
   type JobView,
-  type Participant,
   type Submission,
   describePart,
   getMode,
@@ -15,26 +14,29 @@ import {
 import { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
+import { formatShares, listMachineLines, listShares } from '../core/status/share-lines.js';
 import { describeRunningItem } from './stall-watch.js';
 
-/** Returns the lines that report the outcome of a job on standard error. */
-export function formatOutcome(job: JobView): string[] {
+/** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. */
+export function formatOutcome(job: JobView, isHere = false): string[] {
   const { committed, failed, total } = job.items;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
+  const shares = formatShares(job, isHere);
+  const done =
+    committed > 0 && listShares(job, isHere).length > 0 ? `; ${formatCount(committed, 'item')} succeeded${shares}` : '';
   if (job.state === 'failed')
     return [
-      `error: job ${job.id} failed${took}`,
+      `error: job ${job.id} failed${took}${done}`,
       ...formatFailure(job.failure),
       ...formatSandboxHint(job),
       ...formatSandboxWarning(job),
     ];
   const lost = failed > 0 ? ` succeeded, ${formatNumber(failed)} failed` : '';
-  const kept = job.retryOf === undefined ? '' : ', including any that the retry did not have to run';
   const count =
     job.state === 'cancelled'
       ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
       : formatCount(committed, 'item');
-  const items = hasItems(job) ? `: ${count}${lost}${kept}` : '';
+  const items = hasItems(job) ? `: ${count}${lost}${shares}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatSandboxWarning(job)];
 }
 
@@ -106,7 +108,7 @@ export const indentTraceback = (traceback = ''): string[] =>
 /** The facts about a job that the client adds. */
 interface JobExtras {
   readonly repeats?: readonly string[];
-  readonly hints?: readonly string[];
+  readonly causeNotes?: readonly string[];
   readonly interrupted?: readonly string[];
   /** The places outside the software that each copy has read. */
   readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
@@ -120,8 +122,12 @@ function formatFoldersRead([node, folders]: [string, readonly string[]]): string
   return `${node}: ${formatShellWords(folders.slice(0, foldersShownMax))}${more}`;
 }
 
+/** Indents further lines to the column of the first one. */
+const toRows = (texts: readonly string[] = []): string | undefined =>
+  texts.join('\n').replaceAll('\n', `\n${' '.repeat(12)}`) || undefined;
+
 /** Returns the complete description of a job. `submission` contains its command, if it runs one. */
-export function formatJob(job: JobView & JobExtras, submission?: Submission): string {
+export function formatJob(job: JobView & JobExtras, submission?: Submission, isHere = false): string {
   const defined = Object.entries(job.functions).filter(([, isDefined]) => isDefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['job', job.id],
@@ -130,24 +136,18 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
     ['folder', job.folder],
     ['retry of', job.retryOf],
     ['kept', formatMixedResults(job)],
-    ['repeated', job.repeats?.join(`\n${' '.repeat(12)}`)],
+    ['repeated', toRows(job.repeats)],
     ['state', job.state],
-    ['stopped', job.interrupted?.join(`\n${' '.repeat(12)}`)],
+    ['stopped', toRows(job.interrupted)],
     ['items', hasItems(job) ? formatItems(job) : undefined],
     [job.waiting?.used ? 'slots' : 'waiting', job.waiting?.text],
     ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],
     ['code', job.code && formatCode(job.code)],
     ['process', job.command && formatCommandRun(job.command)],
     ['runs', job.workspace && 'in the environment of its submitter'],
-    ['nodes', job.nodes?.map(formatParticipant).join(`\n${' '.repeat(12)}`) || undefined],
-    [
-      'has read',
-      job.foldersRead &&
-        Object.entries(job.foldersRead)
-          .map(formatFoldersRead)
-          .join(`\n${' '.repeat(12)}`),
-    ],
-    ['refused', job.hints?.join(`\n${' '.repeat(12)}`)],
+    ['machines', toRows(job.account && listMachineLines(job.account, isHere))],
+    ['why', toRows(job.causeNotes)],
+    ['has read', toRows(Object.entries(job.foldersRead ?? {}).map(formatFoldersRead))],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['defines', job.outputFormat === 'text' ? undefined : defined.map(([name]) => name).join(', ')],
@@ -165,13 +165,6 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission): st
   const lines = rows.flatMap(([name, value]) => (value === undefined ? [] : [`${name.padEnd(11)} ${value}`]));
   const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];
   return [...lines, ...failed].join('\n');
-}
-
-/** Describes how a node takes part: `lab-2: on a copy, 12 items, 285 MiB fetched`. */
-function formatParticipant({ node, mode, items, fetchedBytes, leftBecause }: Participant): string {
-  const fetched = fetchedBytes === undefined ? '' : `, ${formatBytes(fetchedBytes)} fetched`;
-  const left = leftBecause === undefined ? '' : `; left the job, because ${toOneLine(leftBecause)}`;
-  return `${node}: ${mode === 'copy' ? 'on a copy' : 'in place'}, ${formatCount(items, 'item')}${fetched}${left}`;
 }
 
 /** Returns a command as a person would type it. Further lines are indented to the column of the first one. */
@@ -222,8 +215,8 @@ function formatLimit(limit: string, value: number): string {
   return limit.endsWith('Ms') ? formatDuration(value) : formatNumber(value);
 }
 
-const formatItems = ({ state, items: { committed, failed, total, final } }: JobView): string =>
-  `${formatNumber(committed)} done, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final || isJobEnded(state) ? '' : ' so far'}`;
+const formatItems = ({ state, keptItems, items: { committed, failed, total, final } }: JobView): string =>
+  `${formatNumber(committed)} done${keptItems ? ` (${formatNumber(keptItems)} kept)` : ''}, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final || isJobEnded(state) ? '' : ' so far'}`;
 
 const hint =
   'the job ran in a sandbox, which has only what you send: add --include FILE for a missing file, --env NAME for a variable, or --network';

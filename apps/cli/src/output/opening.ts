@@ -49,12 +49,13 @@ export class JobAnnouncer {
     private readonly context: Pick<Context, 'clock' | 'isBrief' | 'report'>,
     private readonly accepted: JobView,
   ) {
-    const { id, input, items, open } = accepted;
+    const { id, input, items, open, hosts } = accepted;
     this.opening = new Opening(context.clock);
     this.opening.add('job', () => {
-      context.report(undefined, `job ${id}`);
-      if (input !== undefined)
-        context.report({ event: 'input', items: items.total, input }, `${formatCount(items.total, 'item')}: ${input}`);
+      if (input === undefined) return context.report(undefined, `job ${id}`);
+      const lines = [`job ${id}`, `${formatCount(items.total, 'item')}: ${input}`];
+      // The hosts can need a line at the end.
+      context.report({ event: 'input', items: items.total, input }, ...(hosts ? [lines.join(': ')] : lines));
     });
     if (!context.isBrief || open !== undefined) this.opening.show();
   }
@@ -64,6 +65,6 @@ export class JobAnnouncer {
     const { input } = this.accepted;
     if (job.state !== 'succeeded') this.opening.show('job');
     const remark = this.opening.isShown || input === undefined ? '' : `: ${input}`;
-    this.context.report(job, ...formatOutcome(job).map((line, at) => (at === 0 ? line + remark : line)));
+    this.context.report(job, ...formatOutcome(job, true).map((line, at) => (at === 0 ? line + remark : line)));
   }
 }

@@ -1,6 +1,6 @@
-import type { JobRow, JobView, Participant, Report, Submission } from '@das/contracts';
-import { formatBytes, formatDuration, formatShellWords } from '@das/kernel';
-import { endSentence, formatAge, formatNumber } from '../format.js';
+import type { JobRow, JobView, Report, Submission } from '@das/contracts';
+import { formatDuration, formatShellWords } from '@das/kernel';
+import { endSentence, formatAge } from '../format.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
 const sentencesMax = 2;
@@ -27,13 +27,6 @@ export function formatCommand({ code, command }: Pick<Submission, 'code' | 'comm
   if (command?.run === 'words') return formatShellWords(command.words);
   if (command?.run === 'file') return formatShellWords([`./${code?.filename ?? 'program'}`, ...command.words]);
   return command !== undefined || code?.language === 'command' ? code?.text : undefined;
-}
-
-/** Returns the name of a node, its items, its fetched bytes, and its mode in the job. */
-export function toParticipantCells({ node, mode, items, fetchedBytes, leftBecause }: Participant): string[] {
-  const how = mode === 'copy' ? 'on a copy' : 'in place';
-  const fetched = fetchedBytes === undefined ? '' : formatBytes(fetchedBytes);
-  return [node, formatNumber(items), fetched, leftBecause === undefined ? how : `left the job, because ${leftBecause}`];
 }
 
 function describeState(

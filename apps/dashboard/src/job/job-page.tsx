@@ -1,4 +1,4 @@
-import { type JobRow, type JobView, getMode } from '@das/contracts';
+import { type JobRow, type JobView, getMode, hasAccount } from '@das/contracts';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
 import { FilesPanel } from '../files/files-panel.js';
@@ -17,7 +17,7 @@ import { describeJob, formatCommand } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';
 import { LogsPanel } from './logs-panel.js';
-import { NodesPanel } from './nodes-panel.js';
+import { MachinesPanel } from './machines-panel.js';
 import { PartsTab } from './parts-tab.js';
 import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
@@ -135,7 +135,7 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
     <div className={styles.overview}>
       {hasTimeline && <TimelinePanel job={job} row={row} chart={chart} />}
       {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
-      {getMode(job) === 'inPlace' && <NodesPanel job={job} />}
+      {hasAccount({ ...job, options: job }) && <MachinesPanel job={job} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <Results job={job} isShort />}

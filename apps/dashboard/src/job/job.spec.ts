@@ -1,6 +1,7 @@
-import type { JobRow, JobView, LogLine, PartView, Participant, Report } from '@das/contracts';
+import type { Account, JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
 import { type Filters, matchesLine, matchesPartView } from './filters.js';
-import { describeJob, formatCommand, toParticipantCells } from './describe-job.js';
+import { describeJob, formatCommand } from './describe-job.js';
+import { describeCause, listMachineRows } from './describe-account.js';
 import { toFailureCells, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
@@ -34,18 +35,24 @@ describe('the shares of time in a report', () => {
   });
 });
 
-describe('the nodes of a job', () => {
-  it.each([
-    [{ mode: 'inPlace' }, ['', 'in place']],
-    [{ mode: 'copy', fetchedBytes: 285 * 2 ** 20 }, ['285 MiB', 'on a copy']],
-    [{ mode: 'copy', leftBecause: 'an item reads ~/.rc' }, ['', 'left the job, because an item reads ~/.rc']],
-  ])('show %j', (more, cells) => {
-    expect(toParticipantCells({ node: 'lab', items: 1_200, ...more } as Participant)).toEqual([
-      'lab',
-      '1,200',
-      ...cells,
-    ]);
-  });
+describe('the account of a job', () => {
+  const account = {
+    machines: [
+      { name: 'node-1', isSubmitter: true, items: 1_200 },
+      { name: 'm2', items: 6, fetchedBytes: 285 * 2 ** 20 },
+    ],
+    causes: [{ kind: 'access', machines: ['m2'], message: 'an item reads ~/a' }],
+  } as Account;
+
+  it('has a row for each machine, and one for the kept items', () =>
+    expect(listMachineRows(account, 3)).toEqual([
+      ["the submitter's machine (node-1)", '1,200', ''],
+      ['m2', '6', '285 MiB'],
+      ['kept from earlier jobs', '3', ''],
+    ]));
+
+  it('says where the flags for a private path are', () =>
+    expect(describeCause(account.causes[0]!, 'j-1')).toMatch(/^m2 .* because an item reads ~\/a\. .*das job j-1 /));
 });
 
 describe('the sentences about a job', () => {

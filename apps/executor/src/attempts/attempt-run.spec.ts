@@ -404,7 +404,7 @@ describe('a take-back', () => {
     let exit = quiet;
     const worker = silent(quiet);
     worker.cancel = () => new Promise((resolve) => (exit = resolve));
-    const part = { mustStay: false, discard: jest.fn(), begin: quiet, noteRefusal: quiet, requestHint: quiet, ...copy };
+    const part = { mustStay: false, discard: jest.fn(), begin: quiet, requestHint: quiet, ...copy };
     const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy: part }) };
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();
@@ -423,7 +423,7 @@ describe('a take-back', () => {
 
   it('is confirmed only when the worker has exited', async () => {
     const { shell, publish, discard, exit } = await askBack({});
-    expect([discard.mock.calls, publish.mock.calls, shell.attempts.list().length]).toEqual([[[false]], [], 1]);
+    expect([discard.mock.calls, publish.mock.calls, shell.attempts.list().length]).toEqual([[[]], [], 1]);
     await exit();
     expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
     expect(shell.attempts.list()).toEqual([]);

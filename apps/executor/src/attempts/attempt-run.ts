@@ -59,7 +59,6 @@ export class AttemptRun {
       await scope.environment.copy?.requestHint();
       const commit = scope.isStopped ? undefined : scope.attempt.part.toErrorCommit(error);
       if (commit !== undefined) return scope.attempt.addTiming(commit);
-      await scope.environment.copy?.noteRefusal();
       throw error;
     }
   }
@@ -123,9 +122,7 @@ export class AttemptRun {
 
   /** Discards an attempt on a copy, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
   takeBack(): Promise<void> | undefined {
-    const { worker, copyAttempt } = this.#scope;
-    const mayOverlap = worker !== undefined && (this.spec.options.itemsPerSlot ?? 1) > 1;
-    return copyAttempt.discard(mayOverlap || this.getProgress().items > 0) ? this.stop() : undefined;
+    return this.#scope.copyAttempt.discard() ? this.stop() : undefined;
   }
 
   /**

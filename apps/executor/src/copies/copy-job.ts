@@ -32,8 +32,6 @@ export class CopyJob {
   readonly extentPrefixes: readonly string[];
   /** The attempts whose records the file service can delete. The next part passes them on. */
   readonly committed: JobAttempt[] = [];
-  /** The causes for which parts have gone home, and which have a note. */
-  readonly causes = new Set<string>();
   /** The software that items change in place, until the file service knows it. */
   readonly changing = new Set<string>();
   /** The workers of an earlier edition have outdated answers, so they get no further part. */

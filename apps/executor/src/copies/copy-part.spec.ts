@@ -151,9 +151,9 @@ it.each([
   const machines = await createMachines();
   const { part, write, complete } = await startPart(machines);
   await write('out', randomBytes(100_000));
-  machines.before = async (request) => void (request.ask === ask && !part.mustStay && part.discard(true));
+  machines.before = async (request) => void (request.ask === ask && !part.mustStay && part.discard());
   await complete().catch(() => undefined);
-  expect([readdirSync(machines.folder).includes('out'), machines.notes.length]).toEqual([isApplied, isApplied ? 0 : 1]);
+  expect(readdirSync(machines.folder).includes('out')).toBe(isApplied);
 });
 
 it('returns its files although the next part of its worker has deleted them', async () => {
@@ -341,7 +341,7 @@ it('sends no guess while the node has no part of the job', async () => {
   const { part } = await startPart(machines, job);
   const path = join(machines.home, 'bin/a.py');
   const { entry } = await part.source.stat(path);
-  part.discard(false);
+  part.discard();
   job.extents.prefetch([{ path, entry: entry!, extent: 0 }], { isSoftware: true });
   expect(job.extents.has({ path, entry: entry!, extent: 0 }, true)).toBe(false);
   await startPart(machines, job);
@@ -354,23 +354,20 @@ it('kills the worker and commits nothing after a refusal', async () => {
   await write('out', Buffer.from('x'));
   await read('notes').catch(() => undefined);
   expect(signal).toHaveBeenCalledWith('SIGKILL');
-  await expect(complete()).rejects.toMatchObject({ hint: expect.stringContaining('das job') });
+  await expect(complete()).rejects.toMatchObject({ topic: { kind: 'access' } });
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt']);
 });
 
-it('lets the other parts continue after a refusal, and writes one note for each cause', async () => {
+it('lets the other parts continue after a refusal, and names the path to the submitter', async () => {
   const machines = await createMachines();
   const job = createJob(machines);
   const [refused, running] = [await startPart(machines, job), await startPart(machines, job)];
   await refused.read('notes').catch(() => undefined);
   await running.write('out', Buffer.from('x'));
   await running.complete();
-  for (const { part } of [refused, running]) await part.requestHint().then(() => part.noteRefusal());
+  for (const { part } of [refused, running]) await part.requestHint();
   expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
-  expect(machines.notes).toEqual([
-    expect.stringMatching(/^lab-2 may not read .*--include ~\/notes/),
-    expect.stringMatching(/^lab-2 cannot run items .* because an item reads ~\/notes.*Your machine takes over$/),
-  ]);
+  expect([machines.asked.filter((ask) => ask === 'explain'), machines.notes]).toEqual([['explain'], []]);
 });
 
 it('returns large files and many small ones, also if the service restarts meanwhile', async () => {

@@ -1,10 +1,7 @@
-import { createHash } from 'node:crypto';
 import {
   type Assignment,
   type CopySettings,
   type JobSpec,
-  appendHint,
-  describePart,
   fileMessagePaths,
   nameItem,
   recordedBytesMax,
@@ -21,7 +18,7 @@ import { holdChanges, returnChanges } from './return-changes.js';
 import { listItemPaths } from './item-paths.js';
 import { PartSource } from './part-source.js';
 import { recoverResults } from './recorded-results.js';
-import { ServiceLine, isRefusal } from './service-line.js';
+import { CopyRefusedError, ServiceLine } from './service-line.js';
 import type { WaitMeter } from './wait-meter.js';
 import { WorkerSource } from './worker-source.js';
 
@@ -47,9 +44,6 @@ const views = new WeakMap<LaunchedProcess, { readonly view: View; readonly sourc
 
 /** The items of a part beyond this size (bytes) name no files. */
 const itemBytesMax = 16 * 1024 * 1024;
-
-/** Further causes for which parts go home get no note from this node. */
-const causesMax = 10;
 
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
 export class CopyPart {
@@ -101,12 +95,9 @@ export class CopyPart {
     return this.#isFinal || this.#line.hasAskedForReplay || this.#view?.hasUsedNetwork === true;
   }
 
-  /** Kills the worker. No further request is sent, so the changes of the part cannot return. `hasFinishedItems` causes a note. */
-  discard(hasFinishedItems: boolean): void {
-    const { node, assignment, note } = this.context;
+  /** Kills the worker. No further request is sent, so the changes of the part cannot return. */
+  discard(): void {
     this.#line.fail(new Error(spareReasons.takenBack));
-    const message = `your machine runs ${describePart(assignment.part)} again, because it is faster than ${node}. The first run has changed no file`;
-    if (hasFinishedItems) void note(`back-${assignment.from}`, message);
   }
 
   /** Sends the part home at its end, if a node is in place. `detail` completes "an item …". */
@@ -186,24 +177,14 @@ export class CopyPart {
 
   /** Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Never rejects. */
   async requestHint(): Promise<void> {
-    const [{ refusedAccess }, { job, assignment, signal }] = [this.#line, this.context];
-    if (refusedAccess === undefined) return;
+    const [{ failure }, { job, assignment, signal }] = [this.#line, this.context];
+    if (!(failure instanceof CopyRefusedError) || failure.topic.kind !== 'access') return;
+    const { kind, path = '/' } = failure.refusal;
     // The refusal has closed the line of the part.
     const line = new ServiceLine(job, () => undefined);
     line.attach(assignment, signal);
-    await succeeds(line.ask(refusedAccess, 'done'));
+    await succeeds(line.ask({ ask: 'explain', kind: kind === 'write' ? kind : 'read', path }, 'done'));
     line.close();
-  }
-
-  /** Names the items that run again in place, once for each cause. Must be called before the part is returned to the leader. */
-  async noteRefusal(): Promise<void> {
-    const [{ cause, failure }, { job, node, assignment, note }] = [this.#line, this.context];
-    if (cause === undefined || !isRefusal(failure) || assignment.copy === 'final' || job.causes.size >= causesMax)
-      return;
-    job.causes.add(cause);
-    const topic = `home-${createHash('sha256').update(cause).digest('hex').slice(0, 16)}`;
-    const message = `${node} cannot run ${describePart(assignment.part)}, because ${failure.message}. Your machine takes over`;
-    await note(topic, this.#line.refusedAccess ? message : appendHint({ message, hint: failure.hint }));
   }
 
   /**

@@ -1,4 +1,12 @@
-import type { Assignment, AttemptRef, CopyRefusal, FileReply, FileRequest } from '@das/contracts';
+import type {
+  Assignment,
+  AttemptRef,
+  CopyRefusal,
+  CopySettings,
+  FileReply,
+  FileRequest,
+  RefusalTopic,
+} from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
@@ -10,21 +18,24 @@ import { createInvalidError } from './file-link.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 
-/** Returns whether an error sends a part home. */
-export const isRefusal = (error: unknown): error is NodeIncompatibleError =>
-  error instanceof NodeIncompatibleError && error.failure === 'COPY_REFUSED';
+/** A copy cannot run a part exactly, so the part goes home. */
+export class CopyRefusedError extends NodeIncompatibleError {
+  override readonly topic: RefusalTopic;
 
-/** A file has changed while the part used it. Unlike other refusals, this one can disappear in another run. */
-export class ConflictError extends NodeIncompatibleError {}
+  constructor(
+    readonly refusal: CopyRefusal,
+    settings: CopySettings,
+  ) {
+    const { message, hint, topic } = explainRefusal(refusal, settings);
+    super('COPY_REFUSED', message, hint);
+    this.topic = topic;
+  }
+}
 
 /** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
 export class ServiceLine {
   /** The reason why the attempt is returned to the leader. */
   failure: Error | undefined;
-  /** Is equal for all refusals that have the same remedy. */
-  cause: string | undefined;
-  /** The access that has stopped the attempt. The submitter's own service writes its hint. */
-  refusedAccess: Extract<FileRequest, { ask: 'explain' }> | undefined;
   /** From then on, the changes of the part can appear at any time. */
   hasAskedForReplay = false;
   readonly #waiting = new Set<(error: Error) => void>();
@@ -90,21 +101,10 @@ export class ServiceLine {
   /** Stops the attempt because of a refusal, so that its part goes home. Returns {@link failure}. */
   refuse(refusal: CopyRefusal): Error {
     const { settings } = this.job;
-    const { message, hint } = explainRefusal(refusal, settings);
+    if (settings !== undefined) return this.fail(new CopyRefusedError(refusal, settings));
     // Without the settings, the refusal concerns the node and not an item.
-    const code = settings === undefined ? 'WORKSPACE_UNAVAILABLE' : 'COPY_REFUSED';
-    if (this.failure === undefined) this.cause = `${refusal.kind} ${refusal.detail ?? ''} ${hint}`;
-    const { kind, path = '/' } = refusal;
-    const isPermittable = (kind === 'read' || kind === 'write') && hint !== '';
-    if (this.failure === undefined && isPermittable) this.refusedAccess = { ask: 'explain', kind, path };
-    const Refusal = kind === 'changed' ? ConflictError : NodeIncompatibleError;
-    return this.fail(
-      new Refusal(
-        code,
-        message,
-        isPermittable ? `To see how to permit it, run: das job ${this.#attempt?.job ?? 'last'}` : hint,
-      ),
-    );
+    const { message, hint } = explainRefusal(refusal);
+    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
   }
 
   /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */

@@ -25,13 +25,14 @@ export const isJobEndedFault = (error: unknown): boolean => error instanceof Fau
  * Returns the reason why this node cannot run the job, as a property for the report to the leader. Returns an empty object for any error
  * that is not a NodeIncompatibleError.
  */
-export function toIncompatibility(error: unknown): Pick<AbandonedAttempt, 'incompatible' | 'quietExit'> {
+export function toIncompatibility(error: unknown): Pick<AbandonedAttempt, 'incompatible' | 'refusal' | 'quietExit'> {
   if (!(error instanceof NodeIncompatibleError)) return {};
-  const { failure: code, hint, failed } = error;
+  const { failure: code, hint, failed, topic } = error;
   const message = (failed ?? error).message.slice(0, limits.messageChars);
   const { item, exitCode } = failed ?? {};
   return {
     incompatible: { code, message, hint, ...(item !== undefined && { item }) },
+    ...(topic && { refusal: topic }),
     ...(item !== undefined && exitCode !== undefined && { quietExit: { item, exitCode } }),
   };
 }

@@ -147,13 +147,16 @@ class CommitCounterEntity {
   @Column('int') last_no!: number;
 }
 
-/** The sum of a node's commits for a job in place, and its state as JSON. */
+/** The sum of a node's commits for a job with an account. `fit` has its state and its causes as JSON. */
 @Entity('job_nodes')
 class JobNodeEntity {
   @PrimaryColumn('int') job_no!: number;
   @PrimaryColumn('text') node!: string;
   @Column('bigint') items!: number;
   @Column('bigint', { nullable: true }) fetched_bytes!: number | null;
+  @Column('bigint') busy_ms!: number;
+  @Column('bigint', { nullable: true }) first_at!: number | null;
+  @Column('bigint', { nullable: true }) last_at!: number | null;
   @Column('text', { nullable: true }) fit!: string | null;
 }
 

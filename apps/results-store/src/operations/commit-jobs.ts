@@ -43,12 +43,12 @@ export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly
     recordSandbox(writeAtCommit, job, layer);
 }
 
-/** Adds the commits of jobs with a workspace to the sums of their nodes. */
+/** Adds the commits of jobs with an account to the sums of their nodes. */
 export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
   const sums = new Map<string, JobNodeWork>();
   for (const { job, task } of accepted) {
     const key = `${job.no} ${task.request.node}`;
-    const work = addNodeWork(sums.get(key), task.request);
+    const work = addNodeWork(sums.get(key), task.request, job.now);
     if (work !== undefined) sums.set(key, { ...work, no: job.no });
   }
   if (sums.size > 0) writeAtCommit(createWorkUpsert([...sums.values()]));

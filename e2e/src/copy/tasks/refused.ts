@@ -19,7 +19,7 @@ const readSettings: RefusedTask = {
   files: { 'styles/report': 'landscape\n' },
   ...repeat(10, '[ {} != 6 ] || (cd; cat styles/report) 2> /dev/null; echo {}'),
   prints: /^5\nlandscape\n6$/m,
-  reason: /may not read "~\/styles\/report.*--include ~\/styles(?![/:])/,
+  reason: /reads ~\/styles\/report.*\n +--include ~\/styles(?![/:])/,
 };
 
 const writeOutside: RefusedTask = {
@@ -27,7 +27,7 @@ const writeOutside: RefusedTask = {
   setup: 'mkdir ~/reports',
   ...repeat(6, 'echo {} | (cd; tee reports/{}.txt)'),
   prints: /^0\n1\n/,
-  reason: /may not write "~\/reports\/\d\.txt.*--include ~\/reports:rw/,
+  reason: /writes ~\/reports\/\d\.txt.*\n +--include ~\/reports:rw/,
 };
 
 const shareLock: RefusedTask = {

@@ -86,7 +86,7 @@ export class Jobs {
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
-    const { record, counts, nodes } = await this.store.readJobOrPlaceholder(id, { withNodes: true });
+    const { record, counts, account } = await this.store.readJobOrPlaceholder(id, { withAccount: true });
     const { spec, state } = record;
     const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
     const running = listRunningItems(spec.job, known?.nodes ?? []);
@@ -96,7 +96,7 @@ export class Jobs {
       ...view,
       ...(jaeger && view.traceId && { traceUrl: `${jaeger}/trace/${view.traceId}` }),
       ...this.reasons.findForRecord(record),
-      ...(nodes && { nodes }),
+      ...(account && { account }),
       ...(running.length > 0 && { running }),
     };
   }

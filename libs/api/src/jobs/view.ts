@@ -25,6 +25,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.workspace && { workspace: spec.workspace.id }),
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
+    ...(record.kept && { keptItems: record.kept }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),
     ...(spec.options.outputFiles === true ? { outputFiles: true } : {}),
     ...(spec.notes && { notes: spec.notes }),

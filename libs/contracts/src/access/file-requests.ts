@@ -91,7 +91,7 @@ export const copyRefusalSchema = z.object({
     'read',
     /** An item writes outside the work folders. */
     'write',
-    /** The file is no longer what the node has seen. */
+    /** The file is no longer what the node has seen. `detail` is `written` if the part has changed it too. */
     'changed',
     /** An item locks a file that it does not name, or rewrites a file that another process has open. */
     'shared',

@@ -8,7 +8,7 @@ import {
   partKindSchema,
   partStateSchema,
 } from '../job.js';
-import { participantSchema } from '../values/participation.js';
+import { accountSchema } from '../values/account.js';
 import { defineOperation } from '../operation.js';
 import { waitingSchema } from '../values/waiting.js';
 import { generation, phasesSchema } from './attempt.js';
@@ -17,14 +17,11 @@ import { generation, phasesSchema } from './attempt.js';
 
 export const getJob = defineOperation(
   'store.get-job',
-  z.object({ job: jobIdSchema, withNodes: z.boolean().optional() }),
+  z.object({ job: jobIdSchema, withAccount: z.boolean().optional() }),
   z.object({
     job: jobRecordSchema.optional(),
     counts: jobCountsSchema.optional(),
-    nodes: z
-      .array(participantSchema)
-      .optional()
-      .describe('with `withNodes`, for a job with a workspace: the nodes that have committed parts, by name'),
+    account: accountSchema.optional(),
   }),
   { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );

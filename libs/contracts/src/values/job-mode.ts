@@ -8,3 +8,9 @@ export type ModeName = 'inPlace' | 'sandbox';
 /** Returns the mode of a submission, of a stored job, or of its view. */
 export const getMode = ({ workspace }: { readonly workspace?: unknown }): ModeName =>
   workspace === undefined ? 'sandbox' : 'inPlace';
+
+/** Returns whether the store records what each machine does. Other jobs save that statement in each commit. */
+export const hasAccount = (spec: {
+  readonly workspace?: unknown;
+  readonly options: { readonly hosts?: unknown };
+}): boolean => (spec.workspace ?? spec.options.hosts) !== undefined;

@@ -1,4 +1,4 @@
-import type { Failure } from '@das/contracts';
+import type { Failure, RefusalTopic } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import type { Exit } from '@das/sandbox';
 
@@ -15,6 +15,8 @@ export class WorkerExitedError extends DasError {
 export class NodeIncompatibleError extends DasError {
   readonly code = 'EXECUTION_NODE_UNFIT';
   readonly retryable = false;
+  /** For `COPY_REFUSED`: the entry in the account of the job. */
+  readonly topic: RefusalTopic | undefined;
   constructor(
     /** The error code that the job gets if no node can run it. */
     readonly failure:

@@ -8,9 +8,10 @@ import { tryOr } from '@das/kernel';
  * - `places`: the places that the first file service has found for the job, and then the software that items change.
  * - `granted`: the new names that nodes have used.
  * - `reads`: the places outside the software that nodes have read.
- * - `hints`: the notes about refused paths. A service in the background cannot print them.
+ * - `includes`: the paths that nodes have needed, and that the submitter can permit.
+ * - `hosts`: the reasons why SSH hosts were not ready when the job ended.
  */
-type GrantFile = 'items' | 'places' | 'granted' | 'reads' | 'hints';
+type GrantFile = 'items' | 'places' | 'granted' | 'reads' | 'includes' | 'hosts';
 
 /** A line of the file `items`: a word, or the number and the JSON text of a command's item. */
 export type StoredItem = string | readonly [number: number, json: string];

@@ -103,7 +103,7 @@ export class FileService {
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
-    this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants, note);
+    this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
     this.#attempts = new LiveAttempts(findNode);
     this.#writer = new Writer(this.#inspector, proofs, clock, returns);
     this.#clock = clock;
@@ -155,7 +155,7 @@ export class FileService {
       case 'attributes':
         return this.#attributes.read(request);
       case 'explain':
-        return this.#accessHints.explain(request, node);
+        return this.#accessHints.explain(request);
       case 'read':
         return this.#reader.read(request, node);
       default:

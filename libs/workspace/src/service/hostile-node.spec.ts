@@ -1,8 +1,7 @@
 // A node that ignores the view, and sends any request to the real file service.
-import { execSync } from 'node:child_process';
 import { chmodSync, linkSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { credentialPlaces } from '../core/copies/credentials.js';
-import { explainRefusal } from '../core/copies/refusals.js';
+import { findInclude } from '../core/copies/refusals.js';
 import { contains, listAncestors } from '../core/path-names.js';
 import { GrantFolder } from '../proofs/grant-folder.js';
 import { ServedHome } from '../testing/served-home.js';
@@ -194,22 +193,13 @@ describe('the changes of a node widen no grant', () => {
 });
 
 describe('one round of following a hint is enough', () => {
-  it('for all jobs, if it is pasted into a shell', async () => {
-    home.write({ 'my out/a': '' });
-    rmSync(home.at('.config'), { recursive: true });
-    const { hint } = explainRefusal({ kind: 'write', path: home.at('my out/a') }, { home: home.path, folder: '/' });
-    execSync(/for all jobs: (.*)\)$/.exec(hint)![1]!, { env: { HOME: home.path } });
-    await open();
-    expect(await getZone('my out/a')).toBe('work');
-  });
-
   it.each<[title: string, kind: 'read' | 'write', paths: string[], option: string]>([
     ['files of a folder', 'read', ['my refs/a.bib', 'my refs/b.bib'], `~/'my refs'`],
     ['an installation', 'read', ['opt/tool/lib/x/a.so', 'opt/tool/share/b'], '~/opt/tool'],
     ['a closed folder of settings', 'read', ['.config/office/4/user/a', '.config/office/b'], '~/.config/office'],
     ['a file in the home', 'read', ['list.txt'], '~/list.txt'],
     ['a place with credentials', 'read', ['.aws/sso/cache/a1.json', '.aws/credentials'], '~/.aws'],
-    ['a file with a secret', 'read', ['p/.env'], '.env'],
+    ['a file with a secret', 'read', ['p/.env'], '~/p/.env'],
     ['a missing folder', 'write', ['reports', 'reports/2024/a'], '~/reports:rw'],
     ['an environment', 'write', ['.cargo/registry/a', '.cargo/git/b'], '~/.cargo:rw'],
   ])('for %s', async (_, kind, paths, option) => {
@@ -223,13 +213,13 @@ describe('one round of following a hint is enough', () => {
       extents: [{ path, version: await home.getVersion(paths[0]!), extent: 0 }],
     });
     const refusal = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
-    const { hint } = explainRefusal(refusal, { home: home.path, folder: home.at('p') });
-    expect(/--include (.*?)( \(|$)/.exec(hint)?.[1]).toBe(option);
+    const { place, isWritten } = findInclude(refusal, { home: home.path, folder: home.at('p') })!;
+    expect(place + (isWritten ? ':rw' : '')).toBe(option);
 
-    await open([option.startsWith('~') ? home.at(option.slice(2).replaceAll("'", '')) : home.at(`p/${option}`)]);
+    await open([home.at(option.slice(2).replaceAll("'", ''))]);
     for (const one of paths)
       if (kind === 'write') expect(await getZone(one)).toBe('work');
       else expect(await home.read(one)).toBe(readFileSync(home.at(one), 'utf8'));
-    if (kind === 'read' && option.startsWith('~')) expect(await getZone(paths[0]!)).not.toBe('work');
+    if (kind === 'read' && !option.startsWith('~/p/')) expect(await getZone(paths[0]!)).not.toBe('work');
   });
 });

@@ -1,12 +1,12 @@
 import type { ClusterClient } from '@das/api-client';
-import { type Hosts, type JobView, api, formatList } from '@das/contracts';
+import { type Hosts, type JobView, formatList } from '@das/contracts';
 import { unlessAborted } from '@das/platform/basics';
 import { type HostView, type Targets, HostClient, readHostRecords } from '@das/ssh';
 import { type CliClient, findSupervisedHome } from '../../client/cli-client.js';
 import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import { explainIdleHost, listHostNotes } from '../../core/status/host-lines.js';
+import { explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
 import { describeCaller } from './ask-person.js';
 import type { HostOptions } from './host-options.js';
 import { readTargets } from './read-targets.js';
@@ -98,15 +98,12 @@ export class JobHosts {
     await this.link.waitFor(({ hosts }) => hosts?.slice(0, this.named.targets.length).every(isSettled) || undefined);
   }
 
-  /** Names the hosts of `-S` that an ended job has not used. Never rejects. */
-  async noteIdleHosts(client: ClusterClient, job: JobView): Promise<void> {
-    const hosts = this.link.hosts?.slice(0, this.named.targets.length) ?? [];
-    const busy = job.state === 'succeeded' && hosts.length > 0 ? await listBusyNodes(client, job) : undefined;
-    for (const host of hosts.filter(({ name }) => busy?.includes(name) === false)) {
-      const hasTried = job.nodes?.some(({ node }) => node === host.name) === true;
-      const text = explainIdleHost(host, { hasTried, readyAfterMs: this.readyAfterMs.get(host.name) });
-      if (text !== undefined) this.context.note(text);
-    }
+  /** Returns the hosts that were not ready for a job, with the reason. Must be called when the job ends. */
+  listLateHosts({ wallMs = Infinity }: JobView): [name: string, reason: string][] {
+    return (this.link.hosts ?? []).flatMap((host) => {
+      const reason = explainLateHost(host, (this.readyAfterMs.get(host.name) ?? 0) / wallMs);
+      return reason === undefined ? [] : [[host.name, reason]];
+    });
   }
 
   /** The hosts stay connected. */
@@ -122,12 +119,4 @@ export class JobHosts {
     const names = formatList(hosts.map(({ name }) => name));
     throw new Error(`no item ran, because 0/: excludes this machine, and ${names} can take no part`);
   }
-}
-
-/** Returns the nodes that have finished work of a job, or undefined if that is not known. The view of a sandbox job has no nodes. */
-async function listBusyNodes(client: ClusterClient, { id, nodes }: JobView): Promise<string[] | undefined> {
-  if (nodes) return nodes.flatMap(({ node, items }) => (items > 0 ? node : []));
-  const report = await client.call(api.getReport, { job: id }).catch(() => undefined);
-  if (report === undefined || report.moreNodes !== undefined) return undefined;
-  return report.nodes.flatMap(({ name, attempts }) => (attempts > 0 ? name : []));
 }

@@ -12,6 +12,7 @@ import type { FolderOptions } from '../../input/node-paths.js';
 import type { VariableOptions } from '../../input/variables.js';
 import type { Draft, JobMode, ModeOptions } from '../../modes/mode.js';
 import { listInterrupted } from '../../modes/series/leftovers.js';
+import { printCauses, readLocalCauses } from '../../output/account.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
 import type { OutputHabits } from '../../output/items/output-habits.js';
@@ -133,8 +134,10 @@ export class JobRun {
     const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
     const watching = watchJob(context, client, job, watch);
     const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
+    const lateHosts = this.hosts?.listLateHosts(ended);
     await this.#recordEnd(ended);
-    await this.#printEnd(ended, await printing, results);
+    // The notes follow all output, which would otherwise bury them.
+    await this.#printEnd(ended, await printing, results).finally(() => printCauses(context, ended, lateHosts));
   }
 
   async #recordEnd(ended: JobView): Promise<void> {
@@ -149,7 +152,6 @@ export class JobRun {
     for (const message of await listInterrupted(new ProofFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
-    await this.hosts?.noteIdleHosts(client, ended);
     this.#announcer?.printOutcome(ended);
     await finish(context, client, ended, interrupt.cancelled, results);
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
@@ -232,7 +234,9 @@ async function finish(
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
-  if (job.state === 'failed') context.report(undefined, ...formatNextSteps(job, options.outputDir));
+  // Without the flags of the closing note, a retry would fail again.
+  if (job.state === 'failed' && readLocalCauses(context.io, job).includes.length === 0)
+    context.report(undefined, ...formatNextSteps(job, options.outputDir));
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);

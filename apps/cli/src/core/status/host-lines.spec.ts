@@ -1,4 +1,4 @@
-import { describeHost, explainIdleHost, listHostNotes } from './host-lines.js';
+import { describeHost, explainLateHost, listHostNotes } from './host-lines.js';
 
 type Host = Parameters<typeof describeHost>[0];
 const obstacle = { cause: 'it is off', hint: 'switch it on' };
@@ -27,16 +27,11 @@ describe('a host', () => {
     ]);
   });
 
-  it('that ran no item gets a note, unless its failure had one', () => {
-    const untried = { hasTried: false };
-    expect(explainIdleHost(create('preparing'), untried)).toMatch(
-      /^m2 ran no item, because the job ended before its node/,
-    );
-    expect(explainIdleHost(create('ready'), untried)).toMatch(/too little work for a second machine$/);
-    expect(explainIdleHost(create('ready'), { ...untried, readyAfterMs: 40_000 })).toContain('ready only after 40');
-    expect(explainIdleHost(create('ready'), { hasTried: true })).toContain('`das job last`');
-    expect(explainIdleHost(create('ready', { warnings: ['no FUSE'] }), untried)).toBe('m2 ran no item');
-    expect(explainIdleHost(create('failed', { obstacle }), untried)).toBeUndefined();
+  it('is late by its state at the end of the job, or by the time of its start', () => {
+    expect(explainLateHost(create('connecting'), 0)).toContain('during the login');
+    expect(explainLateHost(create('failed', { obstacle }), 0)).toContain('it is off');
+    expect(explainLateHost(create('ready'), 0.9)).toContain("most of the job's time");
+    expect(explainLateHost(create('ready'), 0.1)).toBeUndefined();
   });
 
   it('has a line with its slots and its jobs, or with its obstacle', () => {

@@ -1,5 +1,4 @@
 /* The sentences about hosts, which are the machines that the cluster reaches over SSH. */
-import { formatDuration } from '@das/kernel';
 
 /** The fields of a host that these sentences need. */
 interface Host {
@@ -27,33 +26,18 @@ export function listHostNotes(before: Host | undefined, host: Host): string[] {
   ];
 }
 
-/** The part of a host in an ended job. */
-interface Idleness {
-  /** Time from the start of the command until the host was ready (ms). Undefined if it was ready from the start. */
-  readonly readyAfterMs?: number | undefined;
-  /** Whether the view of the job lists the node. */
-  readonly hasTried: boolean;
-}
-
-function explainReadyHost({ readyAfterMs, hasTried }: Idleness): string {
-  if (hasTried) return 'its items have run here instead; `das job last` has the details';
-  const late = `it was ready only after ${formatDuration(readyAfterMs ?? 0)}, when too little work was left; it stays ready`;
-  return readyAfterMs === undefined ? 'the job had too little work for a second machine' : late;
-}
-
-/** Returns the note about a named host that has run no item of an ended job. A host that has failed already has one. */
-export function explainIdleHost({ name, state, warnings }: Host, idleness: Idleness): string | undefined {
-  if (state === 'failed' || state === 'off') return undefined;
-  // A warning has already explained why the host runs only some jobs.
-  if (state === 'ready' && warnings.length > 0) return `${name} ran no item`;
-  const reason = {
-    connecting: 'the job ended before the login; `das status` shows the outcome',
-    preparing: 'the job ended before its node had its programs; the next job can use it',
-    starting: 'the job ended before its node was ready; the next job can use it',
-    lost: 'its connection was lost',
-    ready: explainReadyHost(idleness),
-  };
-  return `${name} ran no item, because ${reason[state]}`;
+/** Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. */
+export function explainLateHost({ state, obstacle }: Host, readyShare: number): string | undefined {
+  const next = 'the next job need not wait for that';
+  return {
+    off: 'there was no connection',
+    connecting: 'the job ended during the login; das status shows its outcome',
+    preparing: `the job ended while das was still setting itself up there; ${next}`,
+    starting: `the job ended while das was still starting there; ${next}`,
+    ready: readyShare > 0.5 ? `connecting took most of the job's time; ${next}` : undefined,
+    lost: 'the connection was lost',
+    failed: `${obstacle?.cause}; see das status`,
+  }[state];
 }
 
 /** Returns the line of a host for `das status` and `das node add`. */

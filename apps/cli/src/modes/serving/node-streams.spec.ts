@@ -7,6 +7,6 @@ describe('the note about a copy', () => {
     [['/a/b', '/a', '/ab'], ', as well as /a, /ab'],
     [['/home/anna', '/a', '/b', '/c', '/d'], ', as well as /home/anna, /a, /b and 2 more'],
   ])('names the work folders %j', (folders, text) =>
-    expect(formatCopyNote({ node: 'lab-2', workFolders: folders }, '/home/ann')).toContain(`that items name${text}.`),
+    expect(formatCopyNote(['lab-2'], folders, '/home/ann')).toContain(`that items name${text}.`),
   );
 });

@@ -1,6 +1,7 @@
 import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
 import { dialUpgrade, sleep } from '@das/platform/basics';
-import { FileService, StreamKey, StreamServer, shortenPath, toRefusedReply } from '@das/workspace';
+import { FileService, StreamKey, StreamServer, markAnnounced, shortenPath, toRefusedReply } from '@das/workspace';
+import { formatMachines } from '../../core/status/share-lines.js';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 
 type Offer = FilePollReply['offers'][number];
@@ -12,6 +13,7 @@ export class NodeStreams {
   readonly #dialing = new Map<string, AbortController>();
   readonly #stopped = new AbortController();
   readonly #noted = new Set<string>();
+  #hasAnnounced = false;
   #service: Promise<FileService> | undefined;
 
   constructor(private readonly served: ServedJob) {}
@@ -48,13 +50,12 @@ export class NodeStreams {
   /** After a failure, such as a full disk, the stream refuses all requests, and the next one tries again. */
   async #openService(): Promise<FileService['answer']> {
     const { proof, proofs, client, note } = this.served;
-    const onEvent = (event: Parameters<typeof formatCopyNote>[0]): void => note(formatCopyNote(event, proofs.home));
     const findNode = (attempt: JobAttempt): Promise<string | undefined> => this.#findNode(attempt);
     try {
       const service = await (this.#service ??= FileService.open(proof, {
         proofs,
         clock: client.clock,
-        onEvent,
+        onEvent: ({ node, workFolders }) => this.#announce(node, workFolders),
         findNode,
         note,
         tokens: this.served.listTokens(),
@@ -64,6 +65,16 @@ export class NodeStreams {
       this.#service = undefined;
       return () => toRefusedReply(error);
     }
+  }
+
+  /** A job gets one note for all its machines, and only if a machine or the folders are new. */
+  #announce(node: string, folders: readonly string[]): void {
+    const { proof, proofs, note, announcedHosts } = this.served;
+    if (announcedHosts === undefined) return;
+    const nodes = [...new Set([...announcedHosts, node])];
+    if (!markAnnounced(proofs, { cluster: proof.cluster, nodes, folders }) || this.#hasAnnounced) return;
+    this.#hasAnnounced = true;
+    note(formatCopyNote(nodes, folders, proofs.home));
   }
 
   /** Outlasts an outage, because the node would otherwise lose the work of its part. */
@@ -89,20 +100,14 @@ export class NodeStreams {
   }
 }
 
-/** The access of a node that begins to run a job on a copy. */
-interface CopyStart {
-  readonly node: string;
-  readonly workFolders: readonly string[];
-}
-
 /** `--files` can grant many folders, which would hide the message. */
 const foldersShownMax = 3;
 
-/** Returns the note that announces a node, with the folders that it can change. */
-export function formatCopyNote({ node, workFolders }: CopyStart, home: string): string {
+/** Returns the note about the access of machines, with the folders that they can change. */
+export function formatCopyNote(nodes: readonly string[], workFolders: readonly string[], home: string): string {
   const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
   const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
   const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
-  return `${node} can now run items. It gets your software, variables and settings of tools, the paths in your command, and what all users can read outside your home. It can change the paths that items name${writes}. So an intruder there could run code as you.`;
+  return `${formatMachines(nodes)}, and any other machine of this job, can read your software, variables and settings of tools, the paths in your command, and what all users can read outside your home. They can change the paths that items name${writes}. So an intruder there could run code as you.`;
 }

@@ -24,7 +24,6 @@ export class CopyAttempt {
   #slot: Slot | undefined;
   /** Set if the files return without the worker. */
   #returning: Promise<void> | undefined;
-  #hasWorked = false;
   #isFinal: boolean;
 
   /** `hasOtherEffects` returns whether the attempt has used a lock, or has sent live output. */
@@ -80,7 +79,6 @@ export class CopyAttempt {
 
   /** Like {@link CopyPart.complete}, but can resolve as soon as the worker is free. {@link awaitReturn} must follow. */
   complete(commit: Commit, worker: PooledWorker, readRows: Parameters<CopyPart['complete']>[2]): Promise<void> {
-    this.#hasWorked = true;
     return new Promise((resolve, reject) => {
       const detach = (): void => {
         this.#returning = completing;
@@ -103,9 +101,9 @@ export class CopyAttempt {
   }
 
   /** Kills the worker and returns true, unless the attempt must stay. It never waits, so no effect can begin after the decision. */
-  discard(mayHaveFinishedItems: boolean): boolean {
+  discard(): boolean {
     if (this.#mustStay) return false;
-    this.#part?.discard(mayHaveFinishedItems || this.#hasWorked);
+    this.#part?.discard();
     return true;
   }
 }

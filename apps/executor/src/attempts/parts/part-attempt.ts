@@ -61,7 +61,7 @@ export class PartAttempt {
       phases: this.#phases.read(),
       ...(fetchedBytes !== undefined && { fetchedBytes }),
     };
-    return { ...commit, request: { ...commit.request, timing } };
+    return { ...commit, request: { ...commit.request, timing, ...(this.spec.options.hosts && { hasHosts: true }) } };
   }
 
   /**

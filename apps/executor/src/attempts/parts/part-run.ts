@@ -33,14 +33,12 @@ import {
   toSharedCrashOutcome,
 } from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
-import { ConflictError, isRefusal } from '../../copies/service-line.js';
+import { suggestOwnMachine } from '../../copies/own-machine-hint.js';
+import { CopyRefusedError } from '../../copies/service-line.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
-
-const takePartHint =
-  'Only your machine can run this item. Omit --node, or give your machine slots with das up --slots N or das join';
 
 /** Receives the output of a worker for one part. */
 export class PartRun extends PartCommits implements WorkSink {
@@ -120,10 +118,11 @@ export class PartRun extends PartCommits implements WorkSink {
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
+    if (!(error instanceof CopyRefusedError) || this.part.copy !== 'final') return undefined;
     const { from, to, attempt } = this.part;
     // The other writer can be a node in place that has arrived since the assignment. A larger part is divided, and so runs again anyway.
-    if (error instanceof ConflictError && to - from === 1 && attempt < limits.conflictAttemptsMax) return undefined;
-    return isRefusal(error) && this.part.copy === 'final' ? this.#toHomelessCommit(error) : undefined;
+    const mayPass = error.refusal.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
+    return mayPass ? undefined : this.#toHomelessCommit(error);
   }
 
   /** Returns the commit for a part that a copy cannot run, and no node in place either. Each item gets its own part, so only the causes fail. */
@@ -132,7 +131,7 @@ export class PartRun extends PartCommits implements WorkSink {
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
     if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
     const text = `${message}, and your machine takes no part in the job`;
-    const failure = { code: 'COPY_REFUSED', message: text, hint: hint || takePartHint, item: from };
+    const failure = { code: 'COPY_REFUSED', message: text, hint: suggestOwnMachine(this.spec, hint), item: from };
     const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
     return this.commit({ done: [], failures, unfinished: [] }, 0);
   }

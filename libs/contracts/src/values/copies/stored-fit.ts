@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { causeSchema } from '../account.js';
 import { count, nodeIdSchema } from '../ids.js';
 import { limits } from '../limits.js';
 
@@ -29,7 +30,11 @@ export const storedFitSchema = z.discriminatedUnion('kind', [
 ]);
 export type StoredFit = z.infer<typeof storedFitSchema>;
 
-export const nodeFitSchema = z.object({ node: nodeIdSchema, fit: storedFitSchema });
+export const nodeFitSchema = z.object({
+  node: nodeIdSchema,
+  fit: storedFitSchema,
+  causes: z.array(causeSchema).readonly().optional().describe('all causes for which the node has not run items'),
+});
 export type NodeFit = z.infer<typeof nodeFitSchema>;
 
 /** A part with a pin stays in place while a node is in place. It has started there, or a copy has given it up. */

@@ -35,6 +35,7 @@ import { calculatePace, finishTakeBack } from './copies/take-backs.js';
 import { finishDeferred } from './plan-limits.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { awaitSuccess } from './failed-items.js';
+import { recordCause, toRefusal } from './fit/causes.js';
 import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './second-attempts.js';
 import {
@@ -246,6 +247,8 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   else if (incompatible !== undefined) {
     if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
     const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
+    if (incompatible.code === 'COPY_REFUSED')
+      recordCause(state, job, live.node, toRefusal(incompatible, finished.refusal));
     endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
   } else if (live.isSecond) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);

@@ -16,6 +16,7 @@ import { watchAttempt } from './second-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
 import { recordArrival, recordRun, reviewRestrictedJobs, showsRun } from './fit/reports.js';
+import { lostNode, recordCause } from './fit/causes.js';
 
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
 const unknownHeartbeatsMax = 3;
@@ -307,6 +308,8 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   const ended = [...node.live.values()].filter((live) => !mayReturn(state, live, now));
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
+  for (const job of state.jobs.values())
+    if (jobs.has(job.record.spec.job) || job.fits.isCopy(name)) recordCause(state, job, name, lostNode);
   for (const job of jobs)
     state.notes.push({ job, message: `${name} is lost (${reason}). Its unfinished items run on another node` });
   if (node.slots > 0)

@@ -13,6 +13,7 @@ import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
 import { planNextParts } from './copies/next-parts.js';
+import { explainIdleCopies } from './copies/idle-copies.js';
 import { planTakeBacks } from './copies/take-backs.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
@@ -110,7 +111,10 @@ export function plan(state: AssignerState, now: number): Plan {
   const nodes = new NodeChooser(state, now);
   assignParts(state, planned, nodes, copied, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
-  for (const job of copied) planTakeBacks(state, job, now);
+  for (const job of copied) {
+    planTakeBacks(state, job, now);
+    explainIdleCopies(state, job);
+  }
   planned.drops.push(...takeDrops(state));
   planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.notes.splice(0));

@@ -11,7 +11,7 @@ export function timingRules(given: NewScenario): void {
     const timing = { slot: 2, phases: [5, 30, 8, 900] };
 
     it('shows how each node takes part in a job with a workspace', async () => {
-      const job = await s.create(createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: [] } }));
+      const job = await s.create(createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: [node1] } }));
       const [inPlace] = await s.assign(job, [0, 2]);
       const copied = await s.assign(job, [2, 3, 5, 10], 1, node2);
       const commitCopy = (at: number, fetchedBytes: number) =>
@@ -20,21 +20,35 @@ export function timingRules(given: NewScenario): void {
       await Promise.all([commitCopy(0, 2 ** 33), commitCopy(1, 5)]);
       await commitCopy(2, 0);
       const [left, cold] = [parseNodeId('node-3'), parseNodeId('node-4')];
+      const reason = { message: 'it reads \u0000', hint: 'Include it' };
       const fits: NodeFit[] = [
         { node: node2, fit: { kind: 'warmCopy', epoch: 'e1' } },
-        { node: left, fit: { kind: 'left', reason: { message: 'it reads \u0000', hint: 'Include it' } } },
+        { node: left, fit: { kind: 'left', reason }, causes: [{ kind: 'refused', topic: 'read', ...reason }] },
         { node: cold, fit: { kind: 'coldCopy', epoch: 'e1' } },
       ];
       const saved = [{ node: left, fit: { kind: 'inPlace' } } as const, ...fits].map((one) => ({ job, ...one }));
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
       const loaded = await s.other.loadParts({ job, generation: 1 });
       expect(loaded.fits).toEqual([{ node: node1, fit: { kind: 'inPlace' } }, ...fits]);
-      expect((await s.store.getJob({ job, withNodes: true })).nodes).toEqual([
-        { node: node1, mode: 'inPlace', items: 2 },
-        { node: node2, mode: 'copy', items: 8, fetchedBytes: 2 ** 33 + 5 },
-        { node: left, mode: 'copy', items: 0, leftBecause: 'it reads \u0000. Include it' },
-      ]);
-      expect((await s.store.getJob({ job })).nodes).toBeUndefined();
+      expect((await s.store.getJob({ job, withAccount: true })).account).toEqual({
+        machines: [
+          { name: node1, isSubmitter: true, items: 2 },
+          { name: node2, items: 8, fetchedBytes: 2 ** 33 + 5 },
+          { name: left, items: 0 },
+          { name: cold, items: 0 },
+        ],
+        causes: [{ kind: 'refused', machines: [left], ...reason }],
+      });
+      expect((await s.store.getJob({ job })).account).toBeUndefined();
+    });
+
+    it('keeps an account for a sandbox job that names hosts', async () => {
+      const spec = createJobSpec();
+      const job = await s.create({ ...spec, options: { ...spec.options, hosts: { [node2]: null } } });
+      const [part] = await s.assign(job, [0, 2], 1, node2);
+      await s.commit(job, part!, { node: node2, more: { timing, sandbox: 'bwrap', hasHosts: true } });
+      const { account } = await s.store.getJob({ job, withAccount: true });
+      expect(account?.machines).toContainEqual({ name: node2, items: 2 });
     });
 
     it('keeps for a new leader where a part has run and may run, also for the rests of the part', async () => {

@@ -20,7 +20,7 @@ import {
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
 import type { TemporaryKey } from '../../ports/admission.js';
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
-import type { JobNode } from '../../ports/participants.js';
+import type { JobNode } from '../../ports/job-nodes.js';
 import { getAge } from '../../core/input.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';

@@ -5,7 +5,7 @@ import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js
 import { checkRows, isRowInside } from '../../core/commit-check.js';
 import { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from '../../core/advance.js';
 import { decideCancel } from '../../core/cancel.js';
-import { addNodeWork } from '../../ports/participants.js';
+import { addNodeWork } from '../../ports/job-nodes.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
@@ -39,9 +39,9 @@ export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
     if (job) job.cut = decision.cut;
     return { id, decision };
   });
-  for (const { job, node, fit } of request.fits ?? []) {
+  for (const { job, node, ...saved } of request.fits ?? []) {
     const rows = data.jobs.get(job)?.nodeWork;
-    rows?.set(node, { node, items: 0, fetchedBytes: undefined, ...rows.get(node), fit });
+    rows?.set(node, { ...rows.get(node), node, saved });
   }
   return { outcome: 'saved', term, ...listOmitted(decided) };
 };
@@ -172,8 +172,9 @@ function apply(
   for (const part of [...decision.settled, ...decision.children]) job.parts.set(part.part, part);
   for (const key of [...job.staged.keys()]) if (key.startsWith(`${request.attempt.part} `)) job.staged.delete(key);
   if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
-  const work = addNodeWork(job.nodeWork.get(request.node), request);
-  if (work !== undefined) job.nodeWork.set(request.node, { ...job.nodeWork.get(request.node), ...work });
+  const work = addNodeWork(job.nodeWork.get(request.node)?.work, request, context.clock.now());
+  if (work !== undefined)
+    job.nodeWork.set(request.node, { ...job.nodeWork.get(request.node), node: request.node, work });
   if (decision.sealed === undefined) return;
   job.sealed = true;
   moveJob(context, job, 'running');

@@ -1,28 +1,18 @@
 import type { CopyRefusal } from '@das/contracts';
-import { explainRefusal } from './refusals.js';
+import { explainRefusal, findInclude } from './refusals.js';
 
 const folders = { home: '/home/ann', folder: '/home/ann/video' };
 
 it.each<[CopyRefusal, string]>([
-  [
-    { kind: 'read', path: '/home/ann/.reportrc' },
-    'an item reads ~/.reportrc, which other machines may not read. To send it, with any secret in it, add --include ~/.reportrc',
-  ],
-  [
-    { kind: 'write', path: '/home/ann/reports/a.txt' },
-    'an item writes ~/reports/a.txt, which other machines may not change. To permit it, add --include ~/reports:rw',
-  ],
+  [{ kind: 'read', path: '/home/ann/.reportrc' }, 'an item reads ~/.reportrc, which other machines may not read. .'],
+  [{ kind: 'write', path: '/home/ann/r/a' }, 'an item writes ~/r/a, which other machines may not change. .'],
   [{ kind: 'read', path: '/home/ann/.config/das/login', detail: 'hidden' }, 'which never leaves your machine. .'],
-  [
-    { kind: 'read', path: '/home/ann/video/.env', detail: 'credential' },
-    'which can contain credentials. To give these credentials to other machines, add --include .env',
-  ],
-  [{ kind: 'write', path: '/home/ann/video/.git/index' }, '.git/index, which only your machine may change. .'],
-  [{ kind: 'write', path: '/home/ann/x' }, 'add --include ~/x:rw'],
-  [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, "add --include ~/'my refs'"],
-  [{ kind: 'read', path: '/home/ann/a/b', detail: 'folder' }, 'add --include ~/a/b'],
-  [{ kind: 'read', path: '/home/ann', detail: 'folder' }, 'which other machines may not read. .'],
-  [{ kind: 'shared', path: '/home/ann/video/run.log' }, 'an item locks run.log, and other machines cannot see'],
+  [{ kind: 'read', path: '/home/ann/video/.env', detail: 'credential' }, '.env, which can contain credentials'],
+  [{ kind: 'write', path: '/home/ann/video/.git/index' }, 'only your machine may change. Run Git once before or after'],
+  [{ kind: 'write', path: '/home/ann/video/.das/a' }, 'only your machine may change. .'],
+  [{ kind: 'shared', path: '/home/ann/video/target/.lock' }, 'see that lock. Give each item its own build folder'],
+  [{ kind: 'changed', path: '/in' }, 'Either another item writes it, or you or a program changed it'],
+  [{ kind: 'changed', path: '/tmp.txt', detail: 'written' }, 'If several items write this file, results can be wrong'],
   [{ kind: 'shared', path: '/a', detail: 'open' }, 'an item overwrites /a, which another process has open'],
   [{ kind: 'submitterDisk', path: '/a', detail: 'EACCES' }, 'you lack the right to change /a (EACCES). Check its mode'],
   [{ kind: 'submitterDisk', path: '/a', detail: 'ENOSPC' }, 'cannot store /a (ENOSPC). Make room'],
@@ -42,3 +32,32 @@ it('advises a folder for a job in the home that creates other names there', () =
 it('shows the whole path while the home is unknown', () => {
   expect(explainRefusal({ kind: 'changed', path: '/home/ann/a' }).message).toMatch(/^\/home\/ann\/a has changed/);
 });
+
+it.each<[CopyRefusal, string]>([
+  [{ kind: 'changed', path: '/a', detail: 'written' }, 'clash'],
+  [{ kind: 'shared', path: '/a', detail: 'open' }, 'clash'],
+  [{ kind: 'changed', path: '/a' }, 'refused'],
+  [{ kind: 'read', path: '/home/ann/a' }, 'access'],
+  [{ kind: 'write', path: '/home/ann/video/.git/index' }, 'refused'],
+])('classifies %j', (refusal, kind) => expect(explainRefusal(refusal, folders).topic.kind).toBe(kind));
+
+it.each<[CopyRefusal, object]>([
+  [
+    { kind: 'read', path: '/home/ann/.reportrc' },
+    { place: '~/.reportrc', risk: 'hidden' },
+  ],
+  [
+    { kind: 'write', path: '/home/ann/r/a' },
+    { access: 'writes ~/r/a', place: '~/r', isWritten: true },
+  ],
+  [
+    { kind: 'read', path: '/home/ann/video/.env', detail: 'credential' },
+    { place: '~/video/.env', risk: 'credential' },
+  ],
+  [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, { place: "~/'my refs'" }],
+  [{ kind: 'read', path: '/home/ann/a/b', detail: 'folder' }, { place: '~/a/b' }],
+])('finds the flag for %j', (refusal, include) => expect(findInclude(refusal, folders)).toMatchObject(include));
+
+it.each(['', '/*/a', '/a\nnote: b/c', '/a  b/c', '/a:rw/b'])('offers no flag for ~%j', (name) =>
+  expect(findInclude({ kind: 'write', path: `/home/ann${name}` }, folders)).toBeUndefined(),
+);

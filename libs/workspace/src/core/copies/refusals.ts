@@ -1,16 +1,17 @@
-import type { CopyRefusal, CopySettings } from '@das/contracts';
-import { formatShellWords } from '@das/kernel';
-import { contains, getParent, listAncestors, shortenPath } from '../path-names.js';
+import type { CopyRefusal, CopySettings, RefusalTopic } from '@das/contracts';
+import { formatShellWords, toOneLine } from '@das/kernel';
+import { contains, listAncestors, shortenPath } from '../path-names.js';
 import { sharedInHome } from './home-places.js';
 import { isNeverWritable, temporaryFolders } from './zones.js';
 
 /** The file in the home with the paths that a person permits for all jobs. */
 export const includeFile = '.config/das/include';
 
-/** `message` completes "The node cannot run the item, because". `hint` is empty if only the submitter's machine can run it. */
+/** `message` completes "The node cannot run the item, because". `hint` is empty if the node knows no remedy. */
 export interface RefusalText {
   readonly message: string;
   readonly hint: string;
+  readonly topic: RefusalTopic;
 }
 
 type Folders = Pick<CopySettings, 'folder' | 'home'>;
@@ -24,7 +25,15 @@ function abbreviate(path: string, { folder, home }: Folders): string {
 const quotePath = (path: string): string =>
   path.startsWith('~/') ? `~/${formatShellWords([path.slice(2)])}` : formatShellWords([path]);
 
+type Text = readonly [message: string, hint: string];
+
 const noRemedy = '';
+const gitHint = 'Run Git once before or after the job, and not in its items';
+const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
+const clashHint =
+  'If several items write this file, results can be wrong. Give each item its own file, and run all items again';
+const editHint =
+  'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
 
 /** Returns the folder that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
 function findNeededPlace(path: string, isFolder: boolean, home: string): string | undefined {
@@ -37,44 +46,77 @@ function findNeededPlace(path: string, isFolder: boolean, home: string): string 
   return narrow.includes(installation) ? installation : ((isFolder ? undefined : narrow[1]) ?? narrow[0]);
 }
 
-/** Explains a read or a write beyond the table. `detail` is `folder`, or that of `PathFacts.secret`. */
-function explainAccess({ kind, path = '/', detail }: CopyRefusal, folders: Folders): readonly [string, string] {
-  const event = `an item ${kind}s ${abbreviate(path, folders)}`;
-  if (detail === 'hidden') return [`${event}, which never leaves your machine`, noRemedy];
-  if (kind === 'write' && isNeverWritable(path)) return [`${event}, which only your machine may change`, noRemedy];
+/** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or that of `PathFacts.secret`. */
+function findBar({ kind, path = '/', detail }: CopyRefusal, { folder, home }: Folders): Text | undefined {
+  if (detail === 'hidden') return ['which never leaves your machine', noRemedy];
+  if (kind !== 'write') return undefined;
+  if (isNeverWritable(path))
+    return ['which only your machine may change', /\/\.git(\/|$)/.test(path) ? gitHint : noRemedy];
   // The names of temporary files differ each time, so no option could permit them.
-  if (
-    kind === 'write' &&
-    detail === undefined &&
-    folders.folder === folders.home &&
-    /^~\/[^./][^/]*$/.test(shortenPath(path, folders.home))
-  )
-    return [`${event}, and your home is no project`, 'Move the files into a folder, and run the job there'];
-  const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', folders.home);
-  const ending = kind === 'write' ? ':rw' : '';
-  const option = `add --include ${quotePath(abbreviate(place ?? '/', folders))}${ending}`;
-  // A newline in a name would permit a second path.
-  const line = quotePath(shortenPath(place ?? '/', folders.home).replaceAll('\n', '?')) + ending;
-  const saving = `for all jobs: mkdir -p ~/${getParent(includeFile)}; printf '%s\\n' ${line} >> ~/${includeFile}`;
-  if (detail === 'credential')
-    return [`${event}, which can contain credentials`, `To give these credentials to other machines, ${option}`];
-  const [verb, aim] = kind === 'write' ? ['change', 'permit'] : ['read', 'send'];
-  const hint = `To ${aim} it${path.startsWith(`${folders.home}/.`) ? ', with any secret in it' : ''}, ${option} (${saving})`;
-  return [`${event}, which other machines may not ${verb}`, place === undefined ? noRemedy : hint];
+  return detail === undefined && folder === home && /^~\/[^./][^/]*$/.test(shortenPath(path, home))
+    ? ['and your home is no project', 'Move the files into a folder, and run the job there']
+    : undefined;
+}
+
+/** An access that an item has needed, and the value of `--include` that permits it. */
+export interface Include {
+  /** For example `reads ~/styles/report.css`. */
+  readonly access: string;
+  /** The path, quoted for a shell. It is valid in every folder. */
+  readonly place: string;
+  readonly isWritten: boolean;
+  /** `hidden`: the place belongs to a program, which can keep secrets there. */
+  readonly risk?: 'credential' | 'hidden' | undefined;
+}
+
+/** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. */
+export function findInclude(refusal: CopyRefusal, folders: Folders): Include | undefined {
+  const [{ kind, path = '/', detail }, { home }] = [refusal, folders];
+  if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
+  const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', home);
+  // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.
+  if (place === undefined || toOneLine(place) !== place || /[*?[{]|:rw$/.test(place)) return undefined;
+  return {
+    access: `${kind}s ${toOneLine(quotePath(abbreviate(path, folders)))}`,
+    place: quotePath(shortenPath(place, home)),
+    isWritten: kind === 'write',
+    risk: detail === 'credential' ? detail : path.startsWith(`${home}/.`) ? 'hidden' : undefined,
+  };
+}
+
+/** The text has no `--include`, because only the submitter's own machine may give that advice. */
+function explainAccess(refusal: CopyRefusal, folders: Folders): Text {
+  const { kind, path = '/', detail } = refusal;
+  const rule =
+    detail === 'credential'
+      ? 'can contain credentials'
+      : `other machines may not ${kind === 'write' ? 'change' : 'read'}`;
+  const [reason, hint] = findBar(refusal, folders) ?? [`which ${rule}`, noRemedy];
+  return [`an item ${kind}s ${abbreviate(path, folders)}, ${reason}`, hint];
+}
+
+function classify(refusal: CopyRefusal, folders: Folders, hint: string): RefusalTopic {
+  const { kind, detail = '' } = refusal;
+  if (hint === clashHint) return { kind: 'clash', topic: '' };
+  if (findInclude(refusal, folders) !== undefined) return { kind: 'access', topic: kind };
+  return { kind: 'refused', topic: `${kind} ${detail} ${hint}` };
 }
 
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
 export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder: '/', home: '/' }): RefusalText {
   const { kind, path = '/', detail = '' } = refusal;
   const shown = abbreviate(path, folders);
-  const texts: Record<CopyRefusal['kind'], readonly [message: string, hint: string]> = {
+  const texts: Record<CopyRefusal['kind'], Text> = {
     read: explainAccess(refusal, folders),
     write: explainAccess(refusal, folders),
-    changed: [`${shown} has changed while an item used it`, 'Give each item its own file'],
+    changed:
+      detail === 'written'
+        ? [`an item writes ${shown}, which another item or program has changed meanwhile`, clashHint]
+        : [`${shown} has changed while an item used it`, editHint],
     shared:
       detail === 'open'
-        ? [`an item overwrites ${shown}, which another process has open`, 'Give each item its own file']
-        : [`an item locks ${shown}, and other machines cannot see that lock`, noRemedy],
+        ? [`an item overwrites ${shown}, which another process has open`, clashHint]
+        : [`an item locks ${shown}, and other machines cannot see that lock`, lockHint],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
     unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, noRemedy],
     untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],
@@ -87,5 +129,5 @@ export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder
     nodeDisk: ['its disk is full', 'Make room on its disk'],
   };
   const [message, hint] = texts[kind];
-  return { message, hint };
+  return { message, hint, topic: classify(refusal, folders, hint) };
 }

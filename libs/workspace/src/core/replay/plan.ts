@@ -17,7 +17,7 @@ const movesMax = 400_000;
 
 const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
 const deny = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'submitterDisk', path, detail });
-const conflict = (path: string): RefusalError => new RefusalError({ kind: 'changed', path });
+const conflict = (path: string): RefusalError => new RefusalError({ kind: 'changed', path, detail: 'written' });
 
 /**
  * Checks a log against the rules and the disk, and returns the steps of its replay. The log can be forged: every path of every change must be

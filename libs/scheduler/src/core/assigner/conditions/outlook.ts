@@ -1,3 +1,4 @@
+import { backlogMsMin } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Outlook } from '../fit/job-fits.js';
 import { countJobSlots } from '../slots.js';
@@ -5,8 +6,6 @@ import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart }
 
 /* Decides whether a copy would make a job end sooner (ADR 110). */
 
-/** A copy starts if the waiting items would keep the slots in place busy for longer than this (ms). So a short job sends no files. */
-export const backlogMsMin = 2_000;
 /** A first part below this age says nothing about its items, because it includes the start of its worker (ms). */
 const ageMsMin = 200;
 /** Share of the expected work of a job that the submitter may spend on copies that finish nothing. */
@@ -55,6 +54,7 @@ export function assessOutlook(state: AssignerState, job: TrackedJob, now: number
     // The running items in place are half done on average.
     leftMs: Math.max((Math.ceil(rounds) + 0.5) * itemMs, stallMs),
     wasteMsMax,
+    hasBacklog: backlogMs >= backlogMsMin,
     wantsColdCopy: backlogMs >= backlogMsMin && fits.wastedMs < wasteMsMax,
     admitsColdNode: record.spec.command?.once === true || admitsColdNode(state, job, now),
   };

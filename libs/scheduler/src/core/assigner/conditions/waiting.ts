@@ -29,7 +29,7 @@ function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undef
   if (fetching.length === 0) return undefined;
   const names = [...new Set(fetching.map(({ node }) => node))];
   const bytes = fetching.reduce((sum, { onCopy }) => sum + (onCopy?.bytes ?? 0), 0);
-  const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)} so far)`;
+  const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)})`;
   const text = `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} fetching your files${amount}.`;
   return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.liveSlots) };
 }

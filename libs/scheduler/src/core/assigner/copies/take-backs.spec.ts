@@ -144,7 +144,7 @@ describe('a cold node in a job of 20 s', () => {
   it('is named in the progress while it fetches, and does not count for the estimate', () => {
     start(20);
     report('lab', toProgress(1_000, 900, { bytes: 3 * 2 ** 20 }));
-    const waiting = { code: 'fetch', text: expect.stringMatching(/^lab is fetching your files \(3.* MiB so far\)\.$/) };
+    const waiting = { code: 'fetch', text: expect.stringMatching(/^lab is fetching your files \(3.* MiB\)\.$/) };
     expect(readProgress()).toMatchObject({ waiting, etaMs: 19_000 });
     report('lab', toProgress(2_000, 1_000));
     expect(readProgress()?.waiting?.code).toBe('slots');

@@ -5,6 +5,7 @@ import {
   type JobRecord,
   type JobSpec,
   type NodeAttempt,
+  backlogMsMin,
   limits,
 } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
@@ -16,7 +17,6 @@ import {
   openPart,
 } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { backlogMsMin } from '../conditions/outlook.js';
 import { awayMs } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 
@@ -41,7 +41,7 @@ function createRecord(items = 100, spec: Partial<JobSpec> = {}): JobRecord {
 function report(name: string, more: Partial<ExecutorHeartbeat> = {}): Plan {
   const node = parseNodeId(name);
   const heartbeat = createHeartbeat(node, slots[name] ?? 1, cluster.listAttempts(node));
-  return cluster.do({ kind: 'heartbeat', heartbeat: { ...heartbeat, ...more } });
+  return cluster.do({ kind: 'heartbeat', heartbeat: { ...heartbeat, newOptions: ['hosts'], ...more } });
 }
 const reportAs = (name: string, more: Partial<NodeAttempt>): Plan =>
   report(name, { attempts: cluster.listAttempts(parseNodeId(name)).map((attempt) => ({ ...attempt, ...more })) });
@@ -56,6 +56,9 @@ const lose = (name: string): Plan => cluster.do({ kind: 'nodeLost', node: parseN
 const listSent = ({ sends }: Plan): string[] =>
   sends.flatMap(({ node, assignments }) => assignments.map(({ part, copy }) => `${node} ${part} ${copy ?? 'plain'}`));
 const listNotes = (): string[] => cluster.plans.flatMap(({ notes }) => notes.map(({ message }) => message));
+const findSaved = (name: string) => cluster.plans.flatMap(({ fits }) => fits).findLast(({ node }) => node === name);
+const listCauses = (name = 'lab'): string[] =>
+  (findSaved(name)?.causes ?? []).map(({ kind, message }) => `${kind}: ${message}`);
 const findFailure = () => cluster.plans.flatMap(({ advances }) => advances)[0]?.failure;
 const findWaiting = () => listWaiting(cluster.state, cluster.now, 0)[0]?.waiting;
 
@@ -254,8 +257,7 @@ describe('a command that runs once', () => {
 });
 
 describe('a failure on trial', () => {
-  const note =
-    '[lab] differs from your machine, whose result counts: item 7 failed there, but succeeded on your machine: SIGILL: illegal instruction';
+  const note = 'refused: item 7 failed there, but succeeded on your machine: SIGILL: illegal instruction';
   beforeEach(() => {
     startTrial();
     giveBack('lab', failed);
@@ -264,7 +266,8 @@ describe('a failure on trial', () => {
   it('runs in place without a retry, and the node stays if it succeeds', () => {
     expect(listLive('lab')).toEqual([]);
     expect(listSent(commit('own'))).toEqual(['own map:1-2 plain']);
-    expect(commit('own').notes).toMatchObject([{ message: note }]);
+    commit('own');
+    expect(listCauses()).toEqual([note]);
     expect(listLive('lab')).toHaveLength(1);
   });
 
@@ -274,10 +277,7 @@ describe('a failure on trial', () => {
       commit('own');
       commit('own');
     }
-    expect(listNotes()).toEqual([
-      note,
-      expect.stringMatching(/^\[lab\] left the job, because it could not run its items 3 times .* item 7 failed/),
-    ]);
+    expect(listCauses()).toEqual([note]);
     expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
     cluster.wait(awayMs);
     expect(listSent(report('lab', { epoch: 'e2' }))).toEqual([]);
@@ -307,8 +307,8 @@ describe('a refusal on a copy', () => {
     start({ own: 1, lab: 2, 'lab-2': 1 });
     waitForCopies();
     const [first] = listLive('lab');
-    const { notes } = giveBack('lab', refused);
-    expect(notes).toMatchObject([{ message: '[lab] left the job, because an item reads ~/.rc. Add --include ~/.rc' }]);
+    giveBack('lab', refused);
+    expect(findSaved('lab')?.causes).toMatchObject([{ message: refused.message, hint: refused.hint }]);
     const later = Array.from({ length: 6 }, () => listSent(commit('lab-2'))).flat();
     expect(later).toContainEqual(expect.stringMatching(/^lab-2 .* trial$/));
     expect(later).not.toContain(`lab-2 ${first!.part} trial`);
@@ -320,7 +320,7 @@ describe('a refusal on a copy', () => {
     giveBack('lab', refused);
     expect(listLive('lab')).toHaveLength(1);
     giveBack('lab', away);
-    expect(listNotes()).toHaveLength(1);
+    expect(listCauses()).toHaveLength(1);
   });
 
   it('fails the job with its text and hint if no node is left', () => {
@@ -332,11 +332,11 @@ describe('a refusal on a copy', () => {
     expect(findFailure()).toEqual({ ...refused, message, hint: '[lab] Add --include ~/.rc' });
   });
 
-  it('has few notes with many nodes', () => {
+  it('has no note with many nodes', () => {
     const names = Array.from({ length: 15 }, (_, index) => `lab-${index}`);
     start(Object.fromEntries(names.map((name) => [name, 1])));
     for (const name of names) giveBack(name, refused);
-    expect(listNotes().filter((note) => note.includes('left the job'))).toHaveLength(11);
+    expect(listNotes().filter((note) => note.includes('left the job'))).toEqual([]);
   });
 
   it('lets the job wait if its own node is down', () => {
@@ -381,9 +381,8 @@ describe('a part that goes home', () => {
   it('makes the node leave only as the third one in a row', () => {
     startTrial();
     for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
-    expect(listNotes()).toEqual([]);
-    const message = `[lab] left the job, because it could not run its items 3 times in a row. The last time, an item reads ~/.rc. Add --include ~/.rc`;
-    expect([sendHome().notes, listLive('lab')]).toMatchObject([[{ message }], []]);
+    expect(findSaved('lab')?.fit.kind).toBe('warmCopy');
+    expect([sendHome().fits, listLive('lab')]).toMatchObject([[{ fit: { kind: 'left' } }], []]);
   });
 
   it('is no strike if it has started before the previous strike', () => {
@@ -459,4 +458,47 @@ describe('a job with -j1 whose node in place is busy', () => {
     for (const name of ['own', 'lab']) report(name);
     expect(listLive('lab')).toEqual([]);
   });
+});
+
+describe('the leader records', () => {
+  it('each refusal once, and a clash even after many others', () => {
+    startTrial();
+    for (const topic of 'aabcdefg') {
+      giveBack(
+        'lab',
+        { ...sentHome, message: topic },
+        { refusal: { kind: topic === 'g' ? 'clash' : 'refused', topic } },
+      );
+      commit('lab');
+    }
+    expect(listCauses()).toEqual([...Array.from('abcde', (topic) => `refused: ${topic}`), 'clash: g']);
+  });
+
+  it('that a copy has waited for its turn to fetch', () => {
+    start({ own: 1, lab: 1, 'lab-2': 1, 'lab-3': 1 });
+    waitForCopies();
+    report('own');
+    expect(['lab', 'lab-2', 'lab-3'].flatMap((name) => listCauses(name))).toEqual([
+      'unused: other machines were still fetching your files',
+    ]);
+  });
+
+  it('that a copy was still fetching when its part was taken back, or was lost', () => {
+    start({ own: 1, lab: 1 });
+    waitForCopies();
+    reportAs('lab', { onCopy: { elapsedMs: 900, waitedMs: 900, bytes: 1, requests: 1 } });
+    cluster.finish(listLive('lab')[0]!, { outcome: 'abandoned', isTakenBack: true });
+    lose('lab');
+    expect(listCauses()).toEqual([
+      expect.stringMatching(/^unused: fetching your programs/),
+      'lost: the connection was lost',
+    ]);
+  });
+});
+
+it('a job that has lost its only host says that das connects again', () => {
+  report('own');
+  start({ lab: 1 }, createRecord(9, { options: { ...options, hosts: { own: 0, lab: null } } }));
+  lose('lab');
+  expect(listNotes().at(-1)).toMatch(/^the job waits. It has lost lab. das connects to an SSH host again/);
 });

@@ -6,7 +6,6 @@ export const repeatsMax = 3;
 interface Score {
   strikes: number;
   struckAt: number;
-  disproofs: number;
   pace?: number;
   /** For each exit code, the number of items that have ended with it on the copy, and then in place. */
   readonly confirmations: Map<number, number>;
@@ -17,7 +16,7 @@ export class CopyScores {
   readonly #scores = new Map<NodeId, Score>();
 
   #get(node: NodeId): Score {
-    const score = this.#scores.get(node) ?? { strikes: 0, struckAt: -Infinity, disproofs: 0, confirmations: new Map() };
+    const score = this.#scores.get(node) ?? { strikes: 0, struckAt: -Infinity, confirmations: new Map() };
     this.#scores.set(node, score);
     return score;
   }
@@ -35,11 +34,6 @@ export class CopyScores {
 
   clearStrikes(node: NodeId): void {
     this.#get(node).strikes = 0;
-  }
-
-  /** Counts an item that has failed on the copy and succeeded in place. Returns the number of such items. */
-  addDisproof(node: NodeId): number {
-    return (this.#get(node).disproofs += 1);
   }
 
   /** Adds the pace of a committed part to a moving mean. */

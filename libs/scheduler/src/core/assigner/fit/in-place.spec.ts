@@ -43,13 +43,6 @@ describe('a job in place', () => {
     return findFailure() ?? { ...waiting[0]?.waiting, wantsNodes: countWantedSlots(cluster.state, waiting) > 0 };
   }
 
-  it('marks the text of a node, and keeps it in one line', () => {
-    report('own');
-    cluster.load(createRecord(['own']));
-    refuse('lab', {}, 'no\nnote: \u001b[G');
-    expect(listNotes()).toEqual(['[lab] cannot run this job: no note: \\u001b[G. Use --sandbox']);
-  });
-
   it('names the sender of a failure, also if the sender names another node', () => {
     report('lab');
     cluster.load(createRecord());
@@ -62,18 +55,20 @@ describe('a job in place', () => {
     cluster.load(createRecord(['own']));
     refuse('lab');
     expect(cluster.wait(2 * awayMs).sendHeartbeat('lab', 1).attempts).toEqual([]);
-    expect(listNotes()).toEqual(['[lab] cannot run this job: no proof. Use --sandbox']);
+    expect(cluster.plans.flatMap(({ fits }) => fits)).toMatchObject([
+      { node: 'lab', causes: [{ message: 'no proof', hint: 'Use --sandbox' }] },
+    ]);
     expect(listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text).toContain(
       'the only slot of the nodes that fit',
     );
     expect(report('lab', { epoch: 'e2' }).attempts).toMatchObject([{ node: 'lab' }]);
   });
 
-  it('has few notes and a short failure with hundreds of nodes', () => {
+  it('has no note and a short failure with hundreds of nodes', () => {
     report('last');
     cluster.load(createRecord());
     for (let index = 0; index < 200; index++) refuse(`lab-${index}`);
-    expect([listNotes().length, findFailure()]).toEqual([11, undefined]);
+    expect([listNotes().length, findFailure()]).toEqual([0, undefined]);
     refuse('last', {}, 'another user');
     expect(findFailure()?.message).toMatch(
       /^no node can run items in your environment: last: another user; lab-0, .*lab-8 and 191 others: no proof$/,

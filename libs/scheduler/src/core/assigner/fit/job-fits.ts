@@ -1,4 +1,4 @@
-import type { Assignment } from '@das/contracts';
+import type { Assignment, Cause } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { CopyScores } from './copy-scores.js';
 import { type Fit, toStoredFit, untried } from './transitions.js';
@@ -32,6 +32,8 @@ export interface Outlook {
   /** Limit of `wastedMs`. */
   readonly wasteMsMax: number;
   /** The job is long enough for a copy that must fetch its software. */
+  readonly hasBacklog: boolean;
+  /** It has a backlog, and earlier copies have not wasted too much. */
   readonly wantsColdCopy: boolean;
   /** One more node may begin to fetch. */
   readonly admitsColdNode: boolean;
@@ -43,6 +45,8 @@ export class JobFits {
   readonly inPlace = new Set<NodeId>();
   /** The nodes that are neither untried nor in place. */
   readonly limited = new Map<NodeId, Fit>();
+  /** Why each node has not run items. No decision reads this. */
+  readonly causes = new Map<NodeId, readonly Cause[]>();
   readonly scores = new CopyScores();
   verdict: Verdict | undefined;
   /** Last time at which an attempt is known to have run, or at which this leader has loaded a job that has run. */
@@ -59,7 +63,7 @@ export class JobFits {
   placedAt = Number.NEGATIVE_INFINITY;
   /** CPU time that the submitter has spent on cold copies whose parts were taken back (ms). */
   wastedMs = 0;
-  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, wantsColdCopy: false, admitsColdNode: true };
+  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, hasBacklog: false, wantsColdCopy: false, admitsColdNode: true };
 
   get(node: NodeId): Fit {
     return this.limited.get(node) ?? (this.inPlace.has(node) ? { kind: 'inPlace' } : untried);

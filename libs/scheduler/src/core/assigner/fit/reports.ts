@@ -9,9 +9,10 @@ import {
   limits,
   temporaryLabel,
 } from '@das/contracts';
-import { type NodeId, markSender } from '@das/kernel';
+import type { NodeId } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedJob, notify, toAttemptKey } from '../state.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
+import { recordCause, saveFit, toDelay, toRefusal } from './causes.js';
 import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
 import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from './transitions.js';
 
@@ -35,7 +36,11 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const fit = toStoredFit(after);
   // The job itself names the nodes of the submitter. So a job on one machine needs no further write.
   const isKnown = fit.kind === toStoredFit(before).kind || (fit.kind === 'inPlace' && listOwnNodes(job).includes(node));
-  if (isInPlace && !isKnown) state.unsavedFits.push({ job: record.spec.job, node, fit });
+  if (isInPlace && !isKnown) saveFit(state, job, node);
+  // Each strike has its own cause. A pause can end, so it only explains a node that does nothing.
+  if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedCopy)
+    recordCause(state, job, node, toRefusal(after.reason));
+  if (after.kind === 'paused') recordCause(state, job, node, toDelay(after.cause === 'returns' ? 'returned' : 'files'));
 }
 
 /** Takes the states that earlier leaders have saved. */
@@ -43,7 +48,9 @@ export function restoreFits(state: AssignerState, job: TrackedJob, stored: reado
   const { state: stage, spec, items, kept = 0 } = job.record;
   const wasSplit = spec.functions.split && items > 0;
   if (job.counts.committed > kept || wasSplit || stage === 'gathering') job.fits.ranAt = now;
-  for (const { node, fit } of stored) {
+  for (const { node, fit, causes } of stored) {
+    if (causes !== undefined) job.fits.causes.set(node, causes);
+    if (getMode(spec) === 'sandbox') continue;
     job.fits.set(node, fit);
     const epoch = getEpoch(state, node);
     if (epoch !== '') applyFit(state, job, node, { kind: 'arrived', epoch }, now);
@@ -107,8 +114,7 @@ export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: C
   const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
   if (commit.failed.length > 0 || isOpen) return;
   const reason = describeDisproof(suspicion);
-  if (job.fits.scores.addDisproof(node) === 1)
-    notify(state, job, markSender(node, `differs from your machine, whose result counts: ${reason.message}`));
+  recordCause(state, job, node, toRefusal(reason, { kind: 'refused', topic: 'differs' }));
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }
 

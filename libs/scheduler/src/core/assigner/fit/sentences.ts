@@ -2,7 +2,6 @@ import {
   type Failure,
   type Pin,
   type Waiting,
-  appendHint,
   explainNoneFits,
   fitsAnySlot,
   formatList,
@@ -23,8 +22,6 @@ import { type Fit, isHeld, returnsMax } from './transitions.js';
 
 /* The texts for states and verdicts. No decision reads them. */
 
-/** Maximum number of nodes that get their own note because they lack the workspace, or because they leave. */
-const notedNodesMax = 10;
 /** Maximum number of lost nodes in a note. */
 const listedNodesMax = 5;
 
@@ -57,26 +54,17 @@ export const lacksClient = (fit: Fit): boolean => isHeld(fit) && fit.cause === '
 export const describeMissingClient = ({ record }: TrackedJob): string =>
   `It starts no item without contact to its client. If that has ended, run das retry ${record.spec.job} on its machine.`;
 
-/** Returns the note for a transition that is about to happen, if users must know it. */
+/** Returns the note for a pause or a refusal that is about to begin. The account explains the nodes that leave a job. */
 export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): string | undefined {
-  if (!('reason' in after) || after.reason === unnamedCopy) return undefined;
-  const others = [...job.fits.limited.values()];
-  if (isHeld(after)) {
-    const { cause, returns, reason } = after;
-    if (cause === 'files') return others.some(lacksFiles) ? undefined : describeMissingFiles(job);
-    // Only the absent client would read a note.
-    if (cause === 'client') return undefined;
-    if (cause !== 'returns')
-      return isHeld(before) ? undefined : markSender(node, `cannot run this job: ${reason.message}`);
-    const isThird = returns === returnsMax && before.kind === 'paused';
-    return isThird
-      ? markSender(node, `could not run its items ${returns} times in a row: ${reason.message}`)
-      : undefined;
-  }
-  const noted = others.filter(({ kind }) => kind === after.kind).length;
-  const [what, why] = after.kind === 'left' ? ['left the job', ', because'] : ['cannot run this job', ':'];
-  if (noted < notedNodesMax) return markSender(node, `${what}${why} ${appendHint(after.reason)}`);
-  return noted === notedNodesMax ? `further nodes ${what}, and get no note` : undefined;
+  if (!isHeld(after)) return undefined;
+  const { cause, returns, reason } = after;
+  if (cause === 'files') return [...job.fits.limited.values()].some(lacksFiles) ? undefined : describeMissingFiles(job);
+  // Only the absent client would read a note.
+  if (cause === 'client') return undefined;
+  if (cause !== 'returns')
+    return isHeld(before) ? undefined : markSender(node, `cannot run this job: ${reason.message}`);
+  const isThird = returns === returnsMax && before.kind === 'paused';
+  return isThird ? markSender(node, `could not run its items ${returns} times in a row: ${reason.message}`) : undefined;
 }
 
 /** Explains why none of the available nodes is suitable for the job. */
@@ -94,13 +82,18 @@ export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): 
   return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
 }
 
+const namesHosts = ({ record }: TrackedJob): boolean => Object.keys(record.spec.options.hosts ?? {}).length > 0;
+
 /** A node of another machine may never return, like a deleted pod. So the text promises only what can end the wait. */
 export function describeReturn(job: TrackedJob, away: readonly NodeId[]): Waiting {
   const own = away.filter((node) => listOwnNodes(job).includes(node));
+  const next = namesHosts(job)
+    ? '. das connects to an SSH host again, and the job then continues'
+    : ', and waits until a node starts that can run it';
   const text =
     own.length > 0
       ? `It waits for ${formatList(own)} on your machine. Start it there with das up or das join.`
-      : `It has lost ${formatList(away)}, and waits until a node starts that can run it. To give up, run: das cancel ${job.record.spec.job}`;
+      : `It has lost ${formatList(away)}${next}. To give up, run: das cancel ${job.record.spec.job}`;
   return { code: 'workspace', text: text.slice(0, 300) };
 }
 
@@ -108,7 +101,8 @@ const listReasons = (refusals: readonly Refusal[]): string =>
   refusals.map(({ node, reason }) => `${node}: ${toOneLine(reason.message)}`).join('; ');
 
 export function describeWaitNote(state: AssignerState, job: TrackedJob, { kind, away, refusals }: Verdict): string {
-  if (kind === 'awaitReturn') return `no node can run this job now. ${describeReturn(job, away).text}`;
+  if (kind === 'awaitReturn')
+    return `${namesHosts(job) ? 'the job waits' : 'no node can run this job now'}. ${describeReturn(job, away).text}`;
   const lost = away.length === 0 ? '' : ` (unavailable: ${away.slice(-listedNodesMax).join(', ')})`;
   const reasons = listReasons(refusals) || explainNoneSuitable(state, job);
   return `no node can run this job now. It waits up to ${awayMs / 60_000} minutes for a suitable node${lost}. ${reasons}`;

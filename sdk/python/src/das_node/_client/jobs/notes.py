@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import time
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
@@ -26,6 +27,8 @@ OWN_WAITS = ('concurrency', 'rate', 'retry', 'input', 'steps')
 CONFIRMATION = 'stop confirmed:'
 # A command line, or a flag with the word that may be its value. A name follows the flags --limit and --set.
 FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?(?:limit |set )?([a-z][a-z-]*)([ =][^\s,;)]+)?')
+# The line with which `das` permits paths. Its words are quoted for a shell.
+INCLUDES = re.compile(r'\n  (--include .*)')
 
 _shown: WeakKeyDictionary[object, set[str]] = WeakKeyDictionary()
 
@@ -37,6 +40,8 @@ def escape_controls(text: str) -> str:
 
 def name_keywords(text: str) -> str:
     """Replaces each flag of the command line by the keyword for the same option. Whole commands remain."""
+    if line := INCLUDES.search(text):
+        return f'{text[: line.start()]} include={shlex.split(line[1])[1::2]}'
     # No keyword keeps output files.
     return FLAG.sub(_name_keyword, text.replace('run it with --output-dir DIR', 'return their contents'))
 

@@ -1,0 +1,70 @@
+import type { JobView } from '@das/contracts';
+import { createAccount, createHosts } from '../../testing/accounts.js';
+import { view } from '../../testing/stub-cluster.js';
+import { type LocalCauses, listCauseNotes } from './cause-lines.js';
+
+const hosts = createHosts(16, (number) => (number === 1 ? 5 : 0));
+
+function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: object = {}): string[] {
+  const job = view('succeeded', { hosts, account: createAccount(hosts, { causes }), ...more }) as JobView;
+  return listCauseNotes(job, { includes: [], lateHosts: [], ...local }, true).map(
+    ({ level, text }) => `${level}: ${text}`,
+  );
+}
+
+const lock = { kind: 'refused', machines: ['m2', 'm3'], message: 'an item locks a', hint: 'Use b' };
+const access = { kind: 'access', machines: ['m2'], message: 'an item reads x', hint: 'Add --include ~' };
+const read = (place: string, more: object = {}) => ({ access: `reads ${place}/f`, place, isWritten: false, ...more });
+
+it('a refusal has its cause, its remedy, and the mark of its senders', () =>
+  expect(listNotes([lock, { ...lock, machines: ['m1'], message: 'no\nnote: \u001b[G' }])).toEqual([
+    'advice: [m2 and m3] ran no item, because an item locks a. Use b',
+    'advice: [m1] could not run some items, because no note: \\u001b[G. Use b',
+  ]));
+
+it('a note does not repeat the failure of the job', () =>
+  expect(listNotes([lock], {}, { failure: { message: 'm2: an item locks a' } })).toEqual([]));
+
+it('a clash is a warning, and comes last', () =>
+  expect(listNotes([{ ...lock, kind: 'clash' }, lock]).at(-1)).toBe('warning: [m2 and m3] an item locks a. Use b'));
+
+it('all idle hosts share one note, in which a late login explains only a host that has not answered', () => {
+  const causes = [
+    { kind: 'unused', machines: ['m2'], message: 'it fetched' },
+    { kind: 'unasked', machines: [...Object.keys(hosts).slice(2), 'saved'], message: 'it was short' },
+  ];
+  expect(
+    listNotes(causes, {
+      lateHosts: [
+        ['m2', 'late'],
+        ['m3', 'late'],
+      ],
+    }),
+  ).toEqual([
+    'idle: m2 ran no item, because it fetched. m3 ran no item, because late. m4, m5 and 11 others ran no item, because it was short',
+  ]);
+});
+
+describe('the flags for private paths', () => {
+  const includes = [read('~/b'), read('~/a'), read('~/b', { isWritten: true })];
+
+  it('are in one line, which replaces the text of the node', () =>
+    expect(listNotes([access], { includes })).toEqual([
+      expect.stringMatching(
+        /^advice: m2 ran no item, because an item reads ~\/b\/f.*\n {2}--include ~\/a --include ~\/b:rw$/,
+      ),
+    ]));
+
+  it('continue a failed job', () =>
+    expect(listNotes([], { includes }, { state: 'failed' })[0]).toMatch(
+      /\n {2}das retry j-1 --include ~\/a --include/,
+    ));
+
+  it('never hide credentials among other paths', () =>
+    expect(
+      listNotes([access], { includes: [read('~/.x', { risk: 'hidden' }), read('~/.aws', { risk: 'credential' })] }),
+    ).toEqual([
+      expect.stringMatching(/these credentials.*\n {2}--include ~\/\.aws$/),
+      expect.stringMatching(/any secret.*\n {2}--include ~\/\.x$/),
+    ]));
+});

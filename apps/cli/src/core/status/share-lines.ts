@@ -1,0 +1,59 @@
+/* The texts about the items that each machine has run. */
+import type { Account, JobView, MachineShare } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import { formatCount, formatNumber } from '../format.js';
+
+/** One line has room for this number of machines. */
+const namedMax = 3;
+
+type Job = Pick<JobView, 'account' | 'hosts' | 'keptItems'>;
+
+/** `isHere`: the job was submitted from the machine of the reader. */
+const nameMachine = ({ name, isSubmitter }: MachineShare, isHere: boolean): string =>
+  isSubmitter === true && isHere ? 'this machine' : name;
+
+/** Returns whether the person has asked for this machine with `-S`. Any other one may be idle without a word. */
+export const isNamed = ({ hosts = {} }: Job, name: string): boolean => Object.hasOwn(hosts, name);
+
+/** Returns the largest shares, such as `this machine 6` and `m2 6`, and the sum of the rest. A job on one machine has none. */
+export function listShares(job: Job, isHere: boolean): string[] {
+  const { machines = [], unlisted = { machines: 0, items: 0 } } = job.account ?? {};
+  const all = machines.filter(({ name, items, isSubmitter }) => isSubmitter ?? (items > 0 || isNamed(job, name)));
+  if (all.every(({ isSubmitter }) => isSubmitter)) return [];
+  const largest = all.toSorted((one, other) => other.items - one.items);
+  const rest = all.length > namedMax + 1 ? largest.slice(namedMax) : [];
+  const restItems = rest.reduce((sum, { items }) => sum + items, unlisted.items);
+  return [
+    ...all.filter((one) => !rest.includes(one)).map((one) => `${nameMachine(one, isHere)} ${formatNumber(one.items)}`),
+    ...(rest.length > 0 ? [`${formatNumber(restItems)} on ${rest.length + unlisted.machines} others`] : []),
+  ];
+}
+
+const formatSpeedUp = (speedUp: number, isHere: boolean): string =>
+  `about ${speedUp.toFixed(speedUp < 10 ? 1 : 0)} times as fast as ${isHere ? 'this' : "the submitter's"} machine alone`;
+
+/** Returns the text that follows the number of items in the last line: ` (this machine 6, m2 6), about 1.7 times as fast as …`. */
+export function formatShares(job: Job, isHere: boolean): string {
+  const { keptItems, account: { speedUp } = {} } = job;
+  const shares = [...listShares(job, isHere), ...(keptItems === undefined ? [] : [`${formatNumber(keptItems)} kept`])];
+  return (shares.length > 0 ? ` (${shares.join(', ')})` : '') + (speedUp ? `, ${formatSpeedUp(speedUp, isHere)}` : '');
+}
+
+/** Returns a line for each machine, such as `m2: 12 items, 285 MiB fetched`. */
+export function listMachineLines({ machines, unlisted, speedUp }: Account, isHere: boolean): string[] {
+  const formatFetched = (bytes: number | undefined): string => (bytes ? `, ${formatBytes(bytes)} fetched` : '');
+  return [
+    ...machines.map(
+      (one) => `${nameMachine(one, isHere)}: ${formatCount(one.items, 'item')}${formatFetched(one.fetchedBytes)}`,
+    ),
+    ...(unlisted ? [`${formatCount(unlisted.machines, 'other')}: ${formatCount(unlisted.items, 'item')}`] : []),
+    ...(speedUp ? [formatSpeedUp(speedUp, isHere)] : []),
+  ];
+}
+
+/** Returns at most three names: `m2, m3 and 14 others`. */
+export function formatMachines(names: readonly string[]): string {
+  const shown =
+    names.length > namedMax ? [...names.slice(0, namedMax - 1), `${names.length - namedMax + 1} others`] : names;
+  return shown.length < 2 ? shown.join() : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}

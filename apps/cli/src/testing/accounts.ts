@@ -1,0 +1,15 @@
+import type { Account } from '@das/contracts';
+
+/** Returns an account with the items of each machine. `node-1` is the submitter's. */
+export function createAccount(shares: Record<string, number>, more: object = {}): Account {
+  const machines = Object.entries(shares).map(([name, items]) => ({
+    name,
+    items,
+    ...(name === 'node-1' && { isSubmitter: true }),
+  }));
+  return { machines, causes: [], ...more } as Account;
+}
+
+/** Returns the shares of the hosts from `m1` on. */
+export const createHosts = (count: number, toItems: (number: number) => number): Record<string, number> =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`m${at + 1}`, toItems(at + 1)]));

@@ -1,0 +1,49 @@
+import { type Cause, type Failure, type RefusalTopic, accountLimits, hasAccount } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { AssignerState, TrackedJob } from '../state.js';
+import { toStoredFit } from './transitions.js';
+
+/* The leader records for the account of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
+
+/** Lets the next plan store the state and the causes of a node. */
+export function saveFit(state: AssignerState, { record, fits }: TrackedJob, node: NodeId): void {
+  const causes = fits.causes.get(node);
+  state.unsavedFits.push({ job: record.spec.job, node, fit: toStoredFit(fits.get(node)), ...(causes && { causes }) });
+}
+
+/** Records a cause once. Each kind has its own limit, so that many refusals cannot hide a clash. */
+export function recordCause(state: AssignerState, job: TrackedJob, node: NodeId, cause: Cause): void {
+  const known = job.fits.causes.get(node) ?? [];
+  const alike = known.filter(({ kind }) => kind === cause.kind);
+  if (!hasAccount(job.record.spec) || alike.length >= accountLimits.causesPerKindMax) return;
+  if (alike.some(({ topic }) => topic === cause.topic)) return;
+  job.fits.causes.set(node, [...known, cause]);
+  saveFit(state, job, node);
+}
+
+const shorten = (text: string): string => text.slice(0, accountLimits.textChars);
+
+/** Returns the cause for a text of a node. */
+export const toRefusal = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, topic?: RefusalTopic): Cause => ({
+  kind: 'refused',
+  topic: shorten(message),
+  ...topic,
+  message: shorten(message),
+  ...(hint && { hint: shorten(hint) }),
+});
+
+const delays = {
+  fetching: 'fetching your programs and files took longer than running the items on your machine',
+  costly: 'other machines had already fetched your files in vain',
+  turn: 'other machines were still fetching your files',
+  pinned: 'only your machine could run the waiting items',
+  limit: 'the job already ran as many items as its options allow',
+  files: 'the files of the job were unavailable there',
+  returned: 'the work came back without a result; das nodes shows known problems',
+  busy: 'other jobs used the slots there',
+};
+export type Delay = keyof typeof delays;
+
+export const toDelay = (topic: Delay): Cause => ({ kind: 'unused', topic, message: delays[topic] });
+
+export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost' };

@@ -1,0 +1,91 @@
+import type { Cause, JobRecord } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { createJobSpec } from '../../testing/contract/scenario.js';
+import type { JobNode, NodeWork } from '../job-nodes.js';
+import { createAccount } from './account.js';
+
+const spec = createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: ['own', 'own-2'].map(parseNodeId) } });
+
+/** A job of 12 items that has succeeded after a minute. */
+const createJob = (more: Partial<JobRecord> = {}, options: object = {}) =>
+  ({
+    spec: { ...spec, options: { ...spec.options, hosts: { m2: null }, ...options } },
+    ...{ state: 'succeeded', items: 12, createdAt: 0, finishedAt: 60_000, ...more },
+  }) as JobRecord;
+
+/** By default, one slot has worked for the whole minute. */
+function ran(name: string, items: number, more: Partial<NodeWork> = {}): JobNode {
+  const [node, fetchedBytes] = [parseNodeId(name), name.startsWith('own') ? undefined : 0];
+  return { node, work: { node, items, fetchedBytes, busyMs: 60_000, firstAt: 0, lastAt: 60_000, ...more } };
+}
+
+const idled = (name: string, ...causes: Cause[]): JobNode => ({
+  node: parseNodeId(name),
+  saved: { fit: { kind: 'needsCopy', epoch: 'e1' }, causes },
+});
+const lock: Cause = { kind: 'refused', topic: 'lock', message: 'an item locks a' };
+const fetching: Cause = { kind: 'unused', topic: 'fetching', message: 'it fetched' };
+
+describe('the machines of an account', () => {
+  it('count the nodes of the submitter as one, and include a host that has never connected', () =>
+    expect(createAccount(createJob(), [ran('own-2', 2), ran('lab', 7), ran('own', 3)]).machines).toEqual([
+      { name: 'own', isSubmitter: true, items: 5 },
+      { name: 'lab', items: 7, fetchedBytes: 0 },
+      { name: 'm2', items: 0 },
+    ]));
+
+  it('sum up the smallest shares of a large cluster', () => {
+    const rows = Array.from({ length: 103 }, (_, at) => ran(`m${at + 1}`, at + 1));
+    expect(createAccount(createJob(), rows).unlisted).toEqual({ machines: 3, items: 6 });
+  });
+});
+
+describe('the causes of an account', () => {
+  it.each<[string, JobNode[], Partial<JobRecord>, RegExp]>([
+    ['a refusal hides a delay', [idled('m2', lock, fetching)], {}, /^an item locks a$/],
+    ['a delay', [idled('m2', fetching)], {}, /^it fetched$/],
+    ['no delay of a machine that has worked', [{ ...idled('m2', fetching), ...ran('m2', 1) }], {}, /^$/],
+    ['no delay before the end', [idled('m2', fetching)], { state: 'running' }, /^$/],
+    ['no backlog', [idled('m2')], {}, /^too little work was left/],
+    ['a short job', [], { finishedAt: 900 }, /^the job was too short/],
+    ['no answer in a long job', [], {}, /^all items found a slot elsewhere/],
+  ])('show %s', (_, rows, job, text) =>
+    expect(
+      createAccount(createJob(job), rows)
+        .causes.map(({ message }) => message)
+        .join(),
+    ).toMatch(text),
+  );
+
+  it('name each cause once, and a clash first', () => {
+    const clash: Cause = { kind: 'clash', topic: '', message: 'two writers' };
+    const rows = [idled('m10', { ...lock, message: 'an item locks b' }, clash), idled('m2', lock)];
+    expect(createAccount(createJob(), rows).causes).toEqual([
+      { kind: 'clash', machines: ['m10'], message: 'two writers' },
+      { kind: 'refused', machines: ['m2', 'm10'], message: 'an item locks a' },
+    ]);
+  });
+});
+
+describe('the estimated gain', () => {
+  const halves = [ran('own', 6), ran('m2', 6)];
+  const oneRound = ran('own', 8, { busyMs: 8 * 60_000 });
+
+  it.each<[string, JobRecord, JobNode[], number | undefined]>([
+    ['equal machines', createJob(), halves, 2],
+    ['a long wait before the start', createJob({ createdAt: -60_000 }), halves, 1.5],
+    ['kept items', createJob({ items: 100, kept: 88 }), halves, 2],
+    ['a saved round of 8 slots', createJob(), [oneRound, ran('m2', 4, { busyMs: 4 * 60_000 })], 2],
+    [
+      'slots that were possibly free',
+      createJob(),
+      [oneRound, ran('m2', 4, { busyMs: 4 * 60_000, fetchedBytes: undefined })],
+      undefined,
+    ],
+    ['no item of the submitter', createJob(), [ran('m2', 12)], undefined],
+    ['one machine', createJob(), [ran('own', 12)], undefined],
+    ['one huge item', createJob(), [ran('own', 1), ran('m2', 11)], undefined],
+    ['a failed item', createJob({ items: 13 }), halves, undefined],
+    ['a limit for the whole job', createJob({}, { concurrency: 2 }), halves, undefined],
+  ])('with %s', (_, job, rows, speedUp) => expect(createAccount(job, rows).speedUp).toBe(speedUp));
+});

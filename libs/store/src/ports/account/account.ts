@@ -1,0 +1,85 @@
+import {
+  type Account,
+  type Cause,
+  type JobRecord,
+  type MachineShare,
+  accountLimits,
+  backlogMsMin,
+  causeSchema,
+  listWantedHosts,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { JobNode } from '../job-nodes.js';
+import { estimateSpeedUp, sumOf } from './speed-up.js';
+
+/** Returns what each machine has done for a job, and why it has not done more. A host appears even if it has never connected. */
+export function createAccount(job: JobRecord, stored: readonly JobNode[]): Account {
+  const { workspace, contact, options } = job.spec;
+  // Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job.
+  const ownNodes = workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
+  const hosts = listWantedHosts(options).map((node): JobNode => ({ node: node as NodeId }));
+  const rows = [...new Map([...hosts, ...stored].map((row) => [row.node, row])).values()];
+  const own = rows.filter(({ node }) => ownNodes.includes(node));
+  const others = rows.filter(({ node }) => !ownNodes.includes(node)).sort(compareShares);
+  const rest = others.slice(accountLimits.machinesMax);
+  const speedUp = estimateSpeedUp(job, listWork(own), listWork(others));
+  return {
+    machines: [
+      ...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items: sumOf(own, countItems) })),
+      ...others.slice(0, accountLimits.machinesMax).map(toShare),
+    ],
+    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumOf(rest, countItems) } }),
+    causes: groupCauses([
+      ...own.map((row) => [row.node, listRefusals(row)] as const),
+      ...others.map((row) => [row.node, listCauses(job, row)] as const),
+    ]),
+    ...(speedUp !== undefined && { speedUp }),
+  };
+}
+
+const countItems = ({ work }: JobNode): number => work?.items ?? 0;
+const listWork = (rows: readonly JobNode[]) => rows.flatMap(({ work }) => work ?? []);
+
+/** `lab2` precedes `lab10`. */
+const compareShares = (one: JobNode, other: JobNode): number =>
+  countItems(other) - countItems(one) || one.node.length - other.node.length || (one.node < other.node ? -1 : 1);
+
+const toShare = ({ node: name, work }: JobNode): MachineShare => ({
+  name,
+  items: work?.items ?? 0,
+  ...(work?.fetchedBytes !== undefined && { fetchedBytes: work.fetchedBytes }),
+});
+
+const listRefusals = ({ saved }: JobNode): Cause[] =>
+  (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
+
+/** A delay matters only if the machine has done nothing until the end. Its latest delay is then the cause. */
+function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
+  const [refusals, { work, saved }] = [listRefusals(row), row];
+  if (refusals.length > 0 || work !== undefined || job.state !== 'succeeded') return refusals;
+  const message = explainIdleness(job, row);
+  return [saved?.causes?.at(-1) ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
+}
+
+/** The leader records each other reason for which it leaves a copy without a part. */
+function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, { saved }: JobNode): string {
+  const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
+  if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin) return `the job was too short: ${rule}`;
+  if (saved?.fit.kind === 'needsCopy') return `too little work was left: ${rule}`;
+  return `all items ${saved === undefined ? 'found a slot elsewhere first' : 'ended elsewhere first'}`;
+}
+
+/** Names each cause once, with the first text that a machine has given for it. */
+function groupCauses(nodes: readonly (readonly [NodeId, readonly Cause[]])[]): Account['causes'] {
+  const groups = new Map<string, Account['causes'][number]>();
+  for (const [node, causes] of nodes)
+    for (const { topic, ...cause } of causes) {
+      const key = `${cause.kind} ${topic}`;
+      if (!groups.has(key)) groups.set(key, { ...cause, machines: [] });
+      const { machines } = groups.get(key)!;
+      if (machines.length < accountLimits.machinesMax) machines.push(node);
+    }
+  return causeSchema.shape.kind.options.flatMap((kind) =>
+    [...groups.values()].filter((group) => group.kind === kind).slice(0, accountLimits.causesPerKindMax),
+  );
+}

@@ -1,0 +1,49 @@
+import { type CommitRequest, type NodeFit, limits } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import { takeFittingJson } from './reply-pages.js';
+
+/** The sum of one node's commits for a job with an account. `fetchedBytes` is undefined if it has not run on a copy. */
+export interface NodeWork {
+  readonly node: NodeId;
+  readonly items: number;
+  readonly fetchedBytes: number | undefined;
+  /** The time of its items in all slots (ms). */
+  readonly busyMs: number;
+  /** The start of its first part, and its last commit (ms since 1970). */
+  readonly firstAt: number;
+  readonly lastAt: number;
+}
+
+/** The row of a job and a node. The commits add the work, and the leader adds the rest. */
+export interface JobNode {
+  readonly node: NodeId;
+  readonly work?: NodeWork | undefined;
+  readonly saved?: Omit<NodeFit, 'node'> | undefined;
+}
+
+/** Adds a commit at the time `now` to the work of its node. Returns undefined if the job has no account. */
+export function addNodeWork(before: NodeWork | undefined, request: CommitRequest, now: number): NodeWork | undefined {
+  const { node, sandbox, timing, done, attempt, hasHosts } = request;
+  if (timing === undefined || (sandbox !== undefined && (timing.fetchedBytes ?? hasHosts) === undefined))
+    return undefined;
+  const items = attempt.part.startsWith('map:') ? done.reduce((sum, { from, to }) => sum + to - from, 0) : 0;
+  // A node can claim any time, and the sum must fit its column.
+  const busyMs = Math.round(Math.min(request.busyMs, 2 ** 31));
+  return {
+    node,
+    items: items + (before?.items ?? 0),
+    fetchedBytes:
+      timing.fetchedBytes === undefined ? before?.fetchedBytes : timing.fetchedBytes + (before?.fetchedBytes ?? 0),
+    busyMs: busyMs + (before?.busyMs ?? 0),
+    firstAt: Math.min(now - busyMs, before?.firstAt ?? now),
+    lastAt: now,
+  };
+}
+
+/** Returns the states for a new leader. A commit shows that a node is in place, even if its leader ended before it could save that. */
+export function listFits(rows: Iterable<JobNode>): { fits?: NodeFit[] } {
+  const fits = [...rows].flatMap(({ node, work, saved }): NodeFit[] =>
+    saved !== undefined || work?.fetchedBytes === undefined ? [{ node, fit: { kind: 'inPlace' }, ...saved }] : [],
+  );
+  return fits.length === 0 ? {} : { fits: takeFittingJson(fits, limits.pageBytesMax / 2) };
+}
