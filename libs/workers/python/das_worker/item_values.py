@@ -111,9 +111,19 @@ def parse_values(item: bytes) -> list[object]:
     return values
 
 
+def fits_base(value: str, base: int) -> bool:
+    """Returns whether a value has only digits of the base, and fits into an integer of the shell."""
+    digits = '0123456789abcdefghijklmnopqrstuvwxyz'[:base]
+    return bool(re.fullmatch('(?ai)[%s]{1,64}' % digits, value)) and int(value, base) <= INTEGER_MAX
+
+
 def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
     """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
-    if placeholder['use'] == 'integer' and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
+    base = placeholder.get('base')
+    if base and not fits_base(value, base):
+        reason = '{%s} continues a number, so it must have only digits of base %d and at most 64 bits, but it is %r'
+        raise BadItem(reason % (placeholder['name'], base, value[:100]))
+    if placeholder['use'] == 'integer' and not base and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
         reason = 'the shell uses {%s} as a number, so it must be an integer of at most 64 bits without leading zeros, but it is %r'
         raise BadItem(reason % (placeholder['name'], value[:100]))
     if placeholder.get('mayBeEvaluated') and SUBSTITUTION.search(value.partition('[')[2]):

@@ -11,6 +11,8 @@ export interface Placeholder extends PlaceholderMeaning {
   readonly use: 'text' | 'argument' | 'integer' | 'bound';
   /** True if the value may reach arithmetic through a variable or a command. It must then have no subscript that runs a program. */
   readonly mayBeEvaluated?: boolean;
+  /** Set if an integer continues a number, as in `10#{}`. It must then consist of digits of this base, and can begin with 0. */
+  readonly base?: number | undefined;
 }
 
 /** An argument of a program: fixed texts and placeholders, which the worker joins. */

@@ -159,6 +159,33 @@ describe('shell text with placeholders', () => {
     (text) => expect(compileShell(text)).toMatchObject({ text, variables: {}, notes: [] }),
   );
 
+  it.each(['echo $V_{}', 'echo "$V_{1}"', 'echo ${V_{}}', 'echo $(($V{#}))', 'cat <<E\n$V{.}\nE', 'echo ${}'])(
+    'refuses a placeholder in the name of a variable: %j',
+    (source) => expect(compileShell(source, { values }).fault?.message).toContain('name of a variable'),
+  );
+
+  it.each([
+    '${V}{}',
+    '"$V"{}',
+    '$V/{}',
+    '$V {}',
+    '\\$V{}',
+    "'$V{}'",
+    '$1{}',
+    '$${}',
+    '${V:-{}}',
+    '$V${W} {}',
+    '$(($V+{}))',
+  ])('accepts a placeholder after the name of a variable: %s', (word) =>
+    expect(compileShell(`echo ${word}`, { values }).fault).toBeUndefined(),
+  );
+
+  it('suggests texts that work for both meanings of such a name', () => {
+    const { message } = compileShell('echo $V_{}_x', { values }).fault!;
+    const hints = [...message.matchAll(/write ([^;]+)/g)].map(([, hint]) => hint);
+    expect(run('bash', `export V_=1 V_a_x=7; echo ${hints.join(' ')}`, 'a').stdout).toBe('7 1a_x\n');
+  });
+
   it.each([
     ['a syntax error', 'echo "{}'],
     ['a nested syntax error', 'echo `if {}`'],

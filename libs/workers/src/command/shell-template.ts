@@ -10,6 +10,7 @@ import {
 } from '@das/contracts';
 import type { ScriptSyntaxError } from '../ports/script.js';
 import { type Group, type Slot, formatGroup, groupPieces } from './groups.js';
+import { explainName, findBase } from './joined-text.js';
 import type { Placeholder } from './placeholders.js';
 import { findShellUses } from './shell-uses.js';
 
@@ -24,6 +25,8 @@ export interface ShellTemplate {
   readonly notes: readonly string[];
   /** The reason why the text must not run. */
   readonly fault?: ScriptSyntaxError;
+  /** True if the fault is the position of a placeholder. Only the shell of a node can explain a syntax error. */
+  readonly isMisused?: boolean;
 }
 
 const markerPattern = /DAS_MARKER_\d+/g;
@@ -100,13 +103,15 @@ export function compileShell(given: string, rules: PlaceholderRules = {}): Shell
   const quoted = findMarkers(uses.literals);
   const first = found.find(({ field, index }) => field === undefined && quoted.has(toMarker(index)));
   const notes = first === undefined ? [] : [formatNote(first.text, source.slice(0, first.index).split('\n').length)];
-  const error = uses.error ?? (hasCutWord ? cutWordMessage : undefined);
+  const inName = found.find(({ index }) => uses.inNames.has(toMarker(index)));
+  const misuse = inName ? explainName(source, inName) : hasCutWord ? cutWordMessage : undefined;
+  const error = uses.error ?? misuse;
   return {
     text: formatGroup(pieces),
     groups,
     variables,
     notes,
-    ...(error !== undefined && { fault: createFault(error) }),
+    ...(error !== undefined && { fault: createFault(error), isMisused: uses.error === undefined }),
   };
 }
 
@@ -146,6 +151,7 @@ function createSlot(
     ...meaning,
     use: use === 'text' && quoting === 'none' && isInSequence ? 'bound' : use,
     mayBeEvaluated: evaluatesValues,
+    ...(use === 'integer' && { base: findBase(source, index) }),
   } as const;
   // In `sh -c {}`, the item is meant as a command.
   const isPart = (script: string): boolean => script.replaceAll(/['"]/g, '') !== `\${${marker}}`;

@@ -11,6 +11,8 @@ export interface ShellUses {
   readonly quotings: ReadonlyMap<string, Quoting>;
   /** Those of the expanded variables that are inside another `${…}`. */
   readonly nested: ReadonlySet<string>;
+  /** The variables that stand in the name of another one, as `B` in `$A${B}`. */
+  readonly inNames: ReadonlySet<string>;
   /** The texts that the shell takes literally, for example in single quotes. Comments are omitted. */
   readonly literals: readonly string[];
   /** The texts in single quotes, with these quotes. */
@@ -59,7 +61,31 @@ export function findShellUses(text: string): ShellUses {
   const singleQuoted = queue.flatMap(([node]) =>
     node.type === 'SingleQuoted' || node.type === 'AnsiCQuoted' ? node.text : [],
   );
-  return { expanded, quotings: findQuotings(root), nested, literals, singleQuoted, scripts, evaluatesValues, error };
+  const inNames = new Set(queue.flatMap(([node]) => listInNames(node)));
+  return {
+    expanded,
+    quotings: findQuotings(root),
+    nested,
+    inNames,
+    literals,
+    singleQuoted,
+    scripts,
+    evaluatesValues,
+    error,
+  };
+}
+
+/** Matches the beginning of `$A${B}`, `${A${B}}` and `$${B}`. */
+const continuedName = /^\$(?:[A-Za-z_]\w*|\{\w*)?\$\{(\w+)\}/;
+
+function listInNames(parent: SyntaxNode): string[] {
+  const parts: SyntaxNode[] = [];
+  forEachChild(parent, (child) => parts.push(child));
+  return parts.flatMap((part, at) => {
+    if (part.type !== 'SimpleExpansion' && part.type !== 'ParameterExpansion') return [];
+    const next = parts[at + 1];
+    return continuedName.exec(part.text + (next && 'text' in next ? next.text : ''))?.[1] ?? [];
+  });
 }
 
 function findQuotings(root: SyntaxNode): Map<string, Quoting> {

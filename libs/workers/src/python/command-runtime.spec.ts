@@ -163,6 +163,18 @@ describe('a command', () => {
     expect(output).toMatchObject({ lines: [JSON.stringify(result)], failures: [], end: { kind: 'ended' } });
   });
 
+  it.each([
+    ['echo $((10#{} + 1))', '08', '9'],
+    ['[[ 10#"{}" -eq 9 ]] && echo 9', '009', '9'],
+    ['echo $((16#{} + 0x{}))', '0f', '30'],
+    ['echo $((1{} - 100))', '08', '8'],
+  ])('accepts only digits of the base where the item continues a number: %s', async (text, item, result) => {
+    const bad = ['1+a[$(echo 0)]', '', '-1', 'z', '0x1', '9'.repeat(20)];
+    const output = await ran(text, toJsonItems(...bad, item));
+    expect(output.lines).toEqual([`"${result}"`]);
+    expect(messages(output)).toEqual(bad.map((_, n) => [n, expect.stringContaining('digits')]));
+  });
+
   it('fails the items that arithmetic would run, or read as another number', async () => {
     const items = ['a[$(echo ran >&2)]', '1+1', '010', '', '5\n', '٥', '9223372036854775808', '9223372036854775807'];
     const output = await ran('echo $(( {} ))', toJsonItems(...items));

@@ -13,6 +13,7 @@ import { checkPerl } from '../../core/habits/refused-habits.js';
 import { formatCount } from '../../core/format.js';
 import type { ItemOptions } from '../../core/habits/item-options.js';
 import type { Row } from '../../core/items/groups.js';
+import { UsageError } from '../../core/parse.js';
 import type { Program } from '../program.js';
 
 /** The options that change a command. */
@@ -70,7 +71,7 @@ const special = /[^\p{L}\p{N}_@%+=:,./-]/u;
 
 /**
  * Reports the placeholders of shell text that do not work as in GNU parallel. If a second shell reads a placeholder, returns a function that
- * gets the values of items, and warns once.
+ * gets the values of items, and warns once. @throws UsageError for a placeholder that cannot work.
  */
 export async function watchPlaceholders(
   program: Program,
@@ -80,9 +81,11 @@ export async function watchPlaceholders(
   const { run, text, words = [], values } = describeCommand(program);
   const source = run === 'shell' ? text : quoteWords(words, { fields, values });
   // Few commands need the parser, which would delay all others.
-  if (!/<<|sh\b|eval|trap/.test(source) || runsItems(text, values) || text.endsWith('; eval {}')) return undefined;
+  if (!/<<|sh\b|eval|trap|\$\{?\w+\{|\$\{\}/.test(source) || runsItems(text, values) || text.endsWith('; eval {}'))
+    return undefined;
   const { compileShell } = await import('@das/workers/command');
-  const { groups, notes } = compileShell(source, { fields, values });
+  const { groups, notes, fault, isMisused } = compileShell(source, { fields, values });
+  if (run === 'shell' && fault && isMisused) throw new UsageError(fault.message);
   for (const message of notes) note(message);
   if (!groups.flat().some((piece) => typeof piece !== 'string' && piece.isInScript)) return undefined;
   let hasWarned = false;
