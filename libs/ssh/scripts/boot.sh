@@ -109,6 +109,13 @@ END
 
   own= system=$(uname -s)
   [ "$system" = Linux ] || fail "system $system"
+  # The account has these settings for its own programs, and they can break ours. Only SETUP can set them again.
+  # shellcheck disable=SC2046
+  unset NODE_OPTIONS NODE_PATH NODE_DEBUG NODE_V8_COVERAGE TAR_OPTIONS GZIP GREP_OPTIONS CDPATH BASH_ENV \
+    $(env | sed -n 's/^\(PYTHON[A-Z0-9_]*\)=.*/\1/p')
+  # Node.js would reserve 10 GB of addresses for WebAssembly.
+  # shellcheck disable=SC3045
+  [ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS=--disable-wasm-trap-handler
   # A failure of a special built-in, such as `.`, would end sh without `command`.
   [ -z "$SETUP" ] || command eval "$SETUP" </dev/null >&2 || { say error setup; exit 1; }
   own=

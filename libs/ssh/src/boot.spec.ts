@@ -1,15 +1,15 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { locateFile } from '@das/kernel/installation';
 import { createTestFolder } from '@das/testing/folder';
 
 /** Runs `prepare` in a home with the folder `a/b`, and returns the first reply of scripts/boot.sh. */
-function boot(prepare: string, folder = 'a/b') {
+function boot(prepare: string, folder = 'a/b', more = {}) {
   const home = realpathSync(createTestFolder());
   execFileSync('sh', ['-ec', `umask 022; chmod 755 .; mkdir -p a/b; ${prepare}`], { cwd: home });
-  const env = { PATH: '/usr/bin:/bin', HOME: home, MARK: 'mark', NODE: 'lab', FOLDER: folder };
+  const env = { PATH: '/usr/bin:/bin', HOME: home, MARK: 'mark', NODE: 'lab', FOLDER: folder, ...more };
   const input = readFileSync(locateFile('libs/ssh/scripts/boot.sh'));
   const { stdout } = spawnSync('sh', { env, input, encoding: 'utf8' });
   return { reply: stdout.trim().replace(home, '~'), left: readdirSync(join(home, 'a/b')) };
@@ -31,3 +31,13 @@ it.each([
 it.each(['chmod 1777 a/b', ...ifRoot('chmod 775 a')])('accepts a folder that only its user can rename: %s', (prepare) =>
   expect(boot(prepare).reply).toMatch(/^mark hello/),
 );
+
+it('ignores the options that the account has for Node.js and Python', () => {
+  const account = {
+    NODE_OPTIONS: '--require /missing',
+    PYTHONHOME: '/missing',
+    PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
+  };
+  const { reply } = boot('true', 'a/b', { ...account, NODE_JS_MIN: '0', SETUP: '! printenv PYTHONHOME' });
+  expect(reply).toMatch(/^mark hello \S+ -,node/);
+});
