@@ -24,6 +24,10 @@ const pauseMs = { first: 250, last: 10_000 };
 
 /** A host that drops each connection must not get logins without an end. */
 const dropsMax = 5;
+const isDrop = (kind: ObstacleKind | undefined): boolean => kind === 'dropped' || kind === 'busy';
+
+/** The pauses between the first logins to a busy host (ms). By default, fail2ban bans an address at its fifth try. */
+const busyPausesMs = [1_500, 3_000, 6_000];
 
 /** The tries since the last steady link. `lostForMs` is undefined if no login has succeeded yet. */
 export interface Outage {
@@ -33,9 +37,10 @@ export interface Outage {
 
 /** Returns the pause before the supervisor connects again by itself (ms), or undefined if it must not. */
 export function planReconnection({ kinds, lostForMs }: Outage): number | undefined {
-  const drops = kinds.filter((kind) => kind === 'dropped').length;
-  const mayRepeat = kinds.at(-1) === 'network' || (kinds.at(-1) === 'dropped' && drops <= dropsMax);
-  if (!mayRepeat || lostForMs === undefined || lostForMs > waitForLinkMs.busy) return undefined;
+  if (lostForMs === undefined) return kinds.at(-1) === 'busy' ? busyPausesMs[kinds.length - 1] : undefined;
+  const drops = kinds.filter(isDrop).length;
+  const mayRepeat = kinds.at(-1) === 'network' || (isDrop(kinds.at(-1)) && drops <= dropsMax);
+  if (!mayRepeat || lostForMs > waitForLinkMs.busy) return undefined;
   return getBackoffMs(pauseMs.first, kinds.length - 1, pauseMs.last);
 }
 

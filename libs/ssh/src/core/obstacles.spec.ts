@@ -11,7 +11,9 @@ describe('the end of ssh', () => {
     // A jump host that refuses the login also closes the connection.
     ['bob@jump: Permission denied (password).\r\nConnection closed by UNKNOWN port 65535', 'refused', 'bob@jump'],
     ['@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nHost key verification failed.', 'refused', 'has changed'],
-    ['Connection closed by 192.0.2.1 port 22', 'dropped', 'has closed the connection'],
+    ['Connection closed by 192.0.2.1 port 22', 'busy', 'has closed the connection'],
+    ['kex_exchange_identification: read: Connection reset by peer', 'busy', 'has closed the connection'],
+    ['Timeout, server lab not responding.', 'dropped', 'has closed the connection'],
     ['Host key verification failed.', 'refused', 'was not accepted'],
     ['sh: 1: exec: ssh: not found', 'unfit', 'no program ssh'],
     ['This account is currently not available.', 'refused', 'currently not available'],
@@ -19,6 +21,9 @@ describe('the end of ssh', () => {
   ])('is repeated only if it certainly was no refusal: %j', (errors, kind, text) => {
     expect(explainExit(target, errors, false)).toMatchObject({ kind, message: expect.stringContaining(text) });
   });
+
+  it('is no sign of a busy host after a prompt, which the person would have to answer again', () =>
+    expect(explainExit(target, 'Connection closed by 192.0.2.1 port 22', false, true).kind).toBe('dropped'));
 
   it('is a lost connection after a login, whatever the host prints', () => {
     expect(explainExit(target, 'Permission denied', true).kind).toBe('dropped');

@@ -4,12 +4,13 @@ import type { Target } from './targets.js';
 
 /**
  * - `network`: sshd was not reached, so another try does no harm.
+ * - `busy`: sshd has closed the connection before any prompt or refusal, as it does beyond MaxStartups.
  * - `dropped`: the connection has ended without a refusal.
  * - `refused`: another try could get the address banned.
  * - `needsLogin`: ssh has a question, and no command can ask the person.
  * - `unfit`: the host cannot run a node.
  */
-export type ObstacleKind = 'network' | 'dropped' | 'refused' | 'needsLogin' | 'unfit';
+export type ObstacleKind = 'network' | 'busy' | 'dropped' | 'refused' | 'needsLogin' | 'unfit';
 
 /** The reason why a host takes no part, and the next step. */
 export class Obstacle extends Error {
@@ -28,10 +29,11 @@ const formatSsh = ({ command, destination }: Target): string => `\`${formatShell
 
 const refusal = /Permission denied|Too many authentication failures|Authentication failed/;
 const networkFailure = /connect to host|open failed: connect failed|timed out during banner/;
+const earlyClose = /_exchange_identification|Connection (closed|reset) by/;
 const drop = /timed out|not responding|Connection (closed|reset)|Broken pipe|closed by remote|kex_exchange/;
 
 /** Explains the end of ssh. `errors`: the end of its standard error. An unknown text counts as a refusal, which is the safe way. */
-export function explainExit(target: Target, errors: string, wasLoggedIn: boolean): Obstacle {
+export function explainExit(target: Target, errors: string, wasLoggedIn: boolean, hasAsked = false): Obstacle {
   const lines = errors.split(/[\r\n]+/).flatMap((line) => line.trim().replace(/^ssh: /, '') || []);
   const find = (pattern: RegExp): string | undefined => lines.find((line) => pattern.test(line));
   const tryIt = `check that ${formatSsh(target)} works`;
@@ -48,7 +50,8 @@ export function explainExit(target: Target, errors: string, wasLoggedIn: boolean
   if (find(/Could not resolve/))
     return new Obstacle('network', `its name is unknown (${find(/Could not resolve/)})`, 'check the name');
   if (find(networkFailure)) return new Obstacle('network', `it cannot be reached (${find(networkFailure)})`, tryIt);
-  if (find(drop)) return new Obstacle('dropped', `it has closed the connection (${find(drop)})`, tryIt);
+  const kind = find(earlyClose) && !hasAsked ? 'busy' : 'dropped';
+  if (find(drop)) return new Obstacle(kind, `it has closed the connection (${find(drop)})`, tryIt);
   if (find(/ssh: (not found|command not found)/))
     return new Obstacle('unfit', 'this machine has no program ssh', "install OpenSSH's client");
   return new Obstacle('refused', `ssh has ended before it could run sh (${lines.at(-1) ?? 'no message'})`, tryIt);

@@ -27,6 +27,7 @@ function readNodeMinimum(): string {
 /** Requests to scripts/boot.sh on a host, one at a time. All of them throw an Obstacle. Nothing that the host sends is trusted. */
 export class Dialogue {
   #prompts = 0;
+  #hasAsked = false;
   readonly #mark = createId();
   #isLoggedIn = false;
   #rest = '';
@@ -69,6 +70,7 @@ export class Dialogue {
   /** Suspends the time limit until a prompt of ssh is answered. */
   async waitForPerson<T>(answer: Promise<T>): Promise<T> {
     this.#prompts += 1;
+    this.#hasAsked = true;
     this.#cancelTimer?.();
     return answer.finally(() => {
       this.#prompts -= 1;
@@ -89,7 +91,7 @@ export class Dialogue {
 
   /** Returns the reason why ssh has ended. */
   explainEnd(): Obstacle {
-    return this.#failure ?? explainExit(this.target, this.ssh.errors, this.#isLoggedIn);
+    return this.#failure ?? explainExit(this.target, this.ssh.errors, this.#isLoggedIn, this.#hasAsked);
   }
 
   #waitForReply(withinMs: number): Promise<string> {

@@ -69,9 +69,12 @@ export class HostLink {
       const lostForMs = this.#lostAt === undefined ? undefined : clock.monotonic() - this.#lostAt;
       this.#kinds.push(obstacle.kind);
       const pauseMs = planReconnection({ kinds: this.#kinds, lostForMs });
-      this.#last = obstacle;
-      onState({ state: pauseMs === undefined ? 'failed' : 'lost', obstacle, warnings: [] });
-      if (pauseMs === undefined) return;
+      if (pauseMs === undefined) return onState({ state: 'failed', obstacle, warnings: [] });
+      // Before its first login, the host is still connecting, so a command waits for its prompts.
+      if (lostForMs !== undefined) {
+        this.#last = obstacle;
+        onState({ state: 'lost', obstacle, warnings: [] });
+      }
       await sleep(clock, pauseMs, this.#stopped.signal);
     }
   }

@@ -34,7 +34,7 @@ function start(record: HostRecord, obstacle: Obstacle) {
     if (host.view.state !== 'failed') await failed;
     return logins;
   };
-  return { host, connect };
+  return { host, connect, clock: parts.clock };
 }
 
 describe('a host', () => {
@@ -54,6 +54,17 @@ describe('a host', () => {
     expect(await host.remove({}, new AbortController().signal)).toEqual([expect.stringContaining('its files remain')]);
 
     expect([await connect(unnamed), host.view.obstacle?.cause]).toEqual([1, 'it was removed from the cluster']);
+  });
+
+  it('that is busy gets further logins, and counts as connecting until the last', async () => {
+    const { host, connect, clock } = start(createRecord({}), new Obstacle('busy', 'closed'));
+    const [logins, states] = [connect(named), new Set<string>()];
+    while (!states.has('failed')) {
+      await new Promise(setImmediate);
+      states.add(host.view.state);
+      await clock.advance(1_000);
+    }
+    expect([await logins, ...states]).toEqual([4, 'connecting', 'failed']);
   });
 
   it('is not saved if it has never joined', async () => {
