@@ -23,7 +23,7 @@ export const refusedHabits: readonly RefusedHabit[] = [
   { names: '--ssh', value: 'COMMAND', hint: "write the options before the host, as in -S 'ssh -i key lab1'" },
   { names: '--ssh-delay', value: 'TIME', hint: 'omit it; das logs in once for each host' },
   { names: '--hostgroups --hgrp', hint: 'start one job for each group of hosts' },
-  { names: '--onall --nonall', hint: 'run a command on each node with: das exec --each -- COMMAND' },
+  { names: '--onall --nonall', hint: 'use ssh, pdsh or GNU parallel to run a command on each host' },
   { names: '--retry-failed', hint: 'run `das retry last`' },
   { names: '--memfree --memsuspend', value: 'SIZE', hint: 'reserve memory for each item with --memory SIZE' },
   { names: '--load', value: 'N', hint: 'omit it, and limit the running items with -j N' },

@@ -30,3 +30,9 @@ describe('a habit of scheduling', () => {
     '--delay 2h',
   ])('%s is refused', (habit) => expect(() => translate(habit)).toThrow(habit.split(' ')[1]));
 });
+
+it.each(['--onall', '--nonall'])('%s is refused with the programs that reach each host', (flag) =>
+  expect(() => translate(flag)).toThrow(
+    expect.objectContaining({ details: { hint: expect.stringMatching(/ssh, pdsh or GNU parallel/) } }),
+  ),
+);
