@@ -71,8 +71,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const hostNames = namesHosts(options) ? [] : Object.keys(job.hosts ?? {});
-  const jobRun = await JobRun.open({ ...context, habits }, hostNames);
+  const jobRun = await JobRun.open({ ...context, habits }, namesHosts(options) ? {} : job.hosts);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }
@@ -98,7 +97,7 @@ async function awaitJob(context: Context<RetryOptions>, client: ClusterClient, j
   const { origin } = await readSubmission(client, job);
   const options = { ...context.options, ...(await recallOutputs(context, origin)) };
   const mode = await recallMode(context, client, job);
-  const jobRun = await JobRun.open({ ...context, options, mode }, Object.keys(job.hosts ?? {}));
+  const jobRun = await JobRun.open({ ...context, options, mode }, job.hosts);
   await jobRun.complete(Promise.resolve({ job: { ...view, notes: undefined } }));
 }
 

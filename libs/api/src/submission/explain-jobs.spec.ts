@@ -9,6 +9,7 @@ describe('the note about --jobs', () => {
     [{ concurrency: '+1' }, false, 'you do not own the cluster'],
     [{ concurrency: 'max', cpus: 2 }, true, 'each worker reserves'],
     [{ concurrency: 600 }, true, 'at most 512 workers'],
+    [{ concurrency: '300/node' }, true, 'at most 512 workers'],
   ])('explains %j (owner: %s)', (options, isOwner, text) =>
     expect(explainJobs(options, isOwner, nodes)).toEqual([expect.stringContaining(text)]),
   );
@@ -16,6 +17,9 @@ describe('the note about --jobs', () => {
   it.each([8, 50, '100%', '-1', 'max'])('is omitted if the owner gets the %s workers', (concurrency) =>
     expect(explainJobs({ concurrency }, true, nodes)).toEqual([]),
   );
+
+  it('is omitted for a number that each node has room for', () =>
+    expect(explainJobs({ concurrency: '2/node', cpus: 2 }, true, nodes)).toEqual([]));
 
   it('is omitted for a limit on a single node', () =>
     expect(explainJobs({ concurrency: 1 }, false, [{ slots: 4 }])).toEqual([]));

@@ -11,7 +11,11 @@ export function explainJobs(options: JobOptions, mayExceedSlots: boolean, all: r
   const slots = nodes.reduce((sum, node) => sum + node.slots, 0);
   if (concurrency === undefined || slots === 0) return [];
   const flag = `--jobs ${concurrency}`;
-  if (!exceedsSlots(concurrency, slots)) {
+  const wanted =
+    typeof concurrency === 'string' && concurrency.endsWith('/node')
+      ? Number.parseInt(concurrency, 10) * nodes.length
+      : concurrency;
+  if (!exceedsSlots(wanted, slots)) {
     const leavesSlots = typeof concurrency === 'number' && concurrency < slots && nodes.length > 1;
     if (!leavesSlots || options.itemsPerSlot !== undefined) return [];
     return [`${flag} limits the whole job, and the ${nodes.length} nodes have ${slots} slots; omit it to use them all`];
@@ -22,7 +26,7 @@ export function explainJobs(options: JobOptions, mayExceedSlots: boolean, all: r
   if (!mayExceedSlots)
     return [`${flag} cannot exceed the ${slots} slots, because you do not own the cluster; ${advice}`];
   const most = nodes.reduce((sum, node) => sum + Math.max(node.slots, limits.workersPerNodeMax), 0);
-  return typeof concurrency === 'number' && concurrency > most
+  return typeof wanted === 'number' && wanted > most
     ? [`${flag} starts at most ${most} workers on these nodes; ${advice}`]
     : [];
 }

@@ -81,7 +81,7 @@ function parseVariables(text: string): Record<string, string | null> | undefined
 /** Only a comma before a slash separates two paths, because names can contain commas and spaces. */
 const splitPaths = (text: string): string[] => text.trim().split(/,\s*(?=\/)/);
 
-export const perNodePattern = /^(max|[+-]\d{1,6}|\d{1,6}(\.\d{1,6})?%)$/;
+export const perNodePattern = /^(max|[1-9]\d{0,5}\/node|[+-]\d{1,6}|\d{1,6}(\.\d{1,6})?%)$/;
 
 export const haltPattern = /^(now|soon)(,fail=([1-9]\d{0,8}|[1-9]\d?%|100%))?$/;
 
@@ -134,7 +134,7 @@ const units = {
   jobs: {
     placeholder: 'n',
     noun: 'valid',
-    expected: 'a number for the whole job, or 50%, +2, -1 or 0 for each node',
+    expected: 'a number for the whole job, or 4/node, 50%, +2, -1 or 0 for each node',
     parse: (text) => (parseCount(text) === 0 ? 'max' : (parseCount(text) ?? perNodePattern.exec(text.trim())?.[0])),
     format: String,
   },

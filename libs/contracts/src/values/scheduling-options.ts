@@ -6,10 +6,10 @@ import { perNodePattern } from './option-text.js';
 import { placementSchema } from './placement.js';
 import { rateSchema } from './rate.js';
 
-/** A number of workers for each node: a share of its slots, a difference to them, or as many as a node permits. */
+/** A number of workers for each node: a fixed one, a share of its slots, a difference to them, or as many as a node permits. */
 export const perNodeSchema = z
   .string()
-  .regex(perNodePattern, 'expected a number, or a text like "50%", "+2", "-1" or "max"');
+  .regex(perNodePattern, 'expected a number, or a text like "4/node", "50%", "+2", "-1" or "max"');
 
 /** The options of a job that decide where and when its items run. They are a part of `jobOptionsSchema`. */
 export const schedulingOptions = {
@@ -45,7 +45,7 @@ export const schedulingOptions = {
     flag: '--jobs',
     unit: 'jobs',
     group: 'scheduling',
-    help: 'number of workers of the whole job; or of each node, from its slots: 50%, +2, -1 or max',
+    help: 'number of workers of the whole job; or of each node: with -S, or as 4/node, 50%, +2, -1 or max',
     fallback: 'one for each slot',
     needs: 'items',
   }),

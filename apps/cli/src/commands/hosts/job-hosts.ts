@@ -9,6 +9,7 @@ import { UsageError } from '../../core/parse.js';
 import { explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
 import { describeCaller } from './ask-person.js';
 import type { HostOptions } from './host-options.js';
+import type { NodeNames } from './jobs-per-node.js';
 import { readTargets } from './read-targets.js';
 
 /** Returns the home whose supervisor connects to hosts. @throws UsageError if the command uses another cluster. */
@@ -77,6 +78,12 @@ export class JobHosts {
     const share = (at: number): number => Math.floor((ownSlots! + ownNodes.length - 1 - at) / ownNodes.length);
     const ofOwn = ownSlots === undefined ? [] : ownNodes.map((name, at) => [name, share(at)] as const);
     return Object.fromEntries([...ofTargets, ...ofOwn]);
+  }
+
+  /** Returns the names of the nodes of this machine, and of the hosts, which may not have joined yet. */
+  async listNames(): Promise<NodeNames> {
+    const hosts = await this.link.waitFor((link) => link.hosts);
+    return { own: this.named.ownNodes, remote: hosts.map(({ name }) => name) };
   }
 
   /** Resolves when ssh needs this command for no more prompts, or at the signal. */

@@ -20,6 +20,7 @@ import { formatMixedResults, formatNextSteps } from '../../output/job.js';
 import { JobAnnouncer } from '../../output/opening.js';
 import { deliverFiles, saveFiles } from '../files.js';
 import type { HostOptions } from '../hosts/host-options.js';
+import { spreadJobs } from '../hosts/jobs-per-node.js';
 import { openJobHosts } from '../hosts/open-hosts.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from '../results.js';
 import { type Downloads, formatResumeCommand, formatRetryCommand } from '../resume.js';
@@ -40,6 +41,7 @@ export interface RunOptions
     Downloads {
   readonly habitNotes?: readonly string[];
   readonly param?: readonly string[];
+  readonly jobs?: string;
   readonly venv?: string;
   readonly detach?: boolean;
   readonly unordered?: boolean;
@@ -60,6 +62,7 @@ export class JobRun {
   /** The newest state of the job. Undefined until the cluster has accepted it. */
   #job: JobView | undefined;
   #hostOption: Hosts | undefined;
+  #concurrency: string | undefined;
   #announcer: JobAnnouncer | undefined;
   #hasHungUp = false;
   /** Progress and results are read side by side. If one reader fails, the other one must not keep this process running. */
@@ -75,14 +78,17 @@ export class JobRun {
     this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
   }
 
-  /** Connects to the cluster and to the hosts. `hostNames` are the hosts of the job that a retry continues. */
-  static async open(given: RunContext, hostNames?: readonly string[]): Promise<JobRun> {
+  /** Connects to the cluster and to the hosts. `oldHosts` are the hosts of the job that a retry continues. */
+  static async open(given: RunContext, oldHosts: Hosts = {}): Promise<JobRun> {
     const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
     const client = await context.createClient();
-    const hosts = await openJobHosts(context, client, { names: hostNames });
+    const hosts = await openJobHosts(context, client, { names: Object.keys(oldHosts) });
     const run = new JobRun(context, client, hosts);
     try {
       run.#hostOption = hosts && (await run.interrupt.waitFor(hosts.toOption()));
+      if (hosts === undefined || context.options.jobs === undefined) return run;
+      const names = await run.interrupt.waitFor(hosts.listNames());
+      run.#concurrency = await run.interrupt.waitFor(spreadJobs(context, client, run.#hostOption ?? oldHosts, names));
       return run;
     } catch (thrown) {
       await run.#close();
@@ -93,7 +99,11 @@ export class JobRun {
   /** Sends the job to the cluster. After a refusal, it can be called again. */
   submit(draft: Draft): Promise<JobView> {
     const { context, client, interrupt } = this;
-    const spec = { ...draft.spec, ...(this.#hostOption && { hosts: this.#hostOption }) };
+    const spec = {
+      ...draft.spec,
+      ...(this.#hostOption && { hosts: this.#hostOption }),
+      ...(this.#concurrency && { concurrency: this.#concurrency }),
+    };
     return interrupt.waitFor(
       context.mode.submit(client, { ...draft, spec, joblog: context.habits?.joblogStart }, interrupt),
     );

@@ -50,7 +50,8 @@ export const schedulingHabits: readonly Habit[] = [
   {
     names: '-j --jobs -P --max-procs',
     value: 'N',
-    meaning: 'A number limits the whole job, and can exceed the cores. `50%`, `+2`, `-1` and `0` count for each node.',
+    meaning:
+      'A number limits the whole job, and can exceed the cores. With `-S`, it counts for each node, like `50%`, `+2`, `-1` and `0`.',
     translate: (value) => ({ flags: [`--jobs=${value}`] }),
   },
   {

@@ -36,6 +36,7 @@ export function findWorkersMax(job: TrackedJob, node: TrackedNode): number | und
 
 function countPerNode(text: string, slots: number): number {
   if (text === 'max') return Number.POSITIVE_INFINITY;
+  if (text.endsWith('/node')) return Number.parseInt(text, 10);
   return text.endsWith('%') ? (slots * Number.parseFloat(text)) / 100 : slots + Number(text);
 }
 

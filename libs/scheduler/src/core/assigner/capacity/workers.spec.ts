@@ -30,6 +30,8 @@ describe('the workers of a job on nodes with 2 and 6 slots', () => {
     ['90%', [2, 6]],
     ['-3', [1, 3]],
     ['+1', [3, 7]],
+    ['1/node', [1, 1]],
+    ['4/node', [4, 4]],
     ['max', [256, 256]],
   ])('with the concurrency %s are %j', (concurrency, expected) => expect(count({ concurrency })).toEqual(expected));
 
