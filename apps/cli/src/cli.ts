@@ -14,8 +14,11 @@ import { type ChosenCommand, buildProgram } from './program.js';
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
   let chosen: ChosenCommand | undefined;
   let own = args;
+  const isJson = (): boolean => own.find((word) => word === '--json' || word === '--') === '--json';
+  // The parser can print its errors only as text.
+  const parserIo = { out: io.out, err: (line: string) => void (isJson() || io.err(line)) };
   try {
-    const program = buildProgram(io, softwareVersion, args[0], (found) => (chosen = found));
+    const program = buildProgram(parserIo, softwareVersion, args[0], (found) => (chosen = found));
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
     // Only `das run` and `das retry` need this module, which would delay every other command.
     if (args.includes('run') || args.includes('retry'))
@@ -25,13 +28,19 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     return exitCodes.succeeded;
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
-    if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-    const json = own.find((word) => word === '--json' || word === '--') === '--json';
+    if (thrown instanceof CommanderError && thrown.exitCode === 0) return exitCodes.succeeded;
+    if (thrown instanceof CommanderError && !isJson()) return exitCodes.usage;
+    const error = thrown instanceof CommanderError ? toUsageError(thrown) : thrown;
     const ownFields = chosen && getPath(chosen.command) === 'job set' ? changeNames : [];
-    chooseForm({ json }, io).reportError(thrown, ownFields);
-    return toExitCode(thrown);
+    chooseForm({ json: isJson() }, io).reportError(error, ownFields);
+    return toExitCode(error);
   }
 }
+
+const toUsageError = ({ code, message }: CommanderError): UsageError =>
+  new UsageError(
+    code === 'commander.help' ? 'a command is missing; --help lists them' : message.replace(/^error: /, ''),
+  );
 
 async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Promise<void> {
   const [path, options] = [getPath(command), command.optsWithGlobals<GlobalOptions>()];

@@ -30,11 +30,11 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
   return { ...form, io, options, clock, createClient };
 }
 
-/** Returns a context whose warnings, steps and errors begin with a prefix. */
+/** Returns a context whose warnings, steps and errors begin with a prefix. Lines of JSON get none. */
 export function withPrefix<Given extends Context>(context: Given, getPrefix: () => string): Given {
   const io = { ...context.io, err: (line: string) => context.say(`${getPrefix()}${line}`) };
-  const { warn, say, reportError } = chooseForm(context.options, io);
-  return { ...context, io, warn, say, reportError };
+  const { warn, say, report, reportError } = chooseForm(context.options, io);
+  return { ...context, io, warn, say, ...(context.options.json !== true && { report, reportError }) };
 }
 
 /** Returns a context whose steps share one client, so that each of them knows which nodes have failed. */

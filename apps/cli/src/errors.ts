@@ -102,7 +102,7 @@ export const formatErrorAsJson = (thrown: unknown): string[] =>
 const isSilent = (thrown: unknown): boolean => thrown instanceof ExitError || thrown instanceof OutputClosedError;
 
 /** Collects the message and the details of an error. */
-function toErrorText(thrown: unknown): ErrorText {
+export function toErrorText(thrown: unknown): ErrorText {
   const detail = getErrorMessage(thrown);
   if (thrown instanceof ProblemError) return thrown.problem;
   if (thrown instanceof UsageError || thrown instanceof NoClusterError || thrown instanceof OutputError)

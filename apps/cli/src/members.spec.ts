@@ -96,7 +96,7 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
     const silent = { node: parseNodeId('node-2'), outcome: 'unreachable' as const, reason: 'no answer', keys: [] };
     reply = { complete: false, nodes: [...keys.nodes, silent] };
     const { code, out, err } = await das(['cluster', 'rotate-keys', 'gossip']);
-    expect([code, err]).toEqual([1, 'failed on some nodes: node-2 (unreachable)\n']);
+    expect([code, err]).toEqual([1, 'error: failed on some nodes: node-2 (unreachable)\n']);
     expect(out).toMatch(/node-2 +unreachable +no answer/);
   });
 

@@ -37,7 +37,7 @@ export interface ChosenCommand {
  * the other groups are omitted, because their options would delay each job. The parser runs no command, but passes it to `onChosen`.
  */
 export function buildProgram(
-  io: ProcessIo,
+  io: Pick<ProcessIo, 'out' | 'err'>,
   version: string,
   firstWord?: string,
   onChosen?: (chosen: ChosenCommand) => void,

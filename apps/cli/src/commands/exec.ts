@@ -8,7 +8,7 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, type GlobalOptions, withOneClient, withPrefix } from '../context.js';
 import { type PlacementOptions, execFields, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
-import { ExitError, exitCodes } from '../errors.js';
+import { ExitError, exitCodes, formatErrorAsText, toErrorText } from '../errors.js';
 import { sendLargeFiles } from '../input/code.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { createBareOrigin } from '../input/origin.js';
@@ -144,7 +144,7 @@ async function execOnNode(
   } catch (thrown) {
     if (thrown instanceof ExitError) return thrown.exitCode;
     if (thrown instanceof OutputClosedError) throw thrown;
-    prefixed.reportError(thrown);
+    prefixed.report({ node, error: toErrorText(thrown) }, ...formatErrorAsText(thrown));
     return exitCodes.notRun;
   } finally {
     await lines.end();
@@ -202,8 +202,7 @@ function reportEnd(context: Context, job: JobView): number {
   // If the failure has no hint, the command itself failed. Its output normally contains the reason, so nothing more is printed. If the
   // failure has a hint, the command reached a limit, and the failure is printed.
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;
-  if (code === undefined || (job.failure !== undefined && !isExplained))
-    for (const line of formatOutcome(job)) context.say(line);
+  if (code === undefined || (job.failure !== undefined && !isExplained)) context.report(job, ...formatOutcome(job));
   if (isLost) printCauses(context, job);
   return code ?? (job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.notRun);
 }

@@ -73,7 +73,7 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
     folder,
     cwd,
     overwrite,
-    say: context.say,
+    reportError: context.reportError,
     signal: stop.signal,
   })
     .catch((thrown: unknown) => {
@@ -85,7 +85,8 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
   const text = `${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`;
   context.report({ event: 'files', folder, ...saved }, text);
   if (refused === 0) return;
-  context.say(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
-  context.say(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);
+  const problem = `${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`;
+  const hint = `let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`;
+  context.reportError(new OutputError(problem, { hint }));
   throw new ExitError(exitCodes.failed);
 }

@@ -4,7 +4,6 @@ import { createRandomKey } from '@das/platform/basics';
 import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
-import { ExitError, exitCodes } from '../errors.js';
 import { warnOfSecretArgument } from '../output/cluster/command-lines.js';
 
 /** Length of a new key. `das up` creates keys of the same length. */
@@ -62,6 +61,5 @@ async function printKeys(context: Context, view: KeysView): Promise<void> {
   await context.print(view, formatTable(['NODE', 'OUTCOME', 'KEYS (* encrypts)', 'REASON'], rows));
   if (view.complete) return;
   const missing = view.nodes.filter(({ outcome }) => outcome !== 'done' && outcome !== 'unchanged');
-  context.say(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
-  throw new ExitError(exitCodes.failed);
+  throw new Error(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
 }

@@ -8,6 +8,7 @@ import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
 import { needs } from '@das/testing/run';
+import { formatErrorAsText } from '../errors.js';
 import { downloadFiles } from './download-files.js';
 
 const content = Buffer.alloc(1_000_000, 'das node');
@@ -44,7 +45,7 @@ describe('the download of output files', () => {
       folder: '.',
       cwd: folder,
       overwrite,
-      say: (line) => errors.push(line),
+      reportError: (error) => errors.push(...formatErrorAsText(error)),
       signal: new AbortController().signal,
     });
   };

@@ -32,7 +32,7 @@ describe('the download of files in packs', () => {
       return reply.length === 6 ? response.end(reply) : response.write(reply, () => response.destroy());
     });
     const client = new ClusterClient({ urls: [url], token: undefined }, new SystemClock());
-    const place = { job: 'j', folder: '.', cwd: folder, overwrite: false, say: () => undefined };
+    const place = { job: 'j', folder: '.', cwd: folder, overwrite: false, reportError: () => undefined };
     download = () => downloadFiles({ ...place, client, signal: new AbortController().signal });
   });
   const read = () => files.map(({ path }) => readFileSync(join(folder, path), 'utf8'));

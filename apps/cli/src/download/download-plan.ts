@@ -4,7 +4,7 @@ import { hashFile, isOutside, sha256 } from '@das/bundles';
 import { type OutputFile, limits } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import { ExitError, exitCodes } from '../errors.js';
-import { toOutputError } from '../process-io.js';
+import { OutputError, toOutputError } from '../process-io.js';
 
 /** Where the files of a job are saved. */
 export interface FileDestination {
@@ -14,7 +14,7 @@ export interface FileDestination {
   readonly cwd: string;
   /** Permits replacing files that have other content. */
   readonly overwrite: boolean;
-  readonly say: (line: string) => void;
+  readonly reportError: (error: Error) => void;
 }
 
 /**
@@ -103,14 +103,15 @@ export class DownloadPlan {
 
   #refuse(file: OutputFile, reason: string): void {
     if ((this.counts.refused += 1) > namedMax) return;
-    this.destination.say(
-      `error: ${JSON.stringify(file.path)} of ${describeOrigin(file)} was not downloaded: ${reason}`,
+    this.destination.reportError(
+      new OutputError(`${JSON.stringify(file.path)} of ${describeOrigin(file)} was not downloaded: ${reason}`),
     );
   }
 
   #fail(problem: string, hint: string): never {
-    this.destination.say(`error: ${problem}, so no file was downloaded`);
-    this.destination.say(`  hint: the cluster keeps the files; ${hint}`);
+    this.destination.reportError(
+      new OutputError(`${problem}, so no file was downloaded`, { hint: `the cluster keeps the files; ${hint}` }),
+    );
     throw new ExitError(exitCodes.failed);
   }
 
