@@ -1,5 +1,5 @@
 import { EventEmitter, once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform';
@@ -53,6 +53,11 @@ describe('a service process', () => {
     const pid = readFileSync(pidFile(), 'utf8').trim();
     expect(starts()).toEqual([`${pid} 0 executor single`]);
     expect(service.rest).toBe('http://127.0.0.1:4567');
+  });
+
+  it('stops without an error if its PID file cannot be deleted, so that the next services stop too', async () => {
+    mkdirSync(pidFile(), { recursive: true });
+    await expect(createService().stop()).resolves.toBeUndefined();
   });
 
   it('deletes the PID file when it stops', async () => {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
+import { type Cancel, type Clock, getBackoffMs, succeeds } from '@das/kernel';
 import { type Env, type ServiceName, CredentialError, frozenAfterMs, watchChild } from '@das/platform';
 import { formatProcessTitle } from '@das/platform/basics';
 import { type Notice, notifySupervisor } from './control.js';
@@ -85,7 +85,8 @@ export class ServiceProcess {
     this.#isStopping = true;
     this.#cancelRestart();
     await this.#stopChild();
-    await rm(this.options.pidFile, { force: true });
+    // An error would leave the other services of the node running.
+    await succeeds(rm(this.options.pidFile, { force: true }));
   }
 
   async #stopChild(): Promise<void> {
