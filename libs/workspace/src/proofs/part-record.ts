@@ -21,6 +21,8 @@ const sealed = `.sealed${draft}`;
 const outcome = '.outcome';
 /** `GENERATION.PART.ATTEMPT`. */
 const namePattern = /^\d+\.(\w+:(\d+)-(\d+)(?:~\d+)?)\.\d+$/;
+/** The cluster chooses the parts and the numbers of their attempts. Without a limit, a hostile one could use up the inodes of the home. */
+const fencesMax = 100_000;
 
 const toName = ({ generation, part, attempt }: JobAttempt): string => `${generation}.${part}.${attempt}`;
 
@@ -118,6 +120,7 @@ export interface ListedRecord extends Range {
 /** The records of one job. All methods throw file system errors. */
 export class PartRecords {
   readonly #path: string;
+  #fences = 0;
 
   constructor(
     journals: JournalFolder,
@@ -132,6 +135,10 @@ export class PartRecords {
 
   /** Fences the earlier attempts of a part, and returns the record if one of them has made it. */
   async takeOver(successor: JobAttempt): Promise<PartRecord | undefined> {
+    const fences = this.#fences + successor.attempt - 1;
+    if (fences > fencesMax)
+      throw Object.assign(new Error(`the job has repeated more than ${fencesMax} attempts`), { code: 'EDQUOT' });
+    this.#fences = fences;
     if (successor.attempt > 1) await mkdir(this.#path, { recursive: true, mode: 0o700 });
     for (let attempt = 1; attempt <= successor.attempt; attempt += 1) {
       const record = this.get({ ...successor, attempt });

@@ -166,7 +166,11 @@ export class FileService {
   /** `apply` changes the files of the submitter, so it gets a check of its own. */
   async #return(node: string, attempt: JobAttempt, request: Return): Promise<FileReply> {
     if (!(await this.#attempts.check(node, attempt, request.ask === 'apply'))) return { answer: 'stale' };
-    if (request.ask === 'recover') return this.returns.recover(attempt, request);
+    if (request.ask === 'recover') {
+      // Without its record, a part of another node could run twice. A record that stays costs only space.
+      const committed = await this.#attempts.selectOwn(node, request.committed);
+      return this.returns.recover(attempt, { ...request, committed });
+    }
     return this.#isClosed ? { answer: 'restart' } : this.#writer.answer(toCaller(node, attempt), attempt, request);
   }
 

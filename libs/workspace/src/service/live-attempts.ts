@@ -33,6 +33,14 @@ export class LiveAttempts {
     this.#checks.set(key, check);
     return check.isLive;
   }
+
+  /** Returns those attempts that an earlier check has confirmed for this node. The cluster confirms none that has ended. */
+  async selectOwn(node: string, attempts: readonly JobAttempt[]): Promise<JobAttempt[]> {
+    const isOwn = await Promise.all(
+      attempts.map(async (attempt) => this.#checks.peek(toCaller(node, attempt))?.isLive),
+    );
+    return attempts.filter((_, index) => isOwn[index]);
+  }
 }
 
 /** Returns a key for an attempt of a node. */

@@ -82,7 +82,7 @@ it('counts a repeated piece of results once, and begins again after a gap', asyn
 });
 
 it('sends a record to a copy in pages, with its failure, and deletes it after the commit', async () => {
-  await save('x'.repeat(fileMessageBytes));
+  await home.ask({ ask: 'save', offset: 0, content: Buffer.alloc(fileMessageBytes) }, ofItem(4));
   await save('y', fileMessageBytes);
   await record(1, 'a is half written');
   const recover = (offset: number, committed = [toAttempt(7)]) =>
@@ -91,4 +91,20 @@ it('sends a record to a copy in pages, with its failure, and deletes it after th
   expect(await recover(fileMessageBytes)).toMatchObject(last);
   await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, ofItem(5));
   expect(readdirSync(`${home.proofs.getJournals(getId()).path}/returned`)).toEqual([]);
+});
+
+it('keeps a record that another node reports as committed', async () => {
+  await home.ask({ ask: 'save', offset: 0, content: Buffer.from('a') }, ofItem(4));
+  await record();
+  await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, { ...ofItem(5), node: 'hostile' });
+  expect(await takeOver(2)).toBe('a');
+});
+
+it('limits the fences of all parts together, even if the cluster confirms each attempt', async () => {
+  await save('a');
+  await record();
+  const recover = (item: number, attempt: number) =>
+    home.ask({ ask: 'recover', offset: 0, committed: [] }, ofItem(item, attempt));
+  const replies = [await recover(4, 2 ** 50), await recover(4, 100_000), await recover(5, 3), await recover(6, 1)];
+  expect(replies.map(({ answer }) => answer)).toEqual(['refused', 'recover', 'refused', 'done']);
 });
