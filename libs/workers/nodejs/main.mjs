@@ -23,6 +23,12 @@ function endGroup() {
   process.reallyExit(70);
 }
 
+/** The executor closes the connection of an idle worker that it no longer needs. */
+function runExitHandlers(thrown) {
+  if (thrown instanceof Closed) process.emit('exit', 0);
+  throw thrown;
+}
+
 function checkAccess(folder) {
   try {
     accessSync(folder);
@@ -49,7 +55,7 @@ class NodeWorker {
 
   async serve() {
     for (;;) {
-      const { kind, payload } = await this.channel.read();
+      const { kind, payload } = await this.channel.read().catch(runExitHandlers);
       if (kind === messages.inspect)
         this.channel.sendJson(messages.inspected, await inspectScript(this.channel, JSON.parse(payload)));
       else if (kind === messages.load)

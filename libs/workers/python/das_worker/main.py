@@ -3,11 +3,13 @@ worker."""
 
 from __future__ import annotations
 
+import atexit
 import io
 import json
 import os
 import signal
 import sys
+import threading
 import time
 
 from das_sandbox import limits
@@ -52,7 +54,11 @@ class Worker:
 
     def serve(self) -> NoReturn:
         while True:
-            kind, payload = self.channel.read()
+            try:
+                kind, payload = self.channel.read()
+            except Closed:
+                run_exit_handlers()
+                raise
             if kind == Message.INSPECT:
                 head = json.loads(payload)
                 self.channel.send_json(Message.INSPECTED, inspect(head))
@@ -176,6 +182,13 @@ class Worker:
             return {'differs': str(fault)}
         except BaseException as thrown:
             return {'failure': step_failure(kind, thrown)}
+
+
+def run_exit_handlers() -> None:
+    """Takes the first steps of a normal exit. The pools of `concurrent.futures` end with the threads, and the handler
+    of `multiprocessing` would wait for their processes."""
+    threading._shutdown()  # type: ignore[attr-defined]
+    atexit._run_exitfuncs()
 
 
 def flush_prints() -> None:

@@ -45,7 +45,9 @@ export class InPlacePool extends WorkerPool {
       ? this.#createRuntime(language, interpreter)
       : launcher && this.runtimes.createForCommandsInView();
     const own = runtime && { runtime, ...(launcher && { launcher, isWaiting, hasOwnAccount: true }) };
-    return super.acquire({ ...binding, own }).catch((error: unknown) => {
+    // A copy returns no change after its last part, and its temporary files end with it.
+    const runsExitHandlers = interpreter !== undefined && launcher === undefined;
+    return super.acquire({ ...binding, own, runsExitHandlers }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
       const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;
       throw new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Put another interpreter first in your PATH');

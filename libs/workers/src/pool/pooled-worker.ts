@@ -12,6 +12,8 @@ export type LogListener = (stream: LogStream, text: string) => void;
 
 /** Time that a script has to stop after SIGTERM, before it is killed (ms). */
 const cancelGraceMs = 500;
+/** Time for the exit handlers of a script (ms). It is short, because the next job may need the memory and the GPUs of the worker. */
+const exitGraceMs = 2_000;
 
 /** The cgroup that limits a worker and its child processes. */
 export interface WorkerGroup {
@@ -39,6 +41,8 @@ export class PooledWorker {
   share: number | undefined;
   /** See `Binding.sparesChildren`. */
   sparesChildren = false;
+  /** See `Binding.runsExitHandlers`. */
+  runsExitHandlers = false;
   job: string | undefined;
   generation = 0;
   idleSinceMs = 0;
@@ -131,7 +135,9 @@ export class PooledWorker {
   /** Ends a worker that is no longer needed. */
   retire(): void {
     if (this.sparesChildren) this.group.spare();
-    this.kill();
+    if (!this.runsExitHandlers) return this.kill();
+    this.process.channel.end();
+    void this.process.exited.then(this.clock.callAfter(exitGraceMs, () => this.kill()));
   }
 
   /** Kills the worker, and stores the reason. Further calls do not change the reason. */

@@ -35,6 +35,8 @@ export interface Binding {
   readonly share?: number | undefined;
   /** What the items leave running outlives the worker, unless it is killed or its job is cancelled. @default false */
   readonly sparesChildren?: boolean | undefined;
+  /** A worker that is no longer needed gets time for the exit handlers of its script. @default false */
+  readonly runsExitHandlers?: boolean;
 }
 
 /** Pause after the failed start of a worker (ms). */
@@ -122,6 +124,7 @@ export class WorkerPool {
     worker.keepMs = binding.keepMs;
     worker.share = binding.share;
     worker.sparesChildren = binding.sparesChildren === true;
+    worker.runsExitHandlers = binding.runsExitHandlers === true;
     worker.generation = binding.generation;
     this.#replenishSoon(kind);
     return worker;
@@ -170,7 +173,7 @@ export class WorkerPool {
     for (const worker of this.#idle) {
       if (worker.job !== job || worker.generation >= belowGeneration) continue;
       this.#idle.delete(worker);
-      if (isCancelled) worker.kill();
+      if (isCancelled && worker.sparesChildren) worker.kill();
       else worker.retire();
     }
   }

@@ -144,7 +144,7 @@ export class FramedWorker implements RuntimeWorker {
 
   #send(message: ExecutorMessage): boolean {
     const { channel } = this.process;
-    if (channel.destroyed) return false;
+    if (channel.destroyed || channel.writableEnded) return false;
     if (channel.writableLength > unreadBytesMax) {
       this.#rejectWorker(new RangeError(`the worker has not read more than ${unreadBytesMax} bytes`));
       return false;
