@@ -46,7 +46,8 @@ export async function keepProofs(context: Context): Promise<void> {
   const { io } = context;
   const writer = new ProofWriter(context);
   const lines = createInterface({ input: io.stdin });
-  const removeListener = io.onInterrupt(() => lines.close());
+  // Slurm and systemd signal all processes. The program can survive that, and its end closes the input.
+  const removeListener = io.onInterrupt(() => undefined);
   const answering = new Set<Promise<unknown>>();
   for await (const line of lines) {
     if (line === '') continue;
