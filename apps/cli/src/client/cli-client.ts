@@ -19,6 +19,9 @@ import { createClusterSilentError, createClusterUnknownError } from '../errors.j
 
 /** The client of a command. Its errors name the commands, flags and variables with which the user can solve the problem. */
 export class CliClient extends ClusterClient {
+  /** Monotonic time of the last response (ms). Errors of servers do not count, because a proxy sends them without a cluster. */
+  respondedAtMs = this.clock.monotonic();
+
   constructor(
     public endpoint: Endpoint,
     clock: Clock,
@@ -28,8 +31,10 @@ export class CliClient extends ClusterClient {
   }
 
   /** Avoids `fetch`, which takes longer to load than a short job takes to run. */
-  override request(url: string, init: HttpInit): Promise<Reply> {
-    return requestHttp(url, { ...init, ...getTrust(this) });
+  override async request(url: string, init: HttpInit): Promise<Reply> {
+    const reply = await requestHttp(url, { ...init, ...getTrust(this) });
+    if (reply.status < 500) this.respondedAtMs = this.clock.monotonic();
+    return reply;
   }
 
   /** If the node rejected the token, the error says where the token comes from. */

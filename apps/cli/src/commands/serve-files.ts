@@ -13,10 +13,12 @@ import { createAdviser, pollAccount } from '../output/account.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
+/** Time without a response after which the cluster counts as gone (ms). A job outlasts a night without a network. */
+const outageMsMax = 24 * 3_600_000;
 
 /**
  * `das serve-files JOB WORKSPACE`: serves the files of a job, and is the client of a detached one. Prints a line when it has taken over.
- * Ends with the job, whose variables it erases, with its proof, and with the nodes of its home.
+ * Ends with the job, whose variables it erases, with its proof, with the nodes of its home, and after a long outage.
  */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
@@ -25,11 +27,14 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
   if (proof === undefined) return io.out(`job ${job} has ended, or was not submitted from this machine and account\n`);
   const endpoint = await resolveEndpoint(options, io);
   const isHomeRunning = await watchHome(endpoint.home && resolveHome(options, io));
-  const isWanted = async (): Promise<boolean> => (await proofs.readProof(workspace)) !== undefined && isHomeRunning();
-  const check = async () => (await isWanted().catch(() => false)) || stop.abort();
-  const cancels = [io.onInterrupt(() => stop.abort()), clock.callEvery(checkMs, () => void check())];
   // This process has no terminal, so its client has no notes.
   const client = new CliClient(endpoint, clock);
+  const isWanted = async (): Promise<boolean> =>
+    clock.monotonic() - client.respondedAtMs < outageMsMax &&
+    (await proofs.readProof(workspace)) !== undefined &&
+    isHomeRunning();
+  const check = async () => (await isWanted().catch(() => false)) || stop.abort();
+  const cancels = [io.onInterrupt(() => stop.abort()), clock.callEvery(checkMs, () => void check())];
   try {
     if (proof.isDetached === true) cancels.push(await proofs.getClientSigns(workspace).hold(clock));
     await succeeds(io.out('ready\n'));

@@ -1,6 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { toDurationMs } from '@das/kernel';
+import { SystemClock } from '@das/platform/basics';
 import { until } from '@das/testing';
 import { ProofFolder, toWorkspaceId } from '@das/workspace';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
@@ -42,6 +44,8 @@ beforeEach(async () => {
     });
   await das('login', '--trust');
 });
+
+afterEach(() => jest.restoreAllMocks());
 
 describe('the file service in the background', () => {
   it('starts after --detach, without the key in its arguments', async () => {
@@ -98,6 +102,20 @@ describe('the file service in the background', () => {
     await submit();
     stub.routes[pollRoute] = () => void new ProofFolder(getEnv()).remove(toWorkspaceId(key));
     expect(await serve()).toMatchObject({ code: 0 });
+  });
+
+  it('ends a day after the last response of its cluster, and keeps the proof for das job resume', async () => {
+    await submit();
+    let hours = 0;
+    jest.spyOn(SystemClock.prototype, 'monotonic').mockImplementation(() => toDurationMs(hours * 3_600_000));
+    stub.routes[pollRoute] = (_, response) => {
+      hours += 13;
+      if (hours === 13) response.end('{"offers":[]}');
+      else response.writeHead(502).end();
+    };
+    expect(await serve()).toMatchObject({ code: 0 });
+    expect(hours).toBeGreaterThan(13 + 24);
+    expect(await new ProofFolder(getEnv()).list('open')).toHaveLength(1);
   });
 
   it('serves no other job with the proof', async () => {
