@@ -4,7 +4,7 @@ import { selectAddresses } from './addresses.js';
 import { type Reply, readErrorText } from './body.js';
 import { type HttpInit, Client, joinUrl } from './client.js';
 import { NoClusterError, ProblemError, describeError, explainCertificateError, parseProblem } from './errors.js';
-import { responseTimeoutMs, watchNode } from './node-watch.js';
+import { callAfterSilence, responseTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
 const failoverMs = 30_000;
@@ -189,7 +189,7 @@ export class ClusterClient extends Client<Reply> {
   /** `watched` is the node of the request, if the request may leave it early for a node that responds. */
   async #sendOnce(url: string, init: HttpInit, watched: string | undefined): Promise<Reply> {
     const late = new AbortController();
-    const cancel = this.clock.callAfter(responseTimeoutMs, () =>
+    const cancel = callAfterSilence(this.clock, responseTimeoutMs, () =>
       late.abort(new Error(`no response within ${responseTimeoutMs / 1000} s`)),
     );
     const unwatch = watched === undefined ? undefined : watchNode(this, watched, () => late.abort());

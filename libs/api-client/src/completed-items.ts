@@ -2,7 +2,7 @@ import { type Failure, api } from '@das/contracts';
 import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError } from './errors.js';
 import { openWatched, retryPauseMs, stallsMax, withSignal } from './job-follower.js';
-import { responseTimeoutMs, withWatch } from './node-watch.js';
+import { callAfterSilence, responseTimeoutMs, withWatch } from './node-watch.js';
 import { splitLines } from './sse.js';
 
 /** The result or the failure of one item. */
@@ -38,7 +38,7 @@ export async function* followCompletedLines(
       signal: withSignal(broken, signal),
     });
     // Without keep-alives, the connection is broken even if the node responds.
-    const watch = () => client.clock.callAfter(responseTimeoutMs, () => broken.abort());
+    const watch = () => callAfterSilence(client.clock, responseTimeoutMs, () => broken.abort());
     const batch: string[] = [];
     for await (const line of readUntilBroken(withWatch(body, watch))) {
       if (line.startsWith('{"end":')) {

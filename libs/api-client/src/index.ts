@@ -6,5 +6,5 @@ export { type CompletedItem, followCompleted, followCompletedLines } from './com
 export { Condition, JobFeeder, abandonJob } from './job-feeder.js';
 export { NoClusterError, ProblemError, describeError, explainCertificateError } from './errors.js';
 export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
-export { compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
+export { callAfterSilence, compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
 export { readServerEvents, splitLines } from './sse.js';

@@ -3,7 +3,7 @@ import { readBody } from './body.js';
 import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute, joinUrl } from './client.js';
 import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError, ProblemError } from './errors.js';
-import { responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
+import { callAfterSilence, responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
 import { type ServerEvent, readServerEvents } from './sse.js';
 
 /** Pause before a stream is opened again (ms). */
@@ -61,7 +61,7 @@ async function readEvents(
       signal: withSignal(broken, signal),
     });
     // Without keep-alives, the connection is broken even if the node responds, for example because its machine has restarted.
-    const watch = () => client.clock.callAfter(responseTimeoutMs, () => broken.abort());
+    const watch = () => callAfterSilence(client.clock, responseTimeoutMs, () => broken.abort());
     for await (const event of readServerEvents(withWatch(body, watch))) {
       last = event.id ?? last;
       reportEvent(event, onEvent);

@@ -9,6 +9,17 @@ export const quietMs = 3_000;
 export const compareAfterMs = 3_000;
 /** If a node does not start to respond within this time (ms), the client considers it unavailable, even if it knows no better one. */
 export const responseTimeoutMs = 20_000;
+/** Time in which a process reads what has arrived while it was suspended (ms). */
+const catchUpMs = 1_000;
+
+/**
+ * Calls `fire` after `ms`, unless the caller receives data and cancels. After a suspension, overdue timers fire before any input is read. So
+ * the last second has a timer of its own.
+ */
+export function callAfterSilence(clock: Pick<Clock, 'callAfter'>, ms: number, fire: () => void): Cancel {
+  let cancel = clock.callAfter(ms - catchUpMs, () => void (cancel = clock.callAfter(catchUpMs, fire)));
+  return () => cancel();
+}
 
 interface Nodes {
   readonly clock: Clock;
@@ -42,7 +53,7 @@ async function findResponding(nodes: Nodes, url: string, stop: AbortSignal): Pro
   const { clock, urls } = nodes;
   const over = new AbortController();
   const signal = AbortSignal.any([stop, over.signal]);
-  const timers = [clock.callAfter(responseTimeoutMs, () => over.abort())];
+  const timers = [callAfterSilence(clock, responseTimeoutMs, () => over.abort())];
   const probe = async (node: string): Promise<string> => {
     const { method, target } = toHttpRequest(api.isLive.http, {});
     await (await nodes.request(`${node}${target}`, { method, signal })).text();

@@ -9,9 +9,9 @@ import { view } from '../testing/stub-cluster.js';
 import { type SubmissionParts, keptBytesMax } from './multipart.js';
 import { submitJob } from './submit.js';
 
-/** A clock on which timers with the duration `expiringMs` expire immediately. All other timers never expire. */
+/** A clock on which timers with one of the durations `expiringMs` expire immediately. All other timers never expire. */
 class ExpiringClock extends SystemClock {
-  constructor(private readonly expiringMs: number | undefined) {
+  constructor(private readonly expiringMs: readonly number[] = []) {
     super();
   }
   #elapsedMs = 0;
@@ -19,7 +19,7 @@ class ExpiringClock extends SystemClock {
     return toDurationMs(this.#elapsedMs);
   }
   override callAfter(after: number, fire: () => void) {
-    if (after !== this.expiringMs) return () => undefined;
+    if (!this.expiringMs.includes(after)) return () => undefined;
     this.#elapsedMs += after;
     return super.callAfter(0, fire);
   }
@@ -37,7 +37,7 @@ describe('a submission', () => {
     );
   });
 
-  const submit = (input?: PassThrough, overMs?: number) => {
+  const submit = (input?: PassThrough, overMs?: number[]) => {
     const once = input && { input: [{ name: 'x', open: () => input }], close: () => void input.destroy() };
     const parts = { spec: {}, code: { filename: 'job.py', bytes: new Uint8Array() }, input: undefined, ...once };
     const client = new ClusterClient({ urls: [url], token: 't' }, new ExpiringClock(overMs));
@@ -63,14 +63,14 @@ describe('a submission', () => {
   });
 
   it.each([
-    ['gets no response', 'no response for 120 s', 120_000, () => undefined],
+    ['gets no response', 'no response for 120 s', [119_000, 1_000], () => undefined],
     [
       'loses its connection',
       'ECONNRESET',
       undefined,
       (request, response) => void request.resume().on('end', () => response.destroy()),
     ],
-  ] as [string, string, number | undefined, RequestListener][])(
+  ] as [string, string, number[] | undefined, RequestListener][])(
     'that was sent completely and %s may have created a job',
     async (_, reason, overMs, handler) => {
       answer = handler;
@@ -106,7 +106,7 @@ describe('a submission', () => {
     const from = (text: string) => PassThrough.from([Buffer.from(text)]);
     const send = (parts: Partial<SubmissionParts>) =>
       submitJob(
-        new ClusterClient({ urls: [url], token: 't' }, new ExpiringClock(1_000)),
+        new ClusterClient({ urls: [url], token: 't' }, new ExpiringClock([1_000])),
         { spec: {}, code: { filename: 'job.py', bytes: new Uint8Array() }, input: undefined, ...parts },
         'das-1',
         { signal: abort.signal, onSent: () => void sent++ },

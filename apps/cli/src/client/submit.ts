@@ -5,6 +5,7 @@ import {
   describeError,
   explainCertificateError,
   watchNode,
+  callAfterSilence,
 } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
@@ -87,7 +88,7 @@ class Sender {
       submission.onSent();
       this.#isSent = true;
       const reason = `no response for ${responseTimeoutMs / 1000} s`;
-      cancelTimeout = client.clock.callAfter(responseTimeoutMs, () => late.abort(reason));
+      cancelTimeout = callAfterSilence(client.clock, responseTimeoutMs, () => late.abort(reason));
     };
     // The node may only be busy. So it is left early only if another try can follow.
     const unwatch = watchNode(client, this.#node, (hasOther) => {

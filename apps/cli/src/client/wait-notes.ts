@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/api-client';
+import { type ClusterClient, callAfterSilence } from '@das/api-client';
 import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
 import { parseTime } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
@@ -106,7 +106,7 @@ class WaitNotes {
   async #ask({ method, target }: HttpRequest): Promise<unknown> {
     const { clock, current, headers } = this.wait.client;
     const late = new AbortController();
-    const cancel = clock.callAfter(askMs, () => late.abort(silence));
+    const cancel = callAfterSilence(clock, askMs, () => late.abort(silence));
     const signal = AbortSignal.any([this.signal, late.signal]);
     return this.wait.client
       .request(`${current}${target}`, { method, headers, signal })

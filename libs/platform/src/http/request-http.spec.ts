@@ -19,6 +19,24 @@ describe('requestHttp', () => {
     expect([response.headers.get('Location'), await response.text()]).toEqual(['/other', 'grüß']);
   });
 
+  /** Expires the time limit of the client's connection. */
+  const expire = (port?: number): unknown =>
+    Object.values(globalAgent.sockets)
+      .flat()
+      .find((socket) => socket?.localPort === port)
+      ?.emit('timeout');
+
+  it('gives up on a silent server', async () => {
+    await expect(requestHttp(await serve(({ socket }) => expire(socket.remotePort)))).rejects.toThrow('no data for');
+  });
+
+  it('reads the response that has arrived while the process was suspended', async () => {
+    const url = await serve(({ socket }, response) =>
+      setImmediate(() => response.end('hello', () => expire(socket.remotePort))),
+    );
+    expect(await (await requestHttp(url)).text()).toBe('hello');
+  });
+
   it('reuses the connection of an unread response, and replaces it if the server closes it', async () => {
     const ports: unknown[] = [];
     const url = await serve(({ socket }, response) =>

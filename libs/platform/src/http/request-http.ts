@@ -106,6 +106,16 @@ async function encodeBody({ body, ...options }: HttpOptions): Promise<EncodedOpt
   return { ...options, headers, body: new Uint8Array(await encoded.arrayBuffer()) };
 }
 
+/** After a suspension, overdue timers fire before any input is read. So the decision follows the next read. */
+function endIfSilent(request: ClientRequest, response?: IncomingMessage): void {
+  const before = request.socket?.bytesRead;
+  setImmediate(() => {
+    // If data is waiting, the reader is slow, and not the server.
+    if (request.socket?.bytesRead === before && !response?.readableLength)
+      request.destroy(new Error(`no data for ${silenceMsMax / 1000} s`));
+  });
+}
+
 function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
   const { method, headers, body, signal } = options;
   return new Promise((resolve, reject) => {
@@ -116,11 +126,10 @@ function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
       { method, headers: { ...length, ...headers }, signal, timeout: silenceMsMax },
       options,
     );
-    request.on('response', (arrived) => resolve((response = arrived)));
-    request.on('timeout', () => {
-      // If data is waiting, the reader is slow, and not the server.
-      if (!response?.readableLength) request.destroy(new Error(`no data for ${silenceMsMax / 1000} s`));
-    });
+    request.on('response', (arrived) =>
+      resolve((response = arrived).on('timeout', () => endIfSilent(request, arrived))),
+    );
+    request.on('timeout', () => response ?? endIfSilent(request));
     request.on('error', (error: NodeJS.ErrnoException) => {
       const wasIdle = response === undefined && request.reusedSocket && /^(ECONNRESET|EPIPE)$/.test(error.code ?? '');
       if (wasIdle) resolve(send(url, options));

@@ -5,6 +5,7 @@ import {
   readBody,
   readServerEvents,
   withWatch,
+  callAfterSilence,
 } from '@das/api-client';
 import { type ClusterEvent, type JobRow, type JobsEvent, type NodeView, api, selectNodes } from '@das/contracts';
 import type { TopView } from './layout.js';
@@ -25,7 +26,7 @@ export async function* watchCluster(client: ClusterClient, signal: AbortSignal):
     try {
       const init = { signal: AbortSignal.any([signal, frozen.signal]) };
       const body = readBody(await client.open(api.watch, { watch: 'cluster,jobs' }, init));
-      const watch = () => client.clock.callAfter(silentMsMax, () => frozen.abort());
+      const watch = () => callAfterSilence(client.clock, silentMsMax, () => frozen.abort());
       yield* readViews(readServerEvents(withWatch(body, watch)));
     } catch (thrown) {
       if (signal.aborted) return;
