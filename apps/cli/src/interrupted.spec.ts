@@ -27,6 +27,13 @@ describe('an interrupted das run', () => {
     expect(err).toContain('job j-1 cancelled');
   });
 
+  it('says at Ctrl-Z that the job continues', async () => {
+    routes['GET /v1/jobs/j-1/events'] = (_, response) => (stub.suspend?.(), response.end());
+    const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
+    expect([code, stub.suspend]).toEqual([0, undefined]);
+    expect(err).toContain('note: job j-1 continues; to pause it, run: das job pause j-1\n');
+  });
+
   it('cancels the job if the interrupt arrives before the response to the submission', async () => {
     let state = 'running';
     const methods: string[] = [];

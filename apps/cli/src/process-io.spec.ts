@@ -19,6 +19,21 @@ describe('a terminal', () => {
     jest.restoreAllMocks();
   });
 
+  it('calls the listener at each Ctrl-Z, and then repeats the signal without a listener', () => {
+    stderr.isTTY = true;
+    const steps: unknown[] = [];
+    jest.spyOn(stderr, 'write').mockReturnValue(true);
+    jest
+      .spyOn(process, 'kill')
+      .mockImplementation((_, signal) => (steps.push(signal, process.listenerCount('SIGTSTP')), true));
+    const remove = createProcessIo({}).onSuspend?.(() => steps.push('note'));
+    process.emit('SIGTSTP');
+    process.emit('SIGTSTP');
+    remove?.();
+    process.emit('SIGTSTP');
+    expect(steps).toEqual(['note', 'SIGTSTP', 0, 'note', 'SIGTSTP', 0]);
+  });
+
   it.each([
     [true, 'failed\\u000dsucceeded \\u001b[2J é'],
     [false, 'failed\rsucceeded \u001b[2J é'],

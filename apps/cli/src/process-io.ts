@@ -57,6 +57,8 @@ export interface ProcessIo {
    * function that removes the listener. Without a listener, these signals end the process.
    */
   readonly onInterrupt: (listener: (signal?: NodeJS.Signals) => void) => () => void;
+  /** Calls the listener before Ctrl-Z suspends the process. Returns a function that removes it. Undefined without a terminal. */
+  readonly onSuspend?: ((listener: () => void) => () => void) | undefined;
 }
 
 /** The reader of the results closed the pipe (`| head`). No further output is necessary. */
@@ -182,6 +184,17 @@ function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus' 
   };
 }
 
+function callBeforeSuspension(listener: () => void): () => void {
+  const suspend = (): void => {
+    listener();
+    // The signal suspends only a process without a listener. The call returns when the process continues.
+    process.off('SIGTSTP', suspend).kill(process.pid, 'SIGTSTP');
+    process.on('SIGTSTP', suspend);
+  };
+  process.on('SIGTSTP', suspend);
+  return () => void process.off('SIGTSTP', suspend);
+}
+
 /** Returns the {@link ProcessIo} of this process. */
 export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: ProcessIo['env']): ProcessIo {
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
@@ -204,6 +217,7 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
     terminal: process.stderr.isTTY,
     screen: process.stdin.isTTY && process.stdout.isTTY ? { input: process.stdin, output: process.stdout } : undefined,
     ...createOutput(),
+    onSuspend: process.stderr.isTTY ? callBeforeSuspension : undefined,
     onInterrupt: (listener) => {
       for (const signal of handled) process.on(signal, listener);
       return () => {

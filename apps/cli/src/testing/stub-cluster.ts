@@ -73,6 +73,8 @@ export class StubCluster {
   program: string | undefined = undefined;
   /** Simulates Ctrl-C. Undefined while no command has a listener. */
   interrupt: ((signal?: NodeJS.Signals) => void) | undefined = undefined;
+  /** Simulates Ctrl-Z. */
+  suspend: (() => void) | undefined = undefined;
 
   /** Creates a stub that is reset before each test. Use it only in tests and hooks. */
   static forTests(): StubCluster {
@@ -101,6 +103,10 @@ export class StubCluster {
       write: async (stream, bytes) =>
         void (printed[stream === 'stdout' ? 'out' : 'err'] += Buffer.from(bytes).toString()),
       err: (line) => void (printed.err += `${line}\n`),
+      onSuspend: (listener) => {
+        this.suspend = listener;
+        return () => (this.suspend = undefined);
+      },
       onInterrupt: (listener) => {
         this.interrupt = listener;
         return () => (this.interrupt = undefined);

@@ -6,6 +6,7 @@ import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
 import type { PlacementOptions } from '../../core/options.js';
+import { formatSuspension } from '../../core/suspension.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
 import type { FolderOptions } from '../../input/node-paths.js';
@@ -75,7 +76,11 @@ export class JobRun {
     private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
   ) {
     this.interrupt = new RunInterrupt({ client, clock: context.clock, say: context.say });
-    this.#removeListener = context.io.onInterrupt((received) => this.#handleSignal(received));
+    const removeInterrupt = context.io.onInterrupt((received) => this.#handleSignal(received));
+    const removeSuspend = context.io.onSuspend?.(() => {
+      if (this.#job !== undefined && !this.interrupt.cancelled) context.note(formatSuspension(this.#job));
+    });
+    this.#removeListener = () => (removeInterrupt(), removeSuspend?.());
   }
 
   /** Connects to the cluster and to the hosts. `oldHosts` are the hosts of the job that a retry continues. */
