@@ -83,7 +83,8 @@ async function runAsReader() {
   const user = ['unshare', '--mount', 'sh', 'tools/test/ordinary-user.sh', home];
   const problem = await scratch.run([...user, 'env', ...variables, `DAS_TEST_OUTCOME=${file}`, 'npm', 'test']);
   const { results = [], branches = [] } = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
-  return { results: [...results, toCheckResult('npm test', problem)], branches };
+  const litter = existsSync(join(home, '.local/state/das')) ? 'a test has written to ~/.local/state/das' : undefined;
+  return { results: [...results, toCheckResult('npm test', problem ?? litter)], branches };
 }
 
 /** Runs `npm test`, and then the tier ci. A file in which the ordinary user has skipped a test runs again. */
