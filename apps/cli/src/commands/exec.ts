@@ -203,7 +203,7 @@ function reportEnd(context: Context, job: JobView): number {
   // failure has a hint, the command reached a limit, and the failure is printed.
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;
   if (code === undefined || (job.failure !== undefined && !isExplained)) context.report(job, ...formatOutcome(job));
-  if (isLost) printCauses(context, job);
+  printCauses(context, job);
   return code ?? (job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.notRun);
 }
 

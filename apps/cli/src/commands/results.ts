@@ -62,6 +62,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
           copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal)),
         );
   await withJobHint(job.id, copying, resume);
+  if (partial === true) printCauses(context, job);
   await deliverFiles(context, job, context.options.outputDir);
 }
 
@@ -235,6 +236,7 @@ async function copyFollowed(
   // If the job restarts during the copy, its results belong to a new generation. The copy can then contain lines of both generations. So
   // the copy is valid only if the job has succeeded and its generation has not changed.
   const now = await client.call(api.getJob, { job: job.id }, { signal });
+  printCauses(context, now);
   if (now.state === 'succeeded' && now.generation === job.generation) return followed.takeKept();
   printOutcome(context, now);
   throw new ExitError(now.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);

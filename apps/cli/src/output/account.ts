@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, hasAccount, isJobEnded } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type Include, ProofFolder, includeFile } from '@das/workspace';
+import { ProofFolder, includeFile } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
@@ -17,7 +17,7 @@ type LateHosts = LocalCauses['lateHosts'];
 export function readLocalCauses({ env }: Context['io'], { workspace }: JobView): LocalCauses {
   const read = <T>(file: 'includes' | 'hosts'): T[] =>
     workspace === undefined ? [] : tryOr(() => new ProofFolder(env).getGrants(workspace).read<T>(file).values, []);
-  return { includes: read<Include>('includes'), lateHosts: read<LateHosts[number]>('hosts') };
+  return { includes: read<LocalCauses['includes'][number]>('includes'), lateHosts: read<LateHosts[number]>('hosts') };
 }
 
 /** Returns the notes for `das job`. */

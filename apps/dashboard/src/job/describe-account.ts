@@ -26,6 +26,6 @@ export function describeCause(cause: Account['causes'][number], job: string): st
   const [names, text] = [formatList(cause.machines), `${appendHint(cause)}.`];
   if (cause.kind === 'clash') return `Warning from ${names}: ${text}`;
   const remedy = cause.kind === 'access' ? ` On the submitter's machine, das job ${job} shows how to permit that.` : '';
-  const isRefusal = cause.kind === 'access' || cause.kind === 'refused';
+  const isRefusal = ['access', 'refused', 'slow'].includes(cause.kind);
   return `${names} ${isRefusal ? 'could not run some items' : 'ran no item'}, because ${text}${remedy}`;
 }

@@ -9,9 +9,9 @@ export const accountLimits = { machinesMax: 100, causesPerKindMax: 5, textChars:
 export const backlogMsMin = 2_000;
 
 const causeKindSchema = z
-  .enum(['clash', 'access', 'refused', 'lost', 'unused', 'unasked'])
+  .enum(['clash', 'access', 'refused', 'slow', 'lost', 'unused', 'unasked'])
   .describe(
-    '`clash`: two writers have used one file, so results can be wrong. `access`: an item needs a private path. `refused`: the machine cannot run an item. The machine itself writes these three texts. `lost`: its node was lost. `unused`: it was too late, or not needed. `unasked`: it has never answered for this job',
+    '`clash`: two writers have used one file, so results can be wrong. `access`: an item needs a private path. `refused`: the machine cannot run an item. The machine itself writes these three texts. `slow`: items that it had begun were taken back. `lost`: its node was lost. `unused`: it was too late, or not needed. `unasked`: it has never answered for this job',
   );
 
 /** A reason why a node has not run an item. */
@@ -44,7 +44,11 @@ export const accountSchema = z.object({
     .optional()
     .describe(`the sum of the machines beyond the first ${accountLimits.machinesMax}`),
   causes: z
-    .array(causeSchema.omit({ topic: true }).extend({ machines: z.array(nodeIdSchema) }))
+    .array(
+      causeSchema
+        .omit({ topic: true })
+        .extend({ machines: z.array(nodeIdSchema).describe('the text comes from the first one') }),
+    )
     .describe('why machines have not run items, the most urgent cause first'),
   speedUp: z
     .number()

@@ -9,7 +9,8 @@ const hintsMax = 20;
 
 /** Records for the submitter how to permit a refused path. A node only names the path, so it can neither choose the advice nor omit a warning. */
 export class AccessHints {
-  readonly #given = new Set<string>();
+  /** The places that each node has named. */
+  readonly #given = new Map<string, Set<string>>();
 
   constructor(
     private readonly inspector: Inspector,
@@ -18,11 +19,12 @@ export class AccessHints {
   ) {}
 
   /** @throws file system errors. */
-  explain({ kind, path }: Extract<FileRequest, { ask: 'explain' }>): FileReply {
-    const include = this.#given.size < hintsMax ? this.#findInclude(kind, path) : undefined;
-    if (include === undefined || this.#given.has(kind + include.place)) return { answer: 'done' };
-    this.#given.add(kind + include.place);
-    this.grants.append('includes', [include]);
+  explain({ kind, path }: Extract<FileRequest, { ask: 'explain' }>, node: string): FileReply {
+    const given = this.#given.get(node) ?? new Set<string>();
+    const include = given.size < hintsMax ? this.#findInclude(kind, path) : undefined;
+    if (include === undefined || given.has(kind + include.place)) return { answer: 'done' };
+    this.#given.set(node, given.add(kind + include.place));
+    this.grants.append('includes', [{ node, ...include }]);
     return { answer: 'done' };
   }
 

@@ -155,7 +155,7 @@ export class FileService {
       case 'attributes':
         return this.#attributes.read(request);
       case 'explain':
-        return this.#accessHints.explain(request);
+        return this.#accessHints.explain(request, node);
       case 'read':
         return this.#reader.read(request, node);
       default:

@@ -6,6 +6,7 @@ import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
 import type { PlacementOptions } from '../../core/options.js';
+import { suggestsRetry } from '../../core/status/cause-lines.js';
 import { formatSuspension } from '../../core/suspension.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
@@ -250,7 +251,7 @@ async function finish(
     return copyResults(context, client, job, options.output);
   }
   // Without the flags of the closing note, a retry would fail again.
-  if (job.state === 'failed' && readLocalCauses(context.io, job).includes.length === 0)
+  if (job.state === 'failed' && !suggestsRetry(job, readLocalCauses(context.io, job).includes))
     context.report(undefined, ...formatNextSteps(job, options.outputDir));
   // --watch cancels a job only in order to start a newer one.
   if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);

@@ -14,11 +14,17 @@ function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: obj
 
 const lock = { kind: 'refused', machines: ['m2', 'm3'], message: 'an item locks a', hint: 'Use b' };
 const access = { kind: 'access', machines: ['m2'], message: 'an item reads x', hint: 'Add --include ~' };
-const read = (place: string, more: object = {}) => ({ access: `reads ${place}/f`, place, isWritten: false, ...more });
+const read = (place: string, more: object = {}) => ({
+  node: 'm2',
+  access: `reads ${place}/f`,
+  place,
+  isWritten: false,
+  ...more,
+});
 
 it('a refusal has its cause, its remedy, and the mark of its senders', () =>
   expect(listNotes([lock, { ...lock, machines: ['m1'], message: 'no\nnote: \u001b[G' }])).toEqual([
-    'advice: [m2 and m3] ran no item, because an item locks a. Use b',
+    'advice: [m2] and m3 ran no item, because an item locks a. Use b',
     'advice: [m1] could not run some items, because no note: \\u001b[G. Use b',
   ]));
 
@@ -26,11 +32,13 @@ it('a note does not repeat the failure of the job', () =>
   expect(listNotes([lock], {}, { failure: { message: 'm2: an item locks a' } })).toEqual([]));
 
 it('a clash is a warning, and comes last', () =>
-  expect(listNotes([{ ...lock, kind: 'clash' }, lock]).at(-1)).toBe('warning: [m2 and m3] an item locks a. Use b'));
+  expect(listNotes([{ ...lock, kind: 'clash' }, lock]).at(-1)).toBe(
+    'warning: [m2] and m3 found that an item locks a. Use b',
+  ));
 
 it('all idle hosts share one note, in which a late login explains only a host that has not answered', () => {
   const causes = [
-    { kind: 'unused', machines: ['m2'], message: 'it fetched' },
+    { kind: 'slow', machines: ['m1', 'm2'], message: 'it fetched' },
     { kind: 'unasked', machines: [...Object.keys(hosts).slice(2), 'saved'], message: 'it was short' },
   ];
   expect(
@@ -56,7 +64,7 @@ describe('the flags for private paths', () => {
     ]));
 
   it('continue a failed job', () =>
-    expect(listNotes([], { includes }, { state: 'failed' })[0]).toMatch(
+    expect(listNotes([], { includes }, { state: 'failed', failure: { code: 'COPY_REFUSED', message: '' } })[0]).toMatch(
       /\n {2}das retry j-1 --include ~\/a --include/,
     ));
 

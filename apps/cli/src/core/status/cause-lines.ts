@@ -8,6 +8,7 @@ type Cause = Account['causes'][number];
 
 /** The fields of a refused access that these notes need. `place` is quoted for a shell. */
 interface Include {
+  readonly node: string;
   readonly access: string;
   readonly place: string;
   readonly isWritten: boolean;
@@ -29,72 +30,74 @@ export interface CauseNote {
   readonly key: string;
 }
 
-/** Returns the notes, the most urgent one last. With `isBrief`, they omit idle machines that the job does not name. */
+/** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle host of `-S`. */
 export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCauses, isBrief: boolean): CauseNote[] {
   // The failure of the job has its own lines.
   const causes = (job.account?.causes ?? []).filter(({ message }) => job.failure?.message.includes(message) !== true);
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));
-  const withoutAccess = [...new Set(select('access').flatMap(({ machines }) => machines))];
+  const isShown = (name: string): boolean => !isBrief || (isNamed(job, name) && isIdle(job, name));
+  const delays = select('slow', 'lost', 'unused', 'unasked').map((one) => ({
+    ...one,
+    machines: one.machines.filter(isShown),
+  }));
   const refused = includes.length > 0 ? select('refused') : select('refused', 'access');
+  const isCredential = ({ risk }: Include): boolean => risk === 'credential';
   return [
-    ...explainIdleness(
-      select('lost', 'unused', 'unasked'),
-      new Map(lateHosts),
-      (name) => !isBrief || isNamed(job, name),
+    ...explainDelays(job, delays, new Map(lateHosts)),
+    ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
+    // Credentials get their own note, so that nobody pastes them together with harmless paths.
+    ...suggestIncludes(job, includes.filter(isCredential)),
+    ...suggestIncludes(
+      job,
+      includes.filter((one) => !isCredential(one)),
     ),
-    ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because `)),
-    ...suggestIncludes(job, withoutAccess, includes),
-    ...select('clash').map((one) => quoteCause('warning', one, '')),
+    ...select('clash').map((one) => quoteCause('warning', one, 'found that')),
   ];
 }
 
-/** A node has written this text, so it gets the mark of its senders. */
-const quoteCause = (level: CauseNote['level'], cause: Cause, lead: string): CauseNote => ({
-  level,
-  text: markSender(formatMachines(cause.machines), lead + appendHint(cause)),
-  key: cause.hint ?? cause.message,
-});
-
-function describeLoss({ account, state }: JobView, names: readonly string[]): string {
-  const hasWorked = account?.machines.some(({ name, items }) => items > 0 && names.includes(name));
-  return hasWorked === true || state !== 'succeeded' ? 'could not run some items' : 'ran no item';
+/** The first machine has written the text, so its mark begins the note: `[m2] and m3 …`. */
+function quoteCause(level: CauseNote['level'], cause: Cause, lead: string): CauseNote {
+  const [author = '', ...rest] = cause.machines;
+  const others = rest.length === 0 ? '' : `and ${rest.length === 1 ? rest.join() : `${rest.length} others`} `;
+  return { level, text: markSender(author, `${others}${lead} ${appendHint(cause)}`), key: cause.message };
 }
 
-/** All idle machines share one note, because nothing is wrong. */
-function explainIdleness(
-  causes: readonly Cause[],
-  late: ReadonlyMap<string, string>,
-  isShown: (name: string) => boolean,
-): CauseNote[] {
+const isIdle = ({ account, state }: JobView, machine: string): boolean =>
+  state === 'succeeded' && account?.machines.some(({ name, items }) => name === machine && items > 0) === false;
+
+const describeLoss = (job: JobView, names: readonly string[]): string =>
+  names.every((name) => isIdle(job, name)) ? 'ran no item' : 'could not run some items';
+
+/** All delays share one note, because nothing is wrong. */
+function explainDelays(job: JobView, causes: readonly Cause[], late: ReadonlyMap<string, string>): CauseNote[] {
   const groups = new Map<string, string[]>();
   for (const { kind, machines, message } of causes)
-    for (const name of machines.filter(isShown)) {
+    for (const name of machines) {
       const reason = (kind === 'unasked' ? late.get(name) : undefined) ?? message;
       groups.set(reason, [...(groups.get(reason) ?? []), name]);
     }
-  const sentences = [...groups].map(([reason, names]) => `${formatMachines(names)} ran no item, because ${reason}`);
+  const sentences = [...groups].map(
+    ([reason, names]) => `${formatMachines(names)} ${describeLoss(job, names)}, because ${reason}`,
+  );
   return sentences.length > 0 ? [{ level: 'idle', text: sentences.join('. '), key: '' }] : [];
 }
 
-/** Credentials get their own note, so that nobody pastes them together with harmless paths. */
-function suggestIncludes(job: JobView, names: readonly string[], includes: readonly Include[]): CauseNote[] {
-  const loss = `${formatMachines(names) || 'other machines'} ${describeLoss(job, names)}`;
-  const isCredential = ({ risk }: Include): boolean => risk === 'credential';
-  return [includes.filter(isCredential), includes.filter((one) => !isCredential(one))].flatMap((group) => {
-    if (group[0] === undefined) return [];
-    const flags = listValues(group).map((value) => `--include ${value}`);
-    const more = flags.length > 1 ? `, and items need ${formatCount(flags.length - 1, 'more private path')}` : '';
-    const secrets = group.some(({ risk }) => risk === 'hidden') ? ', with any secret there' : '';
-    const aim = isCredential(group[0]) ? 'To give these credentials to other machines' : `To permit that${secrets}`;
-    const step = canRetry(job) ? `run:\n  das retry ${job.id}` : 'add this to the options of the job:\n ';
-    const text = `${loss}, because an item ${group[0].access}, which is private${more}. ${aim}, ${step} ${flags.join(' ')}`;
-    return { level: 'advice', text, key: flags.join() };
-  });
+function suggestIncludes(job: JobView, includes: readonly Include[]): CauseNote[] {
+  const [first] = includes;
+  if (first === undefined) return [];
+  const names = [...new Set(includes.map(({ node }) => node))];
+  const flags = listValues(includes).map((value) => `--include ${value}`);
+  const more = flags.length > 1 ? `, and items need ${formatCount(flags.length - 1, 'more private path')}` : '';
+  const event = `${formatMachines(names)} ${describeLoss(job, names)}, because an item ${first.access}, which is private${more}`;
+  const secrets = includes.some(({ risk }) => risk === 'hidden') ? ', with any secret there' : '';
+  const aim = first.risk === 'credential' ? 'To give these credentials to other machines' : `To permit that${secrets}`;
+  const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : 'add this to the options of the job:\n ';
+  return [{ level: 'advice', text: `${event}. ${aim}, ${step} ${flags.join(' ')}`, key: flags.join() }];
 }
 
-/** A command of `das exec` has no items, and a program adds the items of an open job. */
-const canRetry = ({ state, items, command, open }: JobView): boolean =>
-  state === 'failed' && items.final && (command ?? open) === undefined;
+/** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */
+export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly Include[]): boolean =>
+  includes.length > 0 && failure?.code === 'COPY_REFUSED' && items.final && (command ?? open) === undefined;
 
 function listValues(includes: readonly Include[]): string[] {
   const written = new Set(includes.flatMap(({ place, isWritten }) => (isWritten ? place : [])));

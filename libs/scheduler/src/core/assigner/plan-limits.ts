@@ -33,7 +33,7 @@ const fitsCharsMax = 64 * 1024;
 export function takeFits({ unsavedFits }: AssignerState): AssignerState['unsavedFits'] {
   let chars = 0;
   const end = unsavedFits.findIndex((fit) => (chars += JSON.stringify(fit).length) > fitsCharsMax);
-  return unsavedFits.splice(0, end < 0 ? unsavedFits.length : end);
+  return unsavedFits.splice(0, end < 0 ? unsavedFits.length : Math.max(1, end));
 }
 
 /** Maximum number of attempts in one stop request. Their IDs need at most half of a message. */

@@ -6,6 +6,7 @@ import {
   accountLimits,
   backlogMsMin,
   causeSchema,
+  fitsAnySlot,
   listWantedHosts,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
@@ -30,7 +31,7 @@ export function createAccount(job: JobRecord, stored: readonly JobNode[]): Accou
     ],
     ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumOf(rest, countItems) } }),
     causes: groupCauses([
-      ...own.map((row) => [row.node, listRefusals(row)] as const),
+      ...own.map((row) => [row.node, listReturns(row)] as const),
       ...others.map((row) => [row.node, listCauses(job, row)] as const),
     ]),
     ...(speedUp !== undefined && { speedUp }),
@@ -50,13 +51,14 @@ const toShare = ({ node: name, work }: JobNode): MachineShare => ({
   ...(work?.fetchedBytes !== undefined && { fetchedBytes: work.fetchedBytes }),
 });
 
-const listRefusals = ({ saved }: JobNode): Cause[] =>
+/** Returns the causes for which a node has given items back. */
+const listReturns = ({ saved }: JobNode): Cause[] =>
   (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
 
 /** A delay matters only if the machine has done nothing until the end. Its latest delay is then the cause. */
 function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
-  const [refusals, { work, saved }] = [listRefusals(row), row];
-  if (refusals.length > 0 || work !== undefined || job.state !== 'succeeded') return refusals;
+  const [returns, { work, saved }] = [listReturns(row), row];
+  if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
   const message = explainIdleness(job, row);
   return [saved?.causes?.at(-1) ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
 }
@@ -66,20 +68,24 @@ function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, 
   const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
   if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin) return `the job was too short: ${rule}`;
   if (saved?.fit.kind === 'needsCopy') return `too little work was left: ${rule}`;
-  return `all items ${saved === undefined ? 'found a slot elsewhere first' : 'ended elsewhere first'}`;
+  if (saved !== undefined) return 'all items ended elsewhere first';
+  const fitsAll = spec.options.placement === undefined && fitsAnySlot(spec.options);
+  return fitsAll
+    ? 'all items found a slot elsewhere first'
+    : 'none was sent there; compare das nodes with the labels and sizes that the job needs';
 }
 
-/** Names each cause once, with the first text that a machine has given for it. */
+/** Names each cause once, with the first text that a machine has given for it. One machine can neither replace the hint of another, nor displace its cause. */
 function groupCauses(nodes: readonly (readonly [NodeId, readonly Cause[]])[]): Account['causes'] {
   const groups = new Map<string, Account['causes'][number]>();
   for (const [node, causes] of nodes)
     for (const { topic, ...cause } of causes) {
-      const key = `${cause.kind} ${topic}`;
+      const key = `${cause.kind} ${topic} ${cause.hint}`;
       if (!groups.has(key)) groups.set(key, { ...cause, machines: [] });
       const { machines } = groups.get(key)!;
       if (machines.length < accountLimits.machinesMax) machines.push(node);
     }
   return causeSchema.shape.kind.options.flatMap((kind) =>
-    [...groups.values()].filter((group) => group.kind === kind).slice(0, accountLimits.causesPerKindMax),
+    [...groups.values()].filter((group) => group.kind === kind).slice(0, 2 * accountLimits.causesPerKindMax),
   );
 }

@@ -2,7 +2,7 @@ import { spareReasons, type CopyProgress, type NodeAttempt } from '@das/contract
 import { canCut, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { countHostRoom } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
-import { recordCause, toDelay } from '../fit/causes.js';
+import { recordCause, slowCopy } from '../fit/causes.js';
 import { endAttempt } from '../parts.js';
 import { countFree } from '../queues/tracked-node.js';
 import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from '../state.js';
@@ -138,10 +138,8 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
 
 /** Ends an attempt whose node has agreed to a take-back. Its part runs in place, and the node gets no strike. */
 export function finishTakeBack(state: AssignerState, job: TrackedJob, live: LiveAttempt, now: number): void {
-  if (live.onCopy !== undefined && job.fits.isFetching(live.node)) {
-    job.fits.wastedMs += calculateServingMs(live.onCopy);
-    recordCause(state, job, live.node, toDelay('fetching'));
-  }
+  if (live.onCopy !== undefined) recordCause(state, job, live.node, slowCopy);
+  if (live.onCopy !== undefined && job.fits.isFetching(live.node)) job.fits.wastedMs += calculateServingMs(live.onCopy);
   job.progressed = true;
   endAttempt(state, live, spareReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
 }

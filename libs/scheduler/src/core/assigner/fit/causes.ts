@@ -33,7 +33,6 @@ export const toRefusal = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, 
 });
 
 const delays = {
-  fetching: 'fetching your programs and files took longer than running the items on your machine',
   costly: 'other machines had already fetched your files in vain',
   turn: 'other machines were still fetching your files',
   pinned: 'only your machine could run the waiting items',
@@ -47,3 +46,9 @@ export type Delay = keyof typeof delays;
 export const toDelay = (topic: Delay): Cause => ({ kind: 'unused', topic, message: delays[topic] });
 
 export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost' };
+
+export const slowCopy: Cause = {
+  kind: 'slow',
+  topic: '',
+  message: 'fetching your programs and files took too long, so your machine took the items back',
+};

@@ -474,6 +474,20 @@ describe('the leader records', () => {
     expect(listCauses()).toEqual([...Array.from('abcde', (topic) => `refused: ${topic}`), 'clash: g']);
   });
 
+  it('the longest texts that a node can send, and then plans on', () => {
+    startTrial();
+    for (let at = 0; at < 10; at += 1) {
+      const text = `${at}`.padEnd(600, '\u0001');
+      giveBack(
+        'lab',
+        { ...sentHome, message: text, hint: text },
+        { refusal: { kind: at % 2 ? 'clash' : 'refused', topic: text } },
+      );
+      commit('lab');
+    }
+    expect([listCauses().length, cluster.state.isPlanFull]).toEqual([10, false]);
+  });
+
   it('that a copy has waited for its turn to fetch', () => {
     start({ own: 1, lab: 1, 'lab-2': 1, 'lab-3': 1 });
     waitForCopies();
@@ -490,7 +504,7 @@ describe('the leader records', () => {
     cluster.finish(listLive('lab')[0]!, { outcome: 'abandoned', isTakenBack: true });
     lose('lab');
     expect(listCauses()).toEqual([
-      expect.stringMatching(/^unused: fetching your programs/),
+      expect.stringMatching(/^slow: fetching your programs/),
       'lost: the connection was lost',
     ]);
   });
