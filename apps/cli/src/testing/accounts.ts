@@ -1,13 +1,14 @@
 import type { Account } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
 
 /** Returns an account with the items of each machine. `node-1` is the submitter's. */
 export function createAccount(shares: Record<string, number>, more: object = {}): Account {
   const machines = Object.entries(shares).map(([name, items]) => ({
-    name,
+    name: parseNodeId(name),
     items,
     ...(name === 'node-1' && { isSubmitter: true }),
   }));
-  return { machines, causes: [], ...more } as Account;
+  return { machines, causes: [], ...more };
 }
 
 /** Returns the shares of the hosts from `m1` on. */

@@ -1,8 +1,8 @@
-import { type Account, appendHint, formatList } from '@das/contracts';
+import type { Account } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatNumber } from '../format.js';
 
-/** Returns the name, the items and the fetched bytes of each machine. The items of all rows add up to those of the job. */
+/** Returns the name, the items and the fetched bytes of each machine. The items of all rows add up to the items of the job. */
 export function listMachineRows({ machines, unlisted }: Account, keptItems: number | undefined): string[][] {
   const toRow = (name: string, items: number, bytes = 0) => [
     name,
@@ -23,7 +23,7 @@ export const describeGain = ({ speedUp }: Account): string | undefined =>
 
 /** Only the submitter's machine knows which flags permit a path. */
 export function describeCause(cause: Account['causes'][number], job: string): string {
-  const [names, text] = [formatList(cause.machines), `${appendHint(cause)}.`];
+  const [names, text] = [cause.machines.join(', '), `${[cause.message, cause.hint].filter(Boolean).join('. ')}.`];
   if (cause.kind === 'clash') return `Warning from ${names}: ${text}`;
   const remedy = cause.kind === 'access' ? ` On the submitter's machine, das job ${job} shows how to permit that.` : '';
   const isRefusal = ['access', 'refused', 'slow'].includes(cause.kind);

@@ -3,7 +3,7 @@ import { suggestOwnMachine } from './own-machine-hint.js';
 
 it.each([
   [{ hosts: { own: 0, m2: null } }, 'Use b', 'Use b. Or let your machine run it: omit 0/:'],
-  [{ placement: { name: ['m2'] } }, '', 'To let your machine run the item, omit --node'],
+  [{ placement: { name: ['m2'] } }, '', 'to let your machine run the item, omit --node'],
   [{ hosts: { own: 0 }, placement: { site: ['lab'] } }, '', 'omit 0/: and --label'],
   [{ hosts: { m2: null } }, '', 'give it slots'],
 ])('the hint names what the person has typed: %j', (options, remedy, text) => {

@@ -9,5 +9,5 @@ export function suggestOwnMachine({ options, workspace }: Pick<JobSpec, 'options
     ...keys.map((key) => (key === 'name' || key === 'id' ? '--node' : '--label')),
   ]);
   const step = typed.size > 0 ? `omit ${[...typed].join(' and ')}` : 'give it slots with das up --slots N or das join';
-  return remedy === '' ? `To let your machine run the item, ${step}` : `${remedy}. Or let your machine run it: ${step}`;
+  return remedy === '' ? `to let your machine run the item, ${step}` : `${remedy}. Or let your machine run it: ${step}`;
 }

@@ -62,7 +62,7 @@ describe('a host', () => {
     while (!states.has('failed')) {
       await new Promise(setImmediate);
       states.add(host.view.state);
-      await clock.advance(1_000);
+      clock.advance(1_000);
     }
     expect([await logins, ...states]).toEqual([4, 'connecting', 'failed']);
   });

@@ -11,7 +11,7 @@ export interface Access {
   readonly folders: readonly string[];
 }
 
-/** Records that the person is told of an access. Returns whether any machine gets these folders for the first time. An error only repeats the note. */
+/** Records that the person gets the note about an access. Returns whether any machine gets these folders for the first time. An error only repeats the note. */
 export function markAnnounced(proofs: ProofFolder, { cluster, nodes, folders }: Access): boolean {
   const shelf = join(proofs.path, 'announced');
   const toFile = (node: string): string =>

@@ -51,7 +51,7 @@ const toShare = ({ node: name, work }: JobNode): MachineShare => ({
   ...(work?.fetchedBytes !== undefined && { fetchedBytes: work.fetchedBytes }),
 });
 
-/** Returns the causes for which a node has given items back. */
+/** Returns the causes for which a node has returned items. */
 const listReturns = ({ saved }: JobNode): Cause[] =>
   (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
 

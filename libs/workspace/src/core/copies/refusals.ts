@@ -111,7 +111,7 @@ export function explainRefusal(refusal: CopyRefusal, folders: Folders = { folder
     write: explainAccess(refusal, folders),
     changed:
       detail === 'written'
-        ? [`an item writes ${shown}, which another item or program has changed meanwhile`, clashHint]
+        ? [`an item writes ${shown}, which another item or program has changed at the same time`, clashHint]
         : [`${shown} has changed while an item used it`, editHint],
     shared:
       detail === 'open'

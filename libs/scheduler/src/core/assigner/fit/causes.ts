@@ -50,5 +50,5 @@ export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connecti
 export const slowCopy: Cause = {
   kind: 'slow',
   topic: '',
-  message: 'fetching your programs and files took too long, so your machine took the items back',
+  message: 'getting ready and fetching your files took too long, so your machine took the items back',
 };

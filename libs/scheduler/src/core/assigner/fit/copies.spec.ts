@@ -504,7 +504,7 @@ describe('the leader records', () => {
     cluster.finish(listLive('lab')[0]!, { outcome: 'abandoned', isTakenBack: true });
     lose('lab');
     expect(listCauses()).toEqual([
-      expect.stringMatching(/^slow: fetching your programs/),
+      expect.stringMatching(/^slow: .* fetching your files/),
       'lost: the connection was lost',
     ]);
   });
