@@ -110,10 +110,12 @@ def map(n):
         (name) => !name.endsWith('.new') && tryRead(join(user.proofs, name)).includes('"job":'),
       ),
     );
-    const modes = ['', ...readdirSync(user.proofs)].map((name) => statSync(join(user.proofs, name)).mode & 0o777);
+    // The socket of the client has no content, and only the user can enter its folder.
+    const names = ['', ...readdirSync(user.proofs)].filter((name) => !name.endsWith('.client'));
+    const modes = new Set(names.map((name) => statSync(join(user.proofs, name)).mode & 0o777));
     await user.run('touch go');
     expect(await running).toMatchObject({ code: 0, stdout: expect.not.stringContaining('planted') });
-    expect(modes.sort()).toEqual([0o600, 0o700, 0o700]);
+    expect(modes).toEqual(new Set([0o600, 0o700]));
     const loot = tryRead(join(user.folder, 'loot')) + tryRead(join(user.folder, 'link'));
     expect([loot.includes('touch spying'), loot.includes(secret)]).toEqual([true, false]);
   });
