@@ -1,4 +1,4 @@
-// Measures whether a second machine pays: `node bench/second-machine.mjs [--rounds 3] [--programs gzip,g++] [--cases short,long,far,poor,cost,gain]`.
+// Measures whether a second machine pays: `node bench/second-machine.mjs [--rounds 3] [--programs gzip,g++] [--cases short,long,far,poor,cost]`.
 // `--shortSeconds 30` and `--longSeconds 120` set the size of the jobs.
 // Each machine has one core and one slot, and the limit is xargs on both cores. One round of all cases takes about half an hour. The figures
 // are added to bench/results/second-machine.json. Exit code 1 if an output differs from the output of xargs, or if a first job is slower than
@@ -20,7 +20,7 @@ const options = readOptions({
   shortSeconds: 30,
   longSeconds: 120,
   programs: Object.keys(ordinaryJobs).join(),
-  cases: 'short,long,far,poor,cost,gain',
+  cases: 'short,long,far,poor,cost',
 });
 const links = { far: { latencyMs: 30, megabits: 100 }, poor: { latencyMs: 200, megabits: 2 } };
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
@@ -79,22 +79,6 @@ async function measureShort(site, job, cases) {
   };
 }
 
-/** Returns the gain that `das` prints, divided by the measured gain. It is 0 if `das` prints none. */
-async function measureGain(site, job, cases) {
-  if (!cases.has('gain')) return {};
-  await prepare(site, job, Math.round(options.shortSeconds / job.itemSeconds));
-  const alone = await runDas(site, job);
-  const compare = async () => {
-    await site.laptop.shell('touch in/*');
-    const { estimate = 0, seconds } = await runDas(site, job, alone);
-    return estimate / (alone.seconds / seconds);
-  };
-  return withColdNode(site, undefined, async () => ({
-    firstEstimate: await compare(),
-    secondEstimate: await compare(),
-  }));
-}
-
 async function measureLong(site, job, cases) {
   if (!cases.has('long') && !cases.has('far')) return {};
   await prepare(site, job, Math.round(options.longSeconds / job.itemSeconds));
@@ -130,11 +114,7 @@ async function measureProgram(site, name, cases) {
     await runXargs(site, ordinaryJobs[name], [0]),
   ];
   const job = { ...ordinaryJobs[name], itemSeconds: seconds / sample };
-  return {
-    ...(await measureShort(site, job, cases)),
-    ...(await measureGain(site, job, cases)),
-    ...(await measureLong(site, job, cases)),
-  };
+  return { ...(await measureShort(site, job, cases)), ...(await measureLong(site, job, cases)) };
 }
 
 const file = getResultPath('second-machine.json');

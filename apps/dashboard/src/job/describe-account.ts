@@ -18,9 +18,6 @@ export function listMachineRows({ machines, unlisted }: Account, keptItems: numb
   ];
 }
 
-export const describeGain = ({ speedUp }: Account): string | undefined =>
-  speedUp ? `About ${speedUp.toFixed(1)} times as fast as the submitter's machine alone` : undefined;
-
 /** Only the submitter's machine knows which flags permit a path. */
 export function describeCause(cause: Account['causes'][number], job: string): string {
   const [names, text] = [cause.machines.join(', '), `${[cause.message, cause.hint].filter(Boolean).join('. ')}.`];

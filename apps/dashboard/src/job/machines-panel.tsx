@@ -4,7 +4,7 @@ import { client } from '../api.js';
 import { hasEnded } from '../live/use-job.js';
 import { Panel } from '../ui/panel.js';
 import { DataTable } from './data-table.js';
-import { describeCause, describeGain, listMachineRows } from './describe-account.js';
+import { describeCause, listMachineRows } from './describe-account.js';
 import styles from './report.module.css';
 
 /** Pause between two requests while the job runs (ms). The stream of a job does not contain its account. */
@@ -21,7 +21,7 @@ export function MachinesPanel({ job }: { readonly job: JobView }) {
   const { account, keptItems } = hasEnded(job) ? job : (data ?? job);
   if (account === undefined || account.machines.length === 0) return null;
   return (
-    <Panel title="Machines" note={describeGain(account)}>
+    <Panel title="Machines">
       <DataTable label="The items of each machine" columns={['Machine', 'Items', 'Fetched']}>
         {listMachineRows(account, keptItems).map((cells) => (
           <tr key={cells[0]}>

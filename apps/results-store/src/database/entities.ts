@@ -152,11 +152,8 @@ class CommitCounterEntity {
 class JobNodeEntity {
   @PrimaryColumn('int') job_no!: number;
   @PrimaryColumn('text') node!: string;
-  @Column('bigint') items!: number;
+  @Column('bigint', { nullable: true }) items!: number | null;
   @Column('bigint', { nullable: true }) fetched_bytes!: number | null;
-  @Column('bigint') busy_ms!: number;
-  @Column('bigint', { nullable: true }) first_at!: number | null;
-  @Column('bigint', { nullable: true }) last_at!: number | null;
   @Column('text', { nullable: true }) fit!: string | null;
 }
 

@@ -48,7 +48,7 @@ export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly 
   const sums = new Map<string, JobNodeWork>();
   for (const { job, task } of accepted) {
     const key = `${job.no} ${task.request.node}`;
-    const work = addNodeWork(sums.get(key), task.request, job.now);
+    const work = addNodeWork(sums.get(key), task.request);
     if (work !== undefined) sums.set(key, { ...work, no: job.no });
   }
   if (sums.size > 0) writeAtCommit(createWorkUpsert([...sums.values()]));

@@ -1,5 +1,5 @@
 import { type NodeFit, limits } from '@das/contracts';
-import type { JobId } from '@das/kernel';
+import type { JobId, NodeId } from '@das/kernel';
 import type { JobNode, NodeWork } from '@das/store';
 import type { Query } from '../database/database.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
@@ -9,11 +9,9 @@ export type JobNodeWork = NodeWork & { readonly no: number };
 
 /** Adds to the sums of the nodes. Each job and node may appear once. The rows are locked in a fixed order, which prevents deadlocks. */
 export const createWorkUpsert = (rows: readonly JobNodeWork[]): Sql => sql`
-  insert into job_nodes as n (job_no, node, items, fetched_bytes, busy_ms, first_at, last_at)
-  select * from ${toTable(rows, 'no int, node text, items bigint, "fetchedBytes" bigint, "busyMs" bigint, "firstAt" bigint, "lastAt" bigint')}
-  order by no, node
-  on conflict (job_no, node) do update set items = n.items + excluded.items, busy_ms = n.busy_ms + excluded.busy_ms,
-    first_at = least(n.first_at, excluded.first_at), last_at = greatest(n.last_at, excluded.last_at),
+  insert into job_nodes as n (job_no, node, items, fetched_bytes)
+  select * from ${toTable(rows, 'no int, node text, items bigint, "fetchedBytes" bigint')} order by no, node
+  on conflict (job_no, node) do update set items = coalesce(n.items, 0) + excluded.items,
     fetched_bytes = coalesce(n.fetched_bytes + excluded.fetched_bytes, n.fetched_bytes, excluded.fetched_bytes)`;
 
 /** Sets the states of nodes. The last entry of a job and node counts. The rows are locked in the same order as by a commit. */
@@ -21,25 +19,19 @@ export function createFitUpsert(fits: readonly (NodeFit & { readonly no: number 
   const rows = new Map(
     fits.map(({ no, node, ...saved }) => [`${no} ${node}`, { no, node, fit: JSON.stringify(saved) }]),
   );
-  return sql`insert into job_nodes (job_no, node, fit, items, busy_ms)
-    select *, 0, 0 from ${toTable([...rows.values()], 'no int, node text, fit text')} order by no, node
+  return sql`insert into job_nodes (job_no, node, fit)
+    select * from ${toTable([...rows.values()], 'no int, node text, fit text')} order by no, node
     on conflict (job_no, node) do update set fit = excluded.fit`;
 }
 
-interface Row extends Omit<NodeWork, 'fetchedBytes' | 'lastAt'> {
-  readonly fetchedBytes: number | null;
-  readonly lastAt: number | null;
-  readonly fit: string | null;
-}
-
 export async function readJobNodes(query: Query, job: JobId): Promise<JobNode[]> {
-  const rows = await query<Row>(
-    sql`select node, items, fetched_bytes as "fetchedBytes", busy_ms as "busyMs", first_at as "firstAt", last_at as "lastAt", fit
-      from job_nodes where job_no = (select no from jobs where id = ${job}) order by node limit ${limits.nodesMax}`,
+  const rows = await query<{ node: NodeId; items: number | null; fetched_bytes: number | null; fit: string | null }>(
+    sql`select node, items, fetched_bytes, fit from job_nodes where job_no = (select no from jobs where id = ${job})
+      order by node limit ${limits.nodesMax}`,
   );
-  return rows.map(({ fit, lastAt, fetchedBytes, ...work }) => ({
-    node: work.node,
-    work: lastAt === null ? undefined : { ...work, lastAt, fetchedBytes: fetchedBytes ?? undefined },
+  return rows.map(({ node, items, fetched_bytes, fit }) => ({
+    node,
+    work: items === null ? undefined : { node, items, fetchedBytes: fetched_bytes ?? undefined },
     saved: fit === null ? undefined : (JSON.parse(fit) as JobNode['saved']),
   }));
 }

@@ -50,9 +50,5 @@ export const accountSchema = z.object({
         .extend({ machines: z.array(nodeIdSchema).describe('the text comes from the first one') }),
     )
     .describe('why machines have not run items, the most urgent cause first'),
-  speedUp: z
-    .number()
-    .optional()
-    .describe("estimated speed, as a multiple of the submitter's machine alone; omitted if the times do not show it"),
 });
 export type Account = z.infer<typeof accountSchema>;

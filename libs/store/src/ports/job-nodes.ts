@@ -7,11 +7,6 @@ export interface NodeWork {
   readonly node: NodeId;
   readonly items: number;
   readonly fetchedBytes: number | undefined;
-  /** The time of its items in all slots (ms). */
-  readonly busyMs: number;
-  /** The start of its first part, and its last commit (ms since 1970). */
-  readonly firstAt: number;
-  readonly lastAt: number;
 }
 
 /** The row of a job and a node. The commits add the work, and the leader adds the rest. */
@@ -21,23 +16,15 @@ export interface JobNode {
   readonly saved?: Omit<NodeFit, 'node'> | undefined;
 }
 
-/** Adds a commit at the time `now` to the work of its node. Returns undefined if the job has no account. */
-export function addNodeWork(before: NodeWork | undefined, request: CommitRequest, now: number): NodeWork | undefined {
+/** Adds a commit to the work of its node. Returns undefined if the job has no account. */
+export function addNodeWork(before: NodeWork | undefined, request: CommitRequest): NodeWork | undefined {
   const { node, sandbox, timing, done, attempt, hasHosts } = request;
   if (timing === undefined || (sandbox !== undefined && (timing.fetchedBytes ?? hasHosts) === undefined))
     return undefined;
   const items = attempt.part.startsWith('map:') ? done.reduce((sum, { from, to }) => sum + to - from, 0) : 0;
-  // A node can claim any time, and the sum must fit its column.
-  const busyMs = Math.round(Math.min(request.busyMs, 2 ** 31));
-  return {
-    node,
-    items: items + (before?.items ?? 0),
-    fetchedBytes:
-      timing.fetchedBytes === undefined ? before?.fetchedBytes : timing.fetchedBytes + (before?.fetchedBytes ?? 0),
-    busyMs: busyMs + (before?.busyMs ?? 0),
-    firstAt: Math.min(now - busyMs, before?.firstAt ?? now),
-    lastAt: now,
-  };
+  const fetchedBytes =
+    timing.fetchedBytes === undefined ? before?.fetchedBytes : timing.fetchedBytes + (before?.fetchedBytes ?? 0);
+  return { node, items: items + (before?.items ?? 0), fetchedBytes };
 }
 
 /** Returns the states for a new leader. A commit shows that a node is in place, even if its leader ended before it could save that. */

@@ -29,25 +29,21 @@ export function listShares(job: Job, isHere: boolean): string[] {
   ];
 }
 
-const formatSpeedUp = (speedUp: number, isHere: boolean): string =>
-  `about ${speedUp.toFixed(speedUp < 10 ? 1 : 0)} times as fast as ${isHere ? 'this' : "the submitter's"} machine alone`;
-
-/** Returns the text that follows the number of items in the last line: ` (this machine 6, m2 6), about 1.7 times as fast as …`. */
+/** Returns the text that follows the number of items in the last line: ` (this machine 6, m2 6, 3 kept)`. */
 export function formatShares(job: Job, isHere: boolean): string {
-  const { keptItems, account: { speedUp } = {} } = job;
+  const { keptItems } = job;
   const shares = [...listShares(job, isHere), ...(keptItems === undefined ? [] : [`${formatNumber(keptItems)} kept`])];
-  return (shares.length > 0 ? ` (${shares.join(', ')})` : '') + (speedUp ? `, ${formatSpeedUp(speedUp, isHere)}` : '');
+  return shares.length > 0 ? ` (${shares.join(', ')})` : '';
 }
 
 /** Returns a line for each machine, such as `m2: 12 items, 285 MiB fetched`. */
-export function listMachineLines({ machines, unlisted, speedUp }: Account, isHere: boolean): string[] {
+export function listMachineLines({ machines, unlisted }: Account, isHere: boolean): string[] {
   const formatFetched = (bytes: number | undefined): string => (bytes ? `, ${formatBytes(bytes)} fetched` : '');
   return [
     ...machines.map(
       (one) => `${nameMachine(one, isHere)}: ${formatCount(one.items, 'item')}${formatFetched(one.fetchedBytes)}`,
     ),
     ...(unlisted ? [`${formatCount(unlisted.machines, 'other')}: ${formatCount(unlisted.items, 'item')}`] : []),
-    ...(speedUp ? [formatSpeedUp(speedUp, isHere)] : []),
   ];
 }
 

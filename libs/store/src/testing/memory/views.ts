@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../../core/pages.js';
-import { createAccount } from '../../ports/account/account.js';
+import { createAccount } from '../../ports/account.js';
 import { listFits } from '../../ports/job-nodes.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../../ports/reply-pages.js';

@@ -172,7 +172,7 @@ function apply(
   for (const part of [...decision.settled, ...decision.children]) job.parts.set(part.part, part);
   for (const key of [...job.staged.keys()]) if (key.startsWith(`${request.attempt.part} `)) job.staged.delete(key);
   if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
-  const work = addNodeWork(job.nodeWork.get(request.node)?.work, request, context.clock.now());
+  const work = addNodeWork(job.nodeWork.get(request.node)?.work, request);
   if (work !== undefined)
     job.nodeWork.set(request.node, { ...job.nodeWork.get(request.node), node: request.node, work });
   if (decision.sealed === undefined) return;

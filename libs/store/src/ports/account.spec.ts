@@ -1,22 +1,21 @@
 import type { Cause, JobRecord } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { createJobSpec } from '../../testing/contract/scenario.js';
-import type { JobNode, NodeWork } from '../job-nodes.js';
+import { createJobSpec } from '../testing/contract/scenario.js';
+import type { JobNode } from './job-nodes.js';
 import { createAccount } from './account.js';
 
 const spec = createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: ['own', 'own-2'].map(parseNodeId) } });
 
 /** A job of 12 items that has succeeded after a minute. */
-const createJob = (more: Partial<JobRecord> = {}, options: object = {}) =>
+const createJob = (more: Partial<JobRecord> = {}) =>
   ({
-    spec: { ...spec, options: { ...spec.options, hosts: { m2: null }, ...options } },
+    spec: { ...spec, options: { ...spec.options, hosts: { m2: null } } },
     ...{ state: 'succeeded', items: 12, createdAt: 0, finishedAt: 60_000, ...more },
   }) as JobRecord;
 
-/** By default, one slot has worked for the whole minute. */
-function ran(name: string, items: number, more: Partial<NodeWork> = {}): JobNode {
+function ran(name: string, items: number): JobNode {
   const [node, fetchedBytes] = [parseNodeId(name), name.startsWith('own') ? undefined : 0];
-  return { node, work: { node, items, fetchedBytes, busyMs: 60_000, firstAt: 0, lastAt: 60_000, ...more } };
+  return { node, work: { node, items, fetchedBytes } };
 }
 
 const idled = (name: string, ...causes: Cause[]): JobNode => ({
@@ -65,27 +64,4 @@ describe('the causes of an account', () => {
       { kind: 'refused', machines: ['m2', 'm10'], message: 'an item locks a' },
     ]);
   });
-});
-
-describe('the estimated gain', () => {
-  const halves = [ran('own', 6), ran('m2', 6)];
-  const oneRound = ran('own', 8, { busyMs: 8 * 60_000 });
-
-  it.each<[string, JobRecord, JobNode[], number | undefined]>([
-    ['equal machines', createJob(), halves, 2],
-    ['a long wait before the start', createJob({ createdAt: -60_000 }), halves, 1.5],
-    ['kept items', createJob({ items: 100, kept: 88 }), halves, 2],
-    ['a saved round of 8 slots', createJob(), [oneRound, ran('m2', 4, { busyMs: 4 * 60_000 })], 2],
-    [
-      'slots that were possibly free',
-      createJob(),
-      [oneRound, ran('m2', 4, { busyMs: 4 * 60_000, fetchedBytes: undefined })],
-      undefined,
-    ],
-    ['no item of the submitter', createJob(), [ran('m2', 12)], undefined],
-    ['one machine', createJob(), [ran('own', 12)], undefined],
-    ['one huge item', createJob(), [ran('own', 1), ran('m2', 11)], undefined],
-    ['a failed item', createJob({ items: 13 }), halves, undefined],
-    ['a limit for the whole job', createJob({}, { concurrency: 2 }), halves, undefined],
-  ])('with %s', (_, job, rows, speedUp) => expect(createAccount(job, rows).speedUp).toBe(speedUp));
 });

@@ -10,8 +10,7 @@ import {
   listWantedHosts,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { JobNode } from '../job-nodes.js';
-import { estimateSpeedUp, sumOf } from './speed-up.js';
+import type { JobNode } from './job-nodes.js';
 
 /** Returns what each machine has done for a job, and why it has not done more. A host appears even if it has never connected. */
 export function createAccount(job: JobRecord, stored: readonly JobNode[]): Account {
@@ -23,23 +22,21 @@ export function createAccount(job: JobRecord, stored: readonly JobNode[]): Accou
   const own = rows.filter(({ node }) => ownNodes.includes(node));
   const others = rows.filter(({ node }) => !ownNodes.includes(node)).sort(compareShares);
   const rest = others.slice(accountLimits.machinesMax);
-  const speedUp = estimateSpeedUp(job, listWork(own), listWork(others));
   return {
     machines: [
-      ...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items: sumOf(own, countItems) })),
+      ...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items: sumItems(own) })),
       ...others.slice(0, accountLimits.machinesMax).map(toShare),
     ],
-    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumOf(rest, countItems) } }),
+    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumItems(rest) } }),
     causes: groupCauses([
       ...own.map((row) => [row.node, listReturns(row)] as const),
       ...others.map((row) => [row.node, listCauses(job, row)] as const),
     ]),
-    ...(speedUp !== undefined && { speedUp }),
   };
 }
 
 const countItems = ({ work }: JobNode): number => work?.items ?? 0;
-const listWork = (rows: readonly JobNode[]) => rows.flatMap(({ work }) => work ?? []);
+const sumItems = (rows: readonly JobNode[]): number => rows.reduce((sum, row) => sum + countItems(row), 0);
 
 /** `lab2` precedes `lab10`. */
 const compareShares = (one: JobNode, other: JobNode): number =>
