@@ -49,8 +49,8 @@ interface ProgressOptions {
 
 export interface ProgressView {
   showEvent(event: JobEvent): void;
-  /** Adds the items of each machine to the bar. Undefined if there is no bar. */
-  readonly showShares?: ((shares: readonly string[]) => void) | undefined;
+  /** Adds the items of each machine to the bar. `done` is their sum, which replaces the count of the events. Undefined if there is no bar. */
+  readonly showShares?: ((shares: readonly string[], done: number) => void) | undefined;
   /** Removes the progress bar, so that other lines can follow. */
   close(): void;
 }
@@ -106,13 +106,13 @@ function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions)
     if (line !== lastLine) io.err(line);
     [lastLine, lastAt] = [line, clock.monotonic()];
   };
-  const shown: { progress?: JobProgress; shares?: readonly string[] } = {};
+  const shown: { progress?: JobProgress; shares?: readonly string[]; done?: number } = {};
   const showBar = (change: typeof shown): void => {
-    const { progress, shares } = Object.assign(shown, change);
-    if (progress !== undefined) io.showStatus?.(formatBar(progress, shares), bar);
+    const { progress, shares, done } = Object.assign(shown, change);
+    if (progress !== undefined) io.showStatus?.(formatBar({ ...progress, done: done ?? progress.done }, shares), bar);
   };
   return {
-    showShares: hasBar && showsProgress ? (shares) => showBar({ shares }) : undefined,
+    showShares: hasBar && showsProgress ? (shares, done) => showBar({ shares, done }) : undefined,
     showEvent(event) {
       if (event.event === 'log') io.err(formatLogLines(event));
       if (event.event === 'note') io.err(`note: ${event.message}`);

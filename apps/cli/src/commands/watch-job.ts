@@ -52,7 +52,8 @@ function followAccount(
   let isHere: boolean | undefined;
   void pollAccount(client, job, { everyMs: sharesMs, signal }, async (view) => {
     isHere ??= await isSubmittedHere(context, client, view).catch(() => false);
-    if (!signal.aborted) showShares(listShares(view, isHere));
+    const shares = listShares(view, isHere);
+    if (!signal.aborted && shares.length > 0) showShares(shares, view.items.committed);
   });
 }
 

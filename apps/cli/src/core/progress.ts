@@ -65,11 +65,11 @@ export const drawBar = (share: number, columns = barColumns): string =>
 
 /** The `shares` of the machines, and the news that one fetches files, take the room of the bar. So the line fits 80 columns. */
 export function formatBar(progress: JobProgress, shares: readonly string[] = []): string {
+  if (shares.length > 2) return ` ${formatProgress({ ...progress, isFetching: false }, shares)}`;
   if (progress.isFetching === true) return ` ${formatProgress({ ...progress, etaMs: undefined }, shares)}`;
   // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.
   const share = progress.final ? (progress.done + progress.failed) / Math.max(progress.total, 1) : 0;
-  const bar = shares.length > 2 ? '' : `${drawBar(share, shares.length > 0 ? shortBarColumns : barColumns)}  `;
-  return ` ${bar}${formatProgress(progress, shares)}`;
+  return ` ${drawBar(share, shares.length > 0 ? shortBarColumns : barColumns)}  ${formatProgress(progress, shares)}`;
 }
 
 /** Returns the label with which a worker begins the lines of a command that runs for one item, such as `item 4`. */

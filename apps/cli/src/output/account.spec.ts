@@ -54,7 +54,7 @@ describe('das run', () => {
       response.end(JSON.stringify(view('succeeded', { hosts, account })));
     const { err } = await stub.das(['run', 'job.py', '--range', '0:3']);
     expect(err.trim()).toMatch(
-      /3 items \(this machine 3, m1 0.*\nnote: m1.* ran no item, because the job was too short$/,
+      /3 items \(this machine 3, (m1 0|0 on 16 others)\)\nnote: m1.* ran no item, because the job was too short$/,
     );
   });
 });

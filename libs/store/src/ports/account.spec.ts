@@ -42,7 +42,8 @@ describe('the machines of an account', () => {
 describe('the causes of an account', () => {
   it.each<[string, JobNode[], Partial<JobRecord>, RegExp]>([
     ['a refusal hides a delay', [idled('m2', lock, fetching)], {}, /^an item locks a$/],
-    ['a delay', [idled('m2', fetching)], {}, /^it fetched$/],
+    ['the first delay', [idled('m2', fetching, { ...fetching, message: 'later' })], {}, /^it fetched$/],
+    ['a loss at the end', [idled('m2', fetching, { kind: 'lost', topic: '', message: 'lost' })], {}, /^lost$/],
     ['no delay of a machine that has worked', [{ ...idled('m2', fetching), ...ran('m2', 1) }], {}, /^$/],
     ['no delay before the end', [idled('m2', fetching)], { state: 'running' }, /^$/],
     ['no backlog', [idled('m2')], {}, /^too little work was left/],

@@ -52,12 +52,13 @@ const toShare = ({ node: name, work }: JobNode): MachineShare => ({
 const listReturns = ({ saved }: JobNode): Cause[] =>
   (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
 
-/** A delay matters only if the machine has done nothing until the end. Its latest delay is then the cause. */
+/** A delay matters only if the machine has done nothing until the end. Unless it was then lost, its first delay is the cause. */
 function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
   const [returns, { work, saved }] = [listReturns(row), row];
   if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
   const message = explainIdleness(job, row);
-  return [saved?.causes?.at(-1) ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
+  const delay = saved?.causes?.at(saved.causes.at(-1)?.kind === 'lost' ? -1 : 0);
+  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
 }
 
 /** The leader records each other reason for which it leaves a copy without a part. */

@@ -21,7 +21,10 @@ export function listShares(job: Job, isHere: boolean): string[] {
   const all = machines.filter(({ name, items, isSubmitter }) => isSubmitter ?? (items > 0 || isNamed(job, name)));
   if (all.every(({ isSubmitter }) => isSubmitter)) return [];
   const largest = all.toSorted((one, other) => other.items - one.items);
-  const rest = all.length > namedMax + 1 ? largest.slice(namedMax) : [];
+  const rest =
+    all.length > namedMax + 1
+      ? largest.filter(({ items, isSubmitter }, at) => at >= namedMax || (items === 0 && !isSubmitter))
+      : [];
   const restItems = rest.reduce((sum, { items }) => sum + items, unlisted.items);
   return [
     ...all.filter((one) => !rest.includes(one)).map((one) => `${nameMachine(one, isHere)} ${formatNumber(one.items)}`),
