@@ -1,6 +1,7 @@
 import type { JobRow, JobView, Report, Submission } from '@das/contracts';
 import { formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge } from '../format.js';
+import { describeCause } from './describe-account.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
 const sentencesMax = 2;
@@ -14,7 +15,10 @@ export function describeJob(
 ): string[] {
   // After an error, a note on speed would read as its cause. The report panel still shows it.
   const hasError = job.failure !== undefined;
-  const notes = hasError ? [] : (report?.notes ?? []).map(({ text }) => text);
+  // The report sees only idle slots, and would blame long items for a machine that has refused them.
+  const refusal = job.account?.causes.find(({ kind }) => kind === 'clash' || kind === 'access' || kind === 'refused');
+  const ofSpeed = refusal ? [describeCause(refusal, job.id)] : (report?.notes ?? []).map(({ text }) => text);
+  const notes = hasError ? [] : ofSpeed;
   // No other part of the page shows the notes about the submission, so they are never left out.
   return [
     ...[...describeState(job, row, now), ...notes].slice(0, sentencesMax),

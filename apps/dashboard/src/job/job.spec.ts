@@ -51,6 +51,11 @@ describe('the account of a job', () => {
       ['kept from earlier jobs', '3', ''],
     ]));
 
+  it('replaces the notes on speed below the name of the job', () => {
+    const report = { notes: [{ text: 'Put long items first.' }] } as Report;
+    expect(describeJob({ account } as JobView, {} as JobRow, report, 0)).toEqual([expect.stringMatching(/^m2 /)]);
+  });
+
   it('says where the flags for a private path are', () =>
     expect(describeCause(account.causes[0]!, 'j-1')).toMatch(/^m2 .* because an item reads ~\/a\. .*das job j-1 /));
 });
