@@ -27,7 +27,7 @@ function listCommands(text: string): string[][] {
 async function findErrors(words: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
   const io: Pick<ProcessIo, 'out' | 'err'> = { out: () => Promise.resolve(), err: (line) => void lines.push(line) };
-  const program = buildProgram(io as ProcessIo, '0');
+  const program = buildProgram(io, '0');
   program.hook('preAction', () => Promise.reject(new Error('parsed')));
   await program
     .parseAsync(prepareArguments(program, words, { cwd: '/', env: {} }), { from: 'user' })

@@ -32,6 +32,12 @@ describe('das job', () => {
     expect(text).toMatch(/19 done \(6 kept\)[^]*machines {4}this machine: 1 item\n {12}m2: 12 items\n/);
   });
 
+  it('uses the same names for a failure', () => {
+    const failure = { code: 'COMMAND_FAILED', message: 'no', item: 0, node: 'node-1' };
+    const failed = view('failed', { failure, account: createAccount({ 'node-1': 0, m2: 1 }) }) as JobView;
+    expect(formatOutcome(failed, true).join()).toMatch(/1 item succeeded \(this machine 0, m2 1\).*on this machine/);
+  });
+
   it('prints the sandbox mode if it was not the full sandbox, also with the outcome of the job', () => {
     const none = 'no sandbox (DAS_SANDBOX=none)';
     expect(formatJob({ ...job, sandboxes: ['none'] })).toContain(`sandbox     ${none}`);

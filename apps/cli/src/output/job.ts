@@ -1,5 +1,4 @@
 import {
-  type Failure,
   type JobView,
   type Submission,
   describePart,
@@ -14,7 +13,7 @@ import {
 import { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
-import { formatShares, listMachineLines, listShares } from '../core/status/share-lines.js';
+import { formatShares, listMachineLines, listShares, nameNode } from '../core/status/share-lines.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. */
@@ -27,7 +26,7 @@ export function formatOutcome(job: JobView, isHere = false): string[] {
   if (job.state === 'failed')
     return [
       `error: job ${job.id} failed${took}${done}`,
-      ...formatFailure(job.failure),
+      ...formatFailure(job, isHere),
       ...formatSandboxHint(job),
       ...formatSandboxWarning(job),
     ];
@@ -73,14 +72,15 @@ function describeSandboxes(sandboxes: JobView['sandboxes'] = []): string | undef
 export const hasItems = ({ functions }: JobView): boolean => !functions.main;
 
 /** Returns the message of a failure, its location, the beginning of the item, the traceback of the script and a hint. */
-function formatFailure(failure: Failure | undefined): string[] {
+function formatFailure(job: JobView, isHere: boolean): string[] {
+  const { failure } = job;
   if (!failure) return [];
   const { message, item, itemText, part, node, traceback, hint } = failure;
   // Only parts of `map` process items. For a step, `item` is not the number of an item, so it is not shown.
   const ofItem = part === undefined || part.startsWith('map:');
   const where = [
     item !== undefined && ofItem ? nameItem(item) : describePart(part ?? ''),
-    node === undefined ? '' : `on ${node}`,
+    node === undefined ? '' : `on ${nameNode(job, node, isHere)}`,
   ].filter((text) => text !== '');
   return [
     `  ${indentText(message)}`,
@@ -163,7 +163,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['trace', job.traceUrl ?? job.traceId],
   ];
   const lines = rows.flatMap(([name, value]) => (value === undefined ? [] : [`${name.padEnd(11)} ${value}`]));
-  const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];
+  const failed = job.failure ? ['failure', ...formatFailure(job, isHere)] : [];
   return [...lines, ...failed].join('\n');
 }
 

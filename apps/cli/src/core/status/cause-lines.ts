@@ -91,8 +91,9 @@ function suggestIncludes(job: JobView, includes: readonly Include[]): CauseNote[
   const event = `${formatMachines(names)} ${describeLoss(job, names)}, because an item ${first.access}, which is private${more}`;
   const secrets = includes.some(({ risk }) => risk === 'hidden') ? ', with any secret there' : '';
   const aim = first.risk === 'credential' ? 'To give these credentials to other machines' : `To permit that${secrets}`;
+  const caution = includes.some(({ isWritten }) => isWritten) ? ' Items must not write the same file there.' : '';
   const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : 'add this to the options of the job:\n ';
-  return [{ level: 'advice', text: `${event}. ${aim}, ${step} ${flags.join(' ')}`, key: flags.join() }];
+  return [{ level: 'advice', text: `${event}.${caution} ${aim}, ${step} ${flags.join(' ')}`, key: flags.join() }];
 }
 
 /** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */

@@ -32,6 +32,12 @@ export function listShares(job: Job, isHere: boolean): string[] {
   ];
 }
 
+/** Returns the name that a node has in the shares. */
+export function nameNode(job: Job, node: string, isHere: boolean): string {
+  const machine = job.account?.machines.find(({ name }) => name === node);
+  return machine !== undefined && listShares(job, isHere).length > 0 ? nameMachine(machine, isHere) : node;
+}
+
 /** Returns the text that follows the number of items in the last line: ` (this machine 6, m2 6, 3 kept)`. */
 export function formatShares(job: Job, isHere: boolean): string {
   const { keptItems } = job;

@@ -70,6 +70,7 @@ export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<J
     given.workspace === undefined || isJobEnded(given.state) ? undefined : await own.proofs.readProof(given.workspace);
   if (proof?.job !== given.id || proof.isDetached === true) return given;
   if ((await new ClientWatch(own.proofs, own.client.clock).observe(proof)) !== 'gone') return given;
+  own.client.note(`waiting until job ${given.id} is cancelled; another machine can need a minute to give up its items`);
   let view = given;
   for (let tries = 0; tries < cancelTriesMax && !isJobEnded(view.state); tries += 1) {
     await stopAbandonedJob(own, proof);

@@ -56,6 +56,7 @@ it.each<[CopyRefusal, object]>([
   ],
   [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, { place: "~/'my refs'" }],
   [{ kind: 'read', path: '/home/ann/a/b', detail: 'folder' }, { place: '~/a/b' }],
+  [{ kind: 'read', path: '/home/ann/a [1]/b' }, { place: "~/'a [1]'" }],
 ])('finds the flag for %j', (refusal, include) => expect(findInclude(refusal, folders)).toMatchObject(include));
 
 it.each(['', '/*/a', '/a\nnote: b/c', '/a  b/c', '/a:rw/b'])('offers no flag for ~%j', (name) =>

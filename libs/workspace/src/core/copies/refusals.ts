@@ -31,7 +31,7 @@ const noRemedy = '';
 const gitHint = 'Run Git once before or after the job, and not in its items';
 const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
 const clashHint =
-  'If several items write this file, results can be wrong. Give each item its own file, and run all items again';
+  'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
 const editHint =
   'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
 
@@ -75,7 +75,9 @@ export function findInclude(refusal: CopyRefusal, folders: Folders): Include | u
   if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', home);
   // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.
-  if (place === undefined || toOneLine(place) !== place || /[*?[{]|:rw$/.test(place)) return undefined;
+  // The file service checks that an ordinary file to read exists, and an existing path is never a pattern.
+  const forbidden = kind === 'read' && detail !== 'credential' ? /:rw$/ : /[*?[{]|:rw$/;
+  if (place === undefined || toOneLine(place) !== place || forbidden.test(place)) return undefined;
   return {
     access: `${kind}s ${toOneLine(quotePath(abbreviate(path, folders)))}`,
     place: quotePath(shortenPath(place, home)),
