@@ -13,7 +13,7 @@ class NoteTextsTest(unittest.TestCase):
         for note, expected in {
             '(9 per second; --limit log-rate) and (--limit log-size)': '(9 per second; log_rate=) and (log_size=)',
             'use --limit processes=10, or': 'use processes=10, or',
-            "add this:\n  --include ~/'a b' --include /c:rw": "add this: include=['~/a b', '/c:rw']",
+            "add this before your command:\n  --include 'a b' --include /c:rw": "add include=['a b', '/c:rw']",
             'To send it, add --include data/a.csv': "To send it, add include=['data/a.csv']",
             'raise --set progress-timeout, or add --sandbox': 'raise call_timeout=, or add sandbox=True',
             '--set second-attempts=off saves this work': 'second_attempts=False saves this work',

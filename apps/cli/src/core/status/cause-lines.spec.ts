@@ -6,7 +6,11 @@ import { type LocalCauses, listCauseNotes } from './cause-lines.js';
 const hosts = createHosts(16, (number) => (number === 1 ? 5 : 0));
 
 function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: object = {}): string[] {
-  const job = view('succeeded', { hosts, account: createAccount(hosts, { causes }), ...more }) as JobView;
+  const job = view('succeeded', {
+    hosts,
+    account: createAccount({ 'node-1': 9, ...hosts }, { causes }),
+    ...more,
+  }) as JobView;
   return listCauseNotes(job, { includes: [], lateHosts: [], ...local }, true).map(
     ({ level, text }) => `${level}: ${text}`,
   );
@@ -52,6 +56,9 @@ it('all idle hosts share one note, in which a late login explains only a host th
     'idle: m2 ran no item, because it fetched. m3 ran no item, because late. m4, m5 and 11 others ran no item, because it was short',
   ]);
 });
+
+it('a late start explains a small share', () =>
+  expect(listNotes([], { lateHosts: [['m1', 'late']] })).toEqual(['idle: m1 could not run some items, because late']));
 
 describe('the flags for private paths', () => {
   const includes = [read('~/b'), read('~/a'), read('~/b', { isWritten: true })];

@@ -30,7 +30,7 @@ export interface CauseNote {
   readonly key: string;
 }
 
-/** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle host of `-S`. */
+/** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
 export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCauses, isBrief: boolean): CauseNote[] {
   // The failure of the job has its own lines.
   const causes = (job.account?.causes ?? []).filter(({ message }) => job.failure?.message.includes(message) !== true);
@@ -65,17 +65,22 @@ function quoteCause(level: CauseNote['level'], cause: Cause, lead: string): Caus
 const isIdle = ({ account, state }: JobView, machine: string): boolean =>
   state === 'succeeded' && account?.machines.some(({ name, items }) => name === machine && items > 0) === false;
 
+/** Returns whether a machine has run items, and so has another one. */
+function hasRunSome({ account, state }: JobView, machine: string): boolean {
+  const busy = account?.machines.filter(({ items }) => items > 0) ?? [];
+  return state === 'succeeded' && busy.length > 1 && busy.some(({ name }) => name === machine);
+}
+
 const describeLoss = (job: JobView, names: readonly string[]): string =>
   names.every((name) => isIdle(job, name)) ? 'ran no item' : 'could not run some items';
 
 /** All delays share one note, because nothing is wrong. */
 function explainDelays(job: JobView, causes: readonly Cause[], late: ReadonlyMap<string, string>): CauseNote[] {
   const groups = new Map<string, string[]>();
+  const add = (name: string, reason: string) => groups.set(reason, [...(groups.get(reason) ?? []), name]);
   for (const { kind, machines, message } of causes)
-    for (const name of machines) {
-      const reason = (kind === 'unasked' ? late.get(name) : undefined) ?? message;
-      groups.set(reason, [...(groups.get(reason) ?? []), name]);
-    }
+    for (const name of machines) add(name, (kind === 'unasked' ? late.get(name) : undefined) ?? message);
+  for (const [name, reason] of late) if (isNamed(job, name) && hasRunSome(job, name)) add(name, reason);
   const sentences = [...groups].map(
     ([reason, names]) => `${formatMachines(names)} ${describeLoss(job, names)}, because ${reason}`,
   );
@@ -89,10 +94,10 @@ function suggestIncludes(job: JobView, includes: readonly Include[]): CauseNote[
   const flags = listValues(includes).map((value) => `--include ${value}`);
   const more = flags.length > 1 ? `, and items need ${formatCount(flags.length - 1, 'more private path')}` : '';
   const event = `${formatMachines(names)} ${describeLoss(job, names)}, because an item ${first.access}, which is private${more}`;
-  const secrets = includes.some(({ risk }) => risk === 'hidden') ? ', with any secret there' : '';
+  const secrets = includes.some(({ risk }) => risk === 'hidden') ? ' (which also shares any secret there)' : '';
   const aim = first.risk === 'credential' ? 'To give these credentials to other machines' : `To permit that${secrets}`;
   const caution = includes.some(({ isWritten }) => isWritten) ? ' Items must not write the same file there.' : '';
-  const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : 'add this to the options of the job:\n ';
+  const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : 'add this before your command:\n ';
   return [{ level: 'advice', text: `${event}.${caution} ${aim}, ${step} ${flags.join(' ')}`, key: flags.join() }];
 }
 

@@ -30,7 +30,7 @@ describe('a host', () => {
   it('is late by its state at the end of the job, or by the time of its start', () => {
     expect(explainLateHost(create('connecting'), 0)).toContain('during the login');
     expect(explainLateHost(create('failed', { obstacle }), 0)).toContain('it is off');
-    expect(explainLateHost(create('ready'), 0.9)).toContain("most of the job's time");
+    expect(explainLateHost(create('ready'), 0.9)).toContain("much of the job's time");
     expect(explainLateHost(create('ready'), 0.1)).toBeUndefined();
   });
 

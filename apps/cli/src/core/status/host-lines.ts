@@ -34,7 +34,7 @@ export function explainLateHost({ state, obstacle }: Host, readyShare: number): 
     connecting: 'the job ended during the login; das status shows its outcome',
     preparing: `the job ended while das was still setting itself up there; ${next}`,
     starting: `the job ended while das was still starting there; ${next}`,
-    ready: readyShare > 0.5 ? `connecting took most of the job's time; ${next}` : undefined,
+    ready: readyShare > 0.25 ? `connecting took much of the job's time; ${next}` : undefined,
     lost: 'the connection was lost',
     failed: `${obstacle?.cause}; see das status`,
   }[state];

@@ -32,7 +32,7 @@ function createCluster({ job: fields, isLate, slowRequests = 0 }: Case) {
     if (isLate === true) throw new ProblemError({ type: 't', title: 't', status: 409, detail: 'd', code: 'JOB_ENDED' });
     return job;
   }
-  return { client: { call, clock: new FakeClock() } as unknown as ClusterClient, changes };
+  return { client: { call, note: jest.fn(), clock: new FakeClock() } as unknown as ClusterClient, changes };
 }
 
 async function submit(given: Case) {

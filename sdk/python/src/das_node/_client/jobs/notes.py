@@ -28,7 +28,7 @@ CONFIRMATION = 'stop confirmed:'
 # A command line, or a flag with the word that may be its value. A name follows the flags --limit and --set.
 FLAG = re.compile(r'`[^`]*`|\bdas [a-z]+ [^,;)]*|(?<![\w-])--(no-)?(?:limit |set )?([a-z][a-z-]*)([ =][^\s,;)]+)?')
 # The line with which `das` permits paths. Its words are quoted for a shell.
-INCLUDES = re.compile(r'\n  (--include .*)')
+INCLUDES = re.compile(r' this before your command:\n  (--include .*)')
 
 _shown: WeakKeyDictionary[object, set[str]] = WeakKeyDictionary()
 
