@@ -16,8 +16,8 @@ import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
 import { formatShares, listMachineLines, listShares, nameNode } from '../core/status/share-lines.js';
 import { describeRunningItem } from './stall-watch.js';
 
-/** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. */
-export function formatOutcome(job: JobView, isHere = false): string[] {
+/** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. `remark` describes its items. */
+export function formatOutcome(job: JobView, isHere = false, remark = ''): string[] {
   const { committed, failed, total } = job.items;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   const shares = formatShares(job, isHere);
@@ -35,7 +35,7 @@ export function formatOutcome(job: JobView, isHere = false): string[] {
     job.state === 'cancelled'
       ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
       : formatCount(committed, 'item');
-  const items = hasItems(job) ? `: ${count}${lost}${shares}` : '';
+  const items = hasItems(job) ? `: ${count}${lost}${remark}${shares}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatSandboxWarning(job)];
 }
 

@@ -65,6 +65,6 @@ export class JobAnnouncer {
     const { input } = this.accepted;
     if (job.state !== 'succeeded') this.opening.show('job');
     const remark = this.opening.isShown || input === undefined ? '' : `: ${input}`;
-    this.context.report(job, ...formatOutcome(job, true).map((line, at) => (at === 0 ? line + remark : line)));
+    this.context.report(job, ...formatOutcome(job, true, remark));
   }
 }
