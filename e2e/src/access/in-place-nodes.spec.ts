@@ -26,9 +26,7 @@ async function expectRefusal(node: string, reason: string): Promise<void> {
   const command = `--command 'until [ -e go ]; do sleep 0.05; done; echo $DAS_NODE; : {}'`;
   const job = await run(`${submit} --detach --range 0:4 --set items-per-part=1 ${command}`);
   const note = new RegExp(`${node}.*${reason}.*--sandbox`);
-  await until('the job has a note', async () => note.test(await run(`das job events ${job}`))).finally(() =>
-    run('touch go'),
-  );
+  await until('the job has a note', async () => note.test(await run(`das job ${job}`))).finally(() => run('touch go'));
   expect((await run(`das results ${job}`)).match(/[\w-]+/g)).toEqual(Array(4).fill('node-1'));
 
   const alone = await shell(`${submit} --node ${node} --range 0:1 --command 'touch ran {}'`);

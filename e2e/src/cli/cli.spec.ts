@@ -45,7 +45,7 @@ describe('das run', () => {
     await file('wide.py', 'def map(n):\n    return "x" * 100\n');
     const { code, stdout, stderr } = await shell('set -o pipefail; das run wide.py --range 0:50000 | head -2');
     expect([code, stdout]).toEqual([0, `"${'x'.repeat(100)}"\n`.repeat(2)]);
-    expect(stderr).toMatch(/succeeded in .*: 50,000 items\n$/);
+    expect(stderr).toMatch(/succeeded in .*: 50,000 items \(.*\)\n$/);
     expect(stderr).not.toMatch(/error|warning|EPIPE/i);
     const whole = await shell(`das results ${readJobId({ stderr })} | wc -l`);
     expect([whole.stdout.trim(), withoutWaitNotes(whole.stderr)]).toEqual(['50000', '']);

@@ -85,7 +85,7 @@ describe('a copy', () => {
     const results = await run(`das results ${job}`);
     expect(new Set(results.match(/[\w-]+/g))).toEqual(new Set(['node-1', 'lab-2']));
     expect(results.match(/[\w-]+/g)).toEqual((await run('cat ~/project/?.txt')).split('\n'));
-    expect(await run(`das job ${job}`)).toMatch(/lab-2.*copy[^]*\d [KM]iB fetched/);
+    expect(await run(`das job ${job}`)).toMatch(/lab-2: .*\d [KM]iB fetched/);
   });
 });
 
