@@ -45,7 +45,7 @@ export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCause
   return [
     ...explainDelays(job, delays, new Map(lateHosts)),
     ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
-    // Credentials get their own note, so that nobody pastes them together with harmless paths.
+    // Credentials get their own note, so that the person does not paste them together with harmless paths.
     ...suggestIncludes(job, includes.filter(isCredential)),
     ...suggestIncludes(
       job,

@@ -104,7 +104,7 @@ describe('the file service in the background', () => {
     expect(await serve()).toMatchObject({ code: 0 });
   });
 
-  it('ends a day after the last response of its cluster, and keeps the proof for das job resume', async () => {
+  it('stops one day after the last response of its cluster, and keeps the proof for das job resume', async () => {
     await submit();
     let hours = 0;
     jest.spyOn(SystemClock.prototype, 'monotonic').mockImplementation(() => toDurationMs(hours * 3_600_000));

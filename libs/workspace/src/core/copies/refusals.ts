@@ -46,7 +46,7 @@ function findNeededPlace(path: string, isFolder: boolean, home: string): string 
   return narrow.includes(installation) ? installation : ((isFolder ? undefined : narrow[1]) ?? narrow[0]);
 }
 
-/** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or that of `PathFacts.secret`. */
+/** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or the detail in `PathFacts.secret`. */
 function findBar({ kind, path = '/', detail }: CopyRefusal, { folder, home }: Folders): Text | undefined {
   if (detail === 'hidden') return ['which never leaves your machine', noRemedy];
   if (kind !== 'write') return undefined;
