@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './processes.mjs';
 
-const program = join(import.meta.dirname, '../../dist/das.js');
+export const program = join(import.meta.dirname, '../../dist/das.js');
 
 /** Returns the time for which a core has been busy (ms). */
 export function readCoreMs(core) {
@@ -12,8 +12,8 @@ export function readCoreMs(core) {
   return 10 * (user + nice + system + interrupts + softInterrupts);
 }
 
-/** Creates a home with a project. All programs of the machine run on `core`, and its node has one slot. */
-export function createMachine(home, core, signal) {
+/** Creates a home with a project. All programs of the machine run on `core`, and its node has `slots` slots. */
+export function createMachine(home, core, signal, slots = 1) {
   const cwd = join(home, 'project');
   mkdirSync(cwd, { recursive: true });
   // A download of `das` may need these.
@@ -23,7 +23,7 @@ export function createMachine(home, core, signal) {
     HOME: home,
     PATH: '/usr/bin:/bin',
     LANG: 'C.UTF-8',
-    DAS_SLOTS: '1',
+    DAS_SLOTS: String(slots),
     OMP_NUM_THREADS: '1',
   };
   const runOn = (cores, words, until = signal) =>

@@ -35,7 +35,7 @@ if (socket === undefined) {
 } else {
   for (const stream of [socket, process.stdin]) stream.on('close', () => process.exit());
   process.stdin.pipe(socket);
-  say('linked');
+  say(`linked ${process.cwd()}`);
   // The other side must have stopped reading lines before the first frame of HTTP/2 arrives.
   await once(process.stdin, 'data');
   socket.pipe(process.stdout);

@@ -32,6 +32,14 @@ const callerSchema = z.object({
 });
 export type Caller = z.infer<typeof callerSchema>;
 
+const masterSchema = z.object({
+  program: z.string().describe('ssh'),
+  path: z.string().describe('the ControlPath of the connection'),
+  folder: z.string().describe('the private folder of the node, as the host has named it'),
+});
+/** The connection to a host, on which other processes can open sessions. */
+export type Master = z.infer<typeof masterSchema>;
+
 export const requestSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('connect'),
@@ -45,6 +53,7 @@ export const requestSchema = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('remove'), caller: callerSchema, name: text }),
   z.object({ kind: z.literal('list') }),
+  z.object({ kind: z.literal('master'), name: text }),
   z.object({ kind: z.literal('ask'), ticket: text, text, style: text.optional() }).describe('from scripts/askpass.mjs'),
   z.object({ kind: z.literal('answer'), id: z.int(), text: text.optional() }),
 ]);
@@ -62,6 +71,7 @@ export type Prompt = z.infer<typeof promptSchema>;
 export const replySchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('hosts'), hosts: z.array(hostViewSchema).describe('the targets come first') }),
   promptSchema,
+  z.object({ kind: z.literal('master'), master: masterSchema.optional() }),
   z.object({ kind: z.literal('withdrawn'), id: z.int() }),
   z.object({ kind: z.literal('answer'), text: z.string() }),
   z.object({ kind: z.literal('removed'), warnings: z.array(z.string()), hasFiles: z.boolean() }),

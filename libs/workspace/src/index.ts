@@ -52,5 +52,6 @@ export { FileService, toRefusedReply } from './service/file-service.js';
 export { StreamServer } from './stream/stream-server.js';
 export { FrameSocket, heartbeatMs } from './stream/frame-socket.js';
 export { type Frame, FrameError } from './stream/frames.js';
+export { acceptSession, offerSession } from './stream/session.js';
 export { StreamKey } from './stream/stream-key.js';
 export { markAnnounced } from './proofs/announcements.js';

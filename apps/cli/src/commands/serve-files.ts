@@ -59,7 +59,11 @@ export async function serveProof(
   await succeeds(client.learn(signal));
   const served = { client, job: proof.job, proof, proofs: new ProofFolder(context.io.env), note: context.note };
   const listTokens = () => listKnownTokens(context, client);
-  await serveJob({ ...served, listTokens, isTrusted: await isTrusted(context, client, proof.cluster) }, signal);
+  const getHome = () => resolveHome(context.options, context.io);
+  await serveJob(
+    { ...served, listTokens, getHome, isTrusted: await isTrusted(context, client, proof.cluster) },
+    signal,
+  );
 }
 
 /** A session of Python can last for hours, so its notes cannot wait for its end (ms). */

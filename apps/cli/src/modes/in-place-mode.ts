@@ -3,6 +3,7 @@ import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-clien
 import { type JobOptions, type JobView, isJobEnded, listWantedHosts, workspaceKeyHeader } from '@das/contracts';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
+import { resolveHome } from '@das/supervisor';
 import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
@@ -101,7 +102,7 @@ export class InPlaceMode implements JobMode {
   }
 
   /** The job runs already, so an error must not end the command. The next command continues this work. */
-  #serve(served: Omit<ServedJob, 'listTokens'>): void {
+  #serve(served: Omit<ServedJob, 'listTokens' | 'getHome'>): void {
     const { client, proof, proofs } = served;
     this.#binding = proofs.replace(proof);
     const flushing = proof.series && proofs.getSeries(proof.series.key).flush();
@@ -111,7 +112,8 @@ export class InPlaceMode implements JobMode {
       tidyJobs(client, proofs, proof, toWorkspaceId(proof.key)),
     ]);
     const listTokens = () => listKnownTokens({ io: this.source.io, options: this.options }, client);
-    this.#service = new ForegroundService({ ...served, listTokens });
+    const getHome = () => resolveHome(this.options, this.source.io);
+    this.#service = new ForegroundService({ ...served, listTokens, getHome });
   }
 
   /** Writes the proof, and adds the job to its series. */

@@ -1,19 +1,20 @@
 import { type Socket, connect } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
 import { type AttemptRef, type JobSpec, type ReplyOf, filesServed, openFileStream } from '@das/contracts';
 import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import { dialUpgrade, getTunnelSocket } from '@das/platform/basics';
-import { StreamKey } from '@das/workspace';
+import { StreamKey, acceptSession } from '@das/workspace';
 
 /** A switchboard that has lost its power never replies, but another one takes over (ms). */
 const replyMs = 4_000;
 
 type Outcome = ReplyOf<typeof openFileStream>;
-/** `problem` is the reason for an error message. */
+/** `problem` is the reason for an error message. `session` is a faster way for the stream, which may come later. */
 export type Dialing =
   | Exclude<Outcome, { readonly outcome: 'offered' }>
-  | { readonly outcome: 'opened'; readonly socket: Duplex }
+  | { readonly outcome: 'opened'; readonly socket: Duplex; readonly session?: Promise<Duplex | undefined> }
   | { readonly outcome: 'failed'; readonly problem: string };
 
 /** The ways of this node to the API. Each failure selects the next one. */
@@ -39,6 +40,13 @@ export class ApiRoutes {
     // A tunnel ends at an API node with TLS, whose name is not verified.
     const target = `https://127.0.0.1${new URL(url).pathname}`;
     return dialUpgrade(target, undefined, async () => connect(getTunnelSocket(folder, 'api')));
+  }
+
+  /** Waits for the session that the file service opens if this node is a host of SSH. Never rejects. */
+  async acceptSession(stream: TLSSocket): Promise<Duplex | undefined> {
+    const folder = this.tunnelFolder;
+    if (folder === undefined) return undefined;
+    return acceptSession(stream, (name) => getTunnelSocket(folder, name)).catch(() => undefined);
   }
 
   reportFailure(): void {
@@ -92,7 +100,7 @@ export class SwitchboardDialer {
     if (typeof secured === 'string')
       return { outcome: 'failed', problem: `it did not dial ${switchboard} (${secured})` };
     [this.hasHeardService, this.#opened] = [true, switchboard];
-    return { outcome: 'opened', socket: secured };
+    return { outcome: 'opened', socket: secured, session: this.routes.acceptSession(secured) };
   }
 
   /** Extends the lease of the open stream. */

@@ -103,7 +103,7 @@ export class FileLink {
     for (let since = this.clock.monotonic(), problem: string | undefined; this.#needsStream;) {
       const user = [...this.#users].at(-1)!;
       const dialed = await this.dialer.dial(user.attempt);
-      if (dialed.outcome === 'opened') this.#adopt(dialed.socket);
+      if (dialed.outcome === 'opened') this.#adopt(dialed.socket, dialed.session);
       else if (dialed.outcome === 'refused') this.#requests.resolveAll({ answer: 'refused', refusal: dialed.refusal });
       else if (dialed.outcome === 'staleAttempt') this.#dropStale(user);
       else if (dialed.outcome === 'failed') problem = dialed.problem;
@@ -126,7 +126,7 @@ export class FileLink {
     this.#requests.reject(new NodeIncompatibleError('FILES_UNAVAILABLE', message, hint));
   }
 
-  #adopt(socket: Duplex): void {
+  #adopt(socket: Duplex, session: Promise<Duplex | undefined> | undefined): void {
     if (this.#isClosed) return void socket.destroy();
     const timers = [
       this.clock.callEvery(heartbeatMs, () => this.clock.monotonic() - stream.heardAt >= silenceMs && stream.close()),
@@ -140,6 +140,7 @@ export class FileLink {
     };
     const stream = new FrameSocket(socket, this.clock, { onClose, onFrame: (...all) => this.#requests.accept(...all) });
     this.#stream = stream;
+    void session?.then((opened) => opened && stream.moveTo(opened));
     this.#requests.sendAll((message) => stream.send(message));
   }
 

@@ -9,10 +9,10 @@ const socketPathBytesMax = 103;
 const handles = new Map<string, number>();
 
 /**
- * Returns the path by which this process reaches a socket of the relay. A long folder is named by its handle.
+ * Returns the path by which this process reaches a socket in the folder of the relay. A long folder is named by its handle.
  * @throws the system's error if a long folder cannot be opened.
  */
-export function getTunnelSocket(folder: string, target: 'bus' | 'api'): string {
+export function getTunnelSocket(folder: string, target: string): string {
   const path = join(folder, target);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return path;
   const handle = handles.get(folder) ?? openSync(folder, 'r');

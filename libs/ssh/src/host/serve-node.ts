@@ -3,11 +3,13 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { NodePermit } from '@das/contracts';
-import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
+import { type Clock, DasError, formatShellWords, getErrorMessage, withTimeout } from '@das/kernel';
+import { locateFile } from '@das/kernel/installation';
 import { type Env, countCores, unlessAborted } from '@das/platform/basics';
 import { type Cluster, createHome, lockHome, readState, startCluster } from '@das/supervisor';
 import { waitForLinkMs } from '../core/host-rules.js';
 import { type Plan, type Report, planSchema, sshLabel } from '../link.js';
+import { sessionScript } from '../session.js';
 import { enrol } from './enrol.js';
 import { SshUplink } from './ssh-uplink.js';
 
@@ -37,6 +39,7 @@ export async function serveNode(options: NodeOptions): Promise<void> {
   const { runFolder, clock, stop } = options;
   if (lockHome(runFolder) === undefined) return;
   await writeFile(join(runFolder, 'pid'), String(process.pid));
+  await writeFile(join(runFolder, sessionScript), formatSessionScript(options.env));
   const encoded = await readFile(join(runFolder, '../plan'), 'utf8');
   const plan = planSchema.parse(JSON.parse(Buffer.from(encoded, 'base64url').toString()));
   const home = join(runFolder, '../home');
@@ -70,6 +73,12 @@ export async function serveNode(options: NodeOptions): Promise<void> {
     server.close();
     uplink.close();
   }
+}
+
+/** A session does not run the setup line, so its script keeps the variables that lead to Python. The relay has one folder of sockets. */
+function formatSessionScript({ PATH = '', LD_LIBRARY_PATH = '' }: Env): string {
+  const python = ['env', `PATH=${PATH}`, `LD_LIBRARY_PATH=${LD_LIBRARY_PATH}`, 'python3', '-I', '-S'];
+  return `cd ../home/tunnels/* && exec ${formatShellWords([...python, locateFile('libs/ssh/scripts/bridge.py')])} "$1"\n`;
 }
 
 interface Place {

@@ -1,7 +1,7 @@
 import { machine } from 'node:os';
 import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
-import type { HostView } from '../control-socket.js';
+import type { HostView, Master } from '../control-socket.js';
 import { planReconnection, waitForLinkMs } from '../core/host-rules.js';
 import { type ObstacleKind, Obstacle, explainSilence } from '../core/obstacles.js';
 import { planPreparation } from '../core/probe.js';
@@ -37,6 +37,8 @@ export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
 
 /** Keeps the node of one host connected, until an obstacle remains or until {@link stop}. */
 export class HostLink {
+  /** Undefined while the host is not connected. */
+  master: Master | undefined;
   readonly #stopped = new AbortController();
   readonly #ended: Promise<void>;
   #server: LinkServer | undefined;
@@ -96,7 +98,8 @@ export class HostLink {
       const delivery = { dialogue: login.dialogue, uploads, env, onStep };
       const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs });
       // A download or an archive may serve other hosts, so it continues.
-      await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
+      const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
+      this.master = login.master && { ...login.master, folder };
       this.#reportProgress('starting');
       return await this.#serve(login, plan.warnings);
     } catch (thrown) {
@@ -106,7 +109,7 @@ export class HostLink {
       throw thrown;
     } finally {
       this.#server?.close();
-      this.#server = undefined;
+      this.#server = this.master = undefined;
       await login.ssh.close();
     }
   }

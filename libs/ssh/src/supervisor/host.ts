@@ -3,7 +3,7 @@ import { type JoinReply, api } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
-import type { Caller, HostView } from '../control-socket.js';
+import type { Caller, HostView, Master } from '../control-socket.js';
 import { type Wish, chooseSlots, mayLogIn } from '../core/host-rules.js';
 import { Obstacle } from '../core/obstacles.js';
 import type { Enrolment } from '../link.js';
@@ -44,6 +44,10 @@ export class Host {
     const { obstacle, ...state } = this.#state;
     const explained = obstacle && { cause: obstacle.message, hint: obstacle.hint };
     return { name, login, isSaved: saved !== undefined, ...state, obstacle: explained };
+  }
+
+  get master(): Master | undefined {
+    return this.#link?.master;
   }
 
   /** Starts a login if the wish needs one. Returns warnings for the command. @throws the errors of the client and of the file system. */

@@ -1,32 +1,16 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import type { Clock } from '@das/kernel';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { type Clock, succeeds } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { type Env, createId } from '@das/platform/basics';
 import pLimit from 'p-limit';
-import type { Prompt } from '../control-socket.js';
+import type { Master, Prompt } from '../control-socket.js';
 import { explainPrompt } from '../core/obstacles.js';
-import { type Target, parseLogin } from '../core/targets.js';
+import { parseLogin } from '../core/targets.js';
 import { Dialogue } from './dialogue.js';
 import type { HostRecord } from './host-records.js';
 import { SshProcess } from './ssh-process.js';
-
-/** `Match exec` in ~/.ssh/config can run any program (ms). */
-const readMs = 5_000;
-
-/**
- * Returns the target with AES-GCM as its first cipher, if the configuration of the person permits that cipher. With the AES instructions
- * of a processor, it is several times faster than ChaCha20, the default of OpenSSH. Never rejects: the login reports a fault of ssh.
- */
-async function preferFastCipher(target: Target, { env, cwd }: { env: Env; cwd: string }): Promise<Target> {
-  const [program = '', ...own] = target.command;
-  const reading = promisify(execFile)(program, [...own, '-G', '--', target.destination], { env, cwd, timeout: readMs });
-  const { stdout } = await reading.catch(() => ({ stdout: '' }));
-  const permitted = /^ciphers (\S+)$/m.exec(stdout)?.[1]?.split(',') ?? [];
-  const fast = permitted.filter((cipher) => cipher.includes('-gcm@'));
-  if (fast.length === 0) return target;
-  return { ...target, command: [...target.command, '-o', `Ciphers=${[...new Set([...fast, ...permitted])].join()}`] };
-}
+import { isMasterFault, tuneLogin } from './tune-login.js';
 
 /** A shared jump host begins to drop connections at 10 open logins (MaxStartups in sshd_config(5)). */
 const loginsMax = 8;
@@ -37,6 +21,8 @@ interface Options {
   readonly cluster: string;
   /** The folder of the control socket. */
   readonly folder: string;
+  /** The folder for the sockets of ssh, as a short path. */
+  readonly masterFolder: string;
   readonly clock: Clock;
   /** Passes a prompt to a command. Returns undefined if no command answers. */
   readonly ask: (host: string, question: Question, signal: AbortSignal) => Promise<string | undefined>;
@@ -48,42 +34,20 @@ export interface Login {
   readonly dialogue: Dialogue;
   /** The facts that the script has found. */
   readonly hello: string;
+  readonly master: Omit<Master, 'folder'> | undefined;
 }
 
 /** Starts ssh, and passes its prompts on. */
 export class Logins {
   readonly #limit = pLimit(loginsMax);
-  readonly #byTicket = new Map<string, Omit<Login, 'hello'> & { readonly name: string }>();
+  readonly #byTicket = new Map<string, Pick<Login, 'ssh' | 'dialogue'> & { readonly name: string }>();
+  #canBeMaster = true;
 
   constructor(private readonly options: Options) {}
 
   /** Logs in with the variables of a command. The signal ends ssh, also later. @throws Obstacle; no process is left then. */
   open(record: HostRecord, env: Env, signal: AbortSignal): Promise<Login> {
-    return this.#limit(async () => {
-      const { cluster, clock } = this.options;
-      const [target, ticket] = [parseLogin(record.login, 'HOST'), createId()];
-      const tuned = await preferFastCipher(target, { env, cwd: record.cwd });
-      signal.throwIfAborted();
-      const ssh = new SshProcess(tuned, { env: this.#addAskpass(env, ticket), cwd: record.cwd }, clock);
-      const dialogue = new Dialogue(ssh, target, clock);
-      const close = (): void => void ssh.close();
-      signal.addEventListener('abort', close);
-      void ssh.ended.then(() => signal.removeEventListener('abort', close));
-      this.#byTicket.set(ticket, { ssh, dialogue, name: record.name });
-      try {
-        const hello = await dialogue.greet({
-          NODE: `${cluster}-${record.name}`,
-          FOLDER: record.folder,
-          SETUP: record.setup,
-        });
-        return { ssh, dialogue, hello };
-      } catch (thrown) {
-        await ssh.close();
-        throw thrown;
-      } finally {
-        this.#byTicket.delete(ticket);
-      }
-    });
+    return this.#limit(() => this.#logIn(record, env, signal));
   }
 
   /** Returns the answer to a prompt of the ssh with this ticket. The signal means that ssh has withdrawn the prompt. */
@@ -95,6 +59,34 @@ export class Logins {
     login.dialogue.fail(explainPrompt(question.text));
     await login.ssh.close();
     return undefined;
+  }
+
+  async #logIn(record: HostRecord, env: Env, signal: AbortSignal): Promise<Login> {
+    const { cluster, clock, masterFolder } = this.options;
+    const [target, ticket] = [parseLogin(record.login, 'HOST'), createId()];
+    const cwd = existsSync(record.cwd) ? record.cwd : '/';
+    const ownPath = this.#canBeMaster ? `${masterFolder}/${createId()}` : undefined;
+    const { controlPath: path, ...tuned } = await tuneLogin(target, { env, cwd }, ownPath);
+    signal.throwIfAborted();
+    const ssh = new SshProcess(tuned, { env: this.#addAskpass(env, ticket), cwd }, clock);
+    const dialogue = new Dialogue(ssh, target, clock);
+    const close = (): void => void ssh.close();
+    signal.addEventListener('abort', close);
+    void ssh.ended.then(() => signal.removeEventListener('abort', close));
+    if (ownPath !== undefined) void ssh.ended.then(() => succeeds(rm(ownPath)));
+    this.#byTicket.set(ticket, { ssh, dialogue, name: record.name });
+    try {
+      const variables = { NODE: `${cluster}-${record.name}`, FOLDER: record.folder, SETUP: record.setup };
+      const master = path === undefined ? undefined : { program: target.command[0]!, path };
+      return { ssh, dialogue, master, hello: await dialogue.greet(variables) };
+    } catch (thrown) {
+      await ssh.close();
+      if (ownPath === undefined || !isMasterFault(ssh.errors)) throw thrown;
+      this.#canBeMaster = false;
+      return await this.#logIn(record, env, signal);
+    } finally {
+      this.#byTicket.delete(ticket);
+    }
   }
 
   #addAskpass(env: Env, ticket: string): Env {

@@ -15,20 +15,24 @@ export interface Delivery {
   readonly onStep: (step: string) => void;
 }
 
-/** Uploads the programs that the host lacks, and attaches to its node. The socket then belongs to the link. @throws Obstacle. */
+/**
+ * Uploads the programs that the host lacks, and attaches to its node. The socket then belongs to the link. Returns the private folder of
+ * the node. @throws Obstacle.
+ */
 export async function prepareHost(
   delivery: Delivery,
   missing: readonly Runtime[],
   plan: Omit<Plan, 'programs'>,
-): Promise<void> {
+): Promise<string> {
   const { dialogue, uploads } = delivery;
   const build = await uploads.findBuild();
   await deliver(delivery, build, 'das', () => packAhead(delivery, missing));
   const programs = [build.id];
   for (const runtime of missing) programs.push(await deliverRuntime(delivery, runtime));
   const encoded = Buffer.from(JSON.stringify({ ...plan, programs })).toString('base64url');
-  await dialogue.ask(`start ${build.id} ${encoded}`, { isSlow: true });
+  const reply = await dialogue.ask(`start ${build.id} ${encoded}`, { isSlow: true });
   dialogue.finish();
+  return reply.replace(/^linked /, '');
 }
 
 /** A host without this build probably lacks the other programs too. The later steps report a failure. */

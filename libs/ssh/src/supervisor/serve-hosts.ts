@@ -1,12 +1,10 @@
 import { once } from 'node:events';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, realpath, rm } from 'node:fs/promises';
 import { type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { getErrorMessage } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
-import { waitUntil } from '@das/supervisor';
 import {
-  type Prompt,
   type Reply,
   type Request,
   exchangeLines,
@@ -14,6 +12,7 @@ import {
   openSocketPath,
   requestSchema,
 } from '../control-socket.js';
+import { Attendants } from './attendants.js';
 import type { Host, Surroundings } from './host.js';
 import { type HostRecords, readHostRecords } from './host-records.js';
 import { Hosts } from './hosts.js';
@@ -41,9 +40,14 @@ interface Session {
 /** Serves the commands of a home that need hosts, until the signal. Then stops the nodes of all hosts. @throws Error if it cannot start. */
 export async function serveHosts(options: HostsOptions, stop: AbortSignal): Promise<void> {
   const { home } = options;
-  await mkdir(getSshFolder(home), { recursive: true, mode: 0o700 });
-  const service = new HostService(options, await readHostRecords(home), stop);
+  const masters = join(getSshFolder(home), 'masters');
+  await rm(masters, { recursive: true, force: true });
+  await mkdir(masters, { recursive: true, mode: 0o700 });
+  const [records, self] = [await readHostRecords(home), await realpath('/proc/self')];
   const place = openSocketPath(home);
+  // Other processes reach the short path by the ID of this one.
+  const masterFolder = join(place.path, '../masters').replace('/proc/self', self);
+  const service = new HostService({ ...options, masterFolder }, records, stop);
   const server = createServer((socket) => service.accept(socket));
   try {
     await rm(place.path, { force: true });
@@ -66,14 +70,15 @@ class HostService {
   readonly #listeners = new Set<(host: Host) => void>();
 
   constructor(
-    options: HostsOptions,
+    options: HostsOptions & { readonly masterFolder: string },
     records: HostRecords,
     private readonly stopped: AbortSignal,
   ) {
-    const { home, clock } = options;
+    const { home, clock, masterFolder } = options;
     const folder = getSshFolder(home);
     const attendants = (this.#attendants = new Attendants(clock));
-    this.#logins = new Logins({ cluster: records.cluster, folder, clock, ask: attendants.ask.bind(attendants) });
+    const ask = attendants.ask.bind(attendants);
+    this.#logins = new Logins({ cluster: records.cluster, folder, masterFolder, clock, ask });
     const onChange = (host: Host): void => {
       const { name, state, obstacle, step } = host.view;
       if (state !== 'off') options.log(`host ${name}: ${[state, step ?? obstacle?.cause].filter(Boolean).join(': ')}`);
@@ -107,6 +112,7 @@ class HostService {
     if (request.kind === 'remove') return this.#remove(request, session);
     if (request.kind === 'answer') return this.#attendants.answer(request.id, request.text);
     if (request.kind === 'list') return send({ kind: 'hosts', hosts: this.hosts.all.map(({ view }) => view) });
+    if (request.kind === 'master') return send({ kind: 'master', master: this.hosts.find(request.name)?.master });
     const text = await this.#logins.answer(request.ticket, { text: request.text, style: request.style }, signal);
     if (text !== undefined) send({ kind: 'answer', text });
     socket.end();
@@ -141,52 +147,5 @@ class HostService {
   #attend(hosts: readonly Host[], canAsk: boolean, { send, signal }: Session): void {
     const names = new Set(hosts.map(({ record }) => record.name));
     signal.addEventListener('abort', this.#attendants.add({ names, canAsk, send }));
-  }
-}
-
-/** The command that has started the cluster connects a moment later, and so may the next command of a script (ms). */
-const arrivalMs = 2_000;
-
-/** A command that waits on the control socket. */
-export interface Attendant {
-  /** The hosts that concern it. */
-  readonly names: ReadonlySet<string>;
-  readonly canAsk: boolean;
-  readonly send: (reply: Reply) => void;
-}
-
-/** The waiting commands. They show the prompts of ssh, because the supervisor has no terminal. */
-class Attendants {
-  readonly #all = new Set<Attendant>();
-  readonly #open = new Map<number, { readonly attendant: Attendant; resolve(text?: string): void }>();
-  #lastId = 0;
-
-  constructor(private readonly clock: Clock) {}
-
-  /** Returns the function that removes the command. Its open prompts stay without an answer. */
-  add(attendant: Attendant): () => void {
-    this.#all.add(attendant);
-    return () => {
-      this.#all.delete(attendant);
-      for (const prompt of this.#open.values()) if (prompt.attendant === attendant) prompt.resolve();
-    };
-  }
-
-  /** Asks the newest command that the host concerns. Returns undefined if there is no answer. */
-  async ask(host: string, question: Pick<Prompt, 'text' | 'style'>, signal: AbortSignal): Promise<string | undefined> {
-    const list = (): Attendant[] => [...this.#all].filter(({ names }) => names.has(host));
-    await waitUntil(async () => list().length > 0, { clock: this.clock, withinMs: arrivalMs });
-    const attendant = list().findLast(({ canAsk }) => canAsk);
-    if (attendant === undefined || signal.aborted) return undefined;
-    const id = (this.#lastId += 1);
-    signal.addEventListener('abort', () => attendant.send({ kind: 'withdrawn', id }));
-    attendant.send({ kind: 'prompt', id, host, ...question });
-    return new Promise<string | undefined>((resolve) => this.#open.set(id, { attendant, resolve })).finally(() =>
-      this.#open.delete(id),
-    );
-  }
-
-  answer(id: number, text: string | undefined): void {
-    this.#open.get(id)?.resolve(text);
   }
 }

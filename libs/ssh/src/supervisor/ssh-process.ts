@@ -1,13 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { type Clock, withTimeout } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import type { Target } from '../core/targets.js';
+import { joinStreams } from '../session.js';
 
 /**
  * The first value of an option wins, so these precede the options of the person, and ~/.ssh/config. No option concerns host keys.
- * Some routers drop the packets of OpenSSH's default IPQoS. A new master would keep the streams open after its client has ended.
+ * Some routers drop the packets of OpenSSH's default IPQoS. A master that persists would keep the streams open after its client has ended.
  */
 const options = [
   'ServerAliveInterval=5',
@@ -18,21 +18,19 @@ const options = [
   'ClearAllForwardings=yes',
   'Tunnel=no',
   'RemoteCommand=none',
-  'ControlMaster=no',
+  'ControlPersist=no',
   'IPQoS=none',
 ].flatMap((option) => ['-o', option]);
 /** No terminal, no agent, no X11, no tickets of Kerberos. The last flag wins. */
 const flags = ['-T', '-a', '-x', '-k'];
 
-/** With one socket for both directions, HTTP/2 reads and writes without JavaScript. */
-const joinStreams = 'exec "$@" <&3 >&3 3>&-';
 const errorCharsMax = 4_000;
 /** Time for the last output after the exit (ms). A ProxyCommand can keep the pipes open. */
 const drainMs = 200;
 
 /** The process `ssh HOST sh`. It has no terminal. It ends with the supervisor, because its input closes then. */
 export class SshProcess {
-  /** Standard input and output of `sh` on the host. */
+  /** Standard input and output of `sh` on the host. With one socket for both, HTTP/2 reads and writes without JavaScript. */
   readonly socket: Socket;
   /** Never rejects. */
   readonly ended: Promise<void>;
@@ -45,7 +43,7 @@ export class SshProcess {
     const words = [program, ...options, ...own, ...flags, '--', destination, 'sh'];
     const child = spawn('/bin/sh', ['-c', joinStreams, 'sh', ...words], {
       env,
-      cwd: existsSync(cwd) ? cwd : '/',
+      cwd,
       detached: true,
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     });

@@ -28,6 +28,8 @@ export class FrameSocket {
   #begunAt = 0;
   #isClosed = false;
   #isReading = false;
+  #session: Duplex | undefined;
+  #hasPeerMoved = false;
 
   constructor(
     private readonly socket: Duplex,
@@ -35,15 +37,12 @@ export class FrameSocket {
     private readonly listener: FrameListener,
   ) {
     this.heardAt = clock.monotonic();
-    socket.on('error', () => this.close()).on('close', () => this.close());
-    socket.on('drain', () => this.read()).on('data', (chunk: Buffer) => this.#receive(chunk));
-    // The listener may not be ready yet.
-    if (socket.destroyed) queueMicrotask(() => this.close());
+    this.#watch(socket);
   }
 
   /** The bytes that the kernel has not accepted yet. */
   get unsentBytes(): number {
-    return this.socket.writableLength;
+    return this.#output.writableLength;
   }
 
   /**
@@ -51,20 +50,31 @@ export class FrameSocket {
    * @throws RangeError if the message is too large; nothing is sent then.
    */
   send(message: object, onSent?: (contents: readonly Uint8Array[]) => void): void {
-    const pieces = encodeFrame(message);
+    const [pieces, output] = [encodeFrame(message), this.#output];
     if (this.#isClosed) return;
-    if (this.socket.writableCorked === 0) {
-      this.socket.cork();
-      process.nextTick(() => this.socket.uncork());
+    if (output.writableCorked === 0) {
+      output.cork();
+      process.nextTick(() => output.uncork());
     }
     const [last, done] = [pieces.at(-1)!, (error?: Error | null): void => void (error ?? onSent?.(pieces))];
-    for (const piece of pieces.slice(0, -1)) this.socket.write(piece);
-    this.socket.write(last, done);
-    if (this.unsentBytes >= gatherBytes) this.socket.uncork();
+    for (const piece of pieces.slice(0, -1)) output.write(piece);
+    output.write(last, done);
+    if (this.unsentBytes >= gatherBytes) output.uncork();
   }
 
   sendHeartbeat(): void {
-    if (!this.#isClosed && this.unsentBytes === 0) this.socket.write(heartbeat);
+    if (!this.#isClosed && this.unsentBytes === 0) this.#output.write(heartbeat);
+  }
+
+  /**
+   * Sends all further frames through `session`. A last frame tells the other end to continue there, so the order stays, and nothing is
+   * repeated. The first socket stays open as the lease: the stream ends with either of them. Call it at most once.
+   */
+  moveTo(session: Duplex): void {
+    if (this.#isClosed) return void session.destroy();
+    this.send({ hasMoved: true });
+    this.#watch((this.#session = session.pause()));
+    this.read();
   }
 
   /** Passes on the frames that have arrived. */
@@ -78,19 +88,42 @@ export class FrameSocket {
     }
     this.#isReading = false;
     if (this.#isClosed) return;
-    if (this.listener.canRead?.() === false) this.socket.pause();
-    else this.socket.resume();
+    if (this.listener.canRead?.() === false) this.#input?.pause();
+    else this.#input?.resume();
+    // A paused socket would not report the end of the lease.
+    if (this.#hasPeerMoved) this.socket.resume();
   }
 
   close(violation?: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.socket.destroy();
+    this.#destroy();
     this.listener.onClose(violation);
   }
 
-  #receive(chunk: Buffer): void {
+  get #output(): Duplex {
+    return this.#session ?? this.socket;
+  }
+
+  get #input(): Duplex | undefined {
+    return this.#hasPeerMoved ? this.#session : this.socket;
+  }
+
+  #watch(socket: Duplex): void {
+    socket.on('error', () => this.close()).on('close', () => this.close());
+    socket.on('drain', () => this.read()).on('data', (chunk: Buffer) => this.#receive(socket, chunk));
+    // The listener may not be ready yet.
+    if (socket.destroyed) queueMicrotask(() => this.close());
+  }
+
+  #destroy(): void {
+    this.socket.destroy();
+    this.#session?.destroy();
+  }
+
+  #receive(socket: Duplex, chunk: Buffer): void {
     if (this.#isClosed) return;
+    if (socket !== this.#input) return this.#refuse('bytes follow the last frame of a connection');
     this.heardAt = this.clock.monotonic();
     if (!this.#reader.isInFrame) this.#begunAt = this.heardAt;
     this.#reader.push(chunk);
@@ -100,8 +133,9 @@ export class FrameSocket {
   #readFrame(): boolean {
     const frame = this.#reader.read();
     if (frame === undefined) return false;
-    const { violation } = frame.message;
+    const { violation, hasMoved } = frame.message;
     if (typeof violation === 'string') this.close(violation.slice(0, 200).replace(/[^ -~]/g, '?'));
+    else if (hasMoved === true) this.#hasPeerMoved = true;
     else this.listener.onFrame(frame, this.heardAt - this.#begunAt);
     this.#begunAt = this.heardAt;
     return true;
@@ -111,8 +145,9 @@ export class FrameSocket {
   #refuse(violation: string): void {
     this.send({ violation });
     this.#isClosed = true;
-    const cancel = this.clock.callAfter(lingerMs, () => this.socket.destroy());
-    this.socket.once('close', cancel).end().resume();
+    const cancel = this.clock.callAfter(lingerMs, () => this.#destroy());
+    this.#output.once('close', () => (cancel(), this.#destroy()));
+    this.#output.end().resume();
     this.listener.onClose(violation);
   }
 }

@@ -1,9 +1,13 @@
 import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import { join } from 'node:path';
 import type { FileReply } from '@das/contracts';
 import { FakeClock } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
 import { FrameSocket } from './frame-socket.js';
 import { encodeFrame } from './frames.js';
+import { acceptSession, offerSession } from './session.js';
 import { StreamKey } from './stream-key.js';
 import { StreamServer } from './stream-server.js';
 
@@ -43,6 +47,70 @@ describe('the keys of a stream', () => {
 
   it.each([new StreamKey().publicKey, 'AAAA'])('admit no end with another key', async (other) => {
     expect((await secure(await connectPair(), other)).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  });
+});
+
+describe('a session', () => {
+  async function openStream() {
+    const [node, service, [near, far]] = [new StreamKey(), new StreamKey(), await connectPair()];
+    return Promise.all([node.secure(near, service.publicKey, 'node'), service.secure(far, node.publicKey, 'service')]);
+  }
+
+  it('joins the ends of one stream behind the output of a profile, and leaves no file', async () => {
+    const [[near, far], folder, [ssh, shell]] = [await openStream(), createTestFolder(), await connectPair()];
+    const accepting = acceptSession(near, (name) => join(folder, name));
+    const offered = await offerSession(far, async (name) => {
+      shell.write('Welcome');
+      shell.pipe(connect(join(folder, name))).pipe(shell);
+      return ssh;
+    });
+    offered!.write('a frame');
+
+    expect(String(await once((await accepting)!.resume(), 'data'))).toBe('a frame');
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  it('gives no byte to a host that lacks the stream', async () => {
+    const [[, far], [ssh, host]] = [await openStream(), await connectPair()];
+    host.write(Buffer.alloc(2 ** 21));
+
+    expect([await offerSession(far, async () => ssh), ssh.bytesWritten]).toEqual([undefined, 0]);
+  });
+
+  it('is refused by the node if the other end only echoes', async () => {
+    const [[near], path] = [await openStream(), join(createTestFolder(), 'socket')];
+    const accepting = acceptSession(near, () => path);
+    const stranger = connect(path).once('data', (proof) => stranger.end(proof));
+
+    expect(await accepting).toBeUndefined();
+  });
+
+  it('is not awaited after the end of the stream', async () => {
+    const [[near], folder] = [await openStream(), createTestFolder()];
+    const accepting = acceptSession(near, (name) => join(folder, name));
+    near.destroy();
+
+    expect([await accepting, readdirSync(folder)]).toEqual([undefined, []]);
+  });
+
+  it('continues the requests in their order, and ends with the lease of the first connection', async () => {
+    const [[near, left], [right, far], session] = [await connectPair(), await connectPair(), await connectPair()];
+    const [clock, replies] = [new FakeClock(), [] as unknown[]];
+    const server = new StreamServer(far, clock, () => ({ answer: 'done' }));
+    const node = new FrameSocket(near, clock, {
+      onFrame: ({ message }) => replies.push(message['id']) === 2 && right.destroy(),
+      onClose: () => undefined,
+    });
+    node.send({ id: 1, ask: 'stat', paths: ['/'] });
+    node.moveTo(session[0]);
+    node.send({ id: 2, ask: 'stat', paths: ['/'] });
+    server.moveTo(session[1]);
+    // The second request overtakes the first one, which still waits in the switchboard.
+    while (session[1].bytesRead === 0) await new Promise(setImmediate);
+    left.pipe(right).pipe(left);
+
+    expect([await server.closed, replies, session[1].destroyed]).toEqual([undefined, [1, 2], true]);
+    expect(session[0].bytesRead).toBeGreaterThan(0);
   });
 });
 

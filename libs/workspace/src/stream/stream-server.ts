@@ -37,6 +37,11 @@ export class StreamServer {
     this.#socket = new FrameSocket(socket, clock, { onClose, canRead, onFrame: (frame) => this.#take(frame) });
   }
 
+  /** See {@link FrameSocket.moveTo}. */
+  moveTo(session: Duplex): void {
+    this.#socket.moveTo(session);
+  }
+
   close(): void {
     this.#socket.close();
   }

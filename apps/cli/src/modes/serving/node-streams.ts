@@ -1,6 +1,15 @@
 import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
 import { dialUpgrade, sleep } from '@das/platform/basics';
-import { FileService, StreamKey, StreamServer, markAnnounced, shortenPath, toRefusedReply } from '@das/workspace';
+import { dialSession } from '@das/ssh/session';
+import {
+  FileService,
+  StreamKey,
+  StreamServer,
+  markAnnounced,
+  offerSession,
+  shortenPath,
+  toRefusedReply,
+} from '@das/workspace';
 import { formatMachines } from '../../core/status/share-lines.js';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 
@@ -36,6 +45,10 @@ export class NodeStreams {
     if (secured === undefined || dialing.signal.aborted) return void secured?.destroy();
     const stream = new StreamServer(secured, client.clock, (call) => answer({ ...call, node }));
     this.#streams.set(node, stream);
+    void offerSession(secured, (socketName) => dialSession(this.served.getHome(), node, socketName)).then(
+      (session) => session && stream.moveTo(session),
+      () => undefined,
+    );
     const violation = await stream.closed;
     if (violation !== undefined) this.#noteViolation(node, violation);
   }

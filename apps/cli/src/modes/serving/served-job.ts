@@ -21,6 +21,8 @@ export interface ServedJob {
   readonly isTrusted: boolean;
   /** Returns the tokens that no node may get. It reads files, and most jobs never need it. */
   readonly listTokens: () => readonly string[];
+  /** Returns the home whose supervisor may be logged in to nodes of the job. */
+  readonly getHome: () => string;
   /** The hosts for the note about their access. Omitted if no person reads that note. */
   readonly announcedHosts?: readonly string[];
   readonly note: (message: string) => void;
