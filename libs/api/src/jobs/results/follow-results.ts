@@ -9,16 +9,10 @@ import { type JobEndSignal, JobSignals } from '../job-end-signals.js';
 import { JobLeases } from '../job-leases.js';
 import { createRestartFault, formatFailure } from '../../shared/restarts.js';
 import { type LinePosition, formatLine, labelLines } from '../item-lines.js';
+import { AnnouncedResults, type OrderedPage } from './announced-results.js';
 import { type ItemCursor, formatItemCursor } from './cursor.js';
-import { Results, type RowsPage } from './results.js';
+import { Results } from './results.js';
 import { toFailure } from '../view.js';
-
-/** The rows that follow the earlier ones, and the position after them. */
-interface OrderedPage {
-  readonly rows: RowsPage['body']['rows'];
-  readonly raw: Uint8Array;
-  readonly known: ReadPosition;
-}
 
 /** Streams the result of a running job in order. Rows are provisional until the job succeeds. */
 @Injectable()
@@ -85,6 +79,7 @@ export class FollowResults {
     const signal = this.signals.expectOutput(record.spec.job);
     const release = this.leases.hold(record.spec);
     const byItem = getResultKind(record.spec.functions) === 'map';
+    const announced = byItem ? new AnnouncedResults(record.generation) : undefined;
     let isFinal = passesGaps && (gone === undefined || isJobEnded(record.state));
     try {
       for (let known: ReadPosition = { ...start, bytes: 0 }; gone?.() !== true;) {
@@ -98,7 +93,10 @@ export class FollowResults {
         if (known.bytes > 0 && body.more) continue;
         if (!isJobEnded(body.state)) {
           if (gone === undefined) return undefined;
-          await this.waitForItem(signal, byItem ? known.reach : -1);
+          for await (const page of this.followAnnounced(signal, announced, known)) {
+            known = page.known;
+            yield format(page);
+          }
         } else if (isFinal || !passesGaps || body.state === 'succeeded') return body.state;
         else isFinal = true;
       }
@@ -109,14 +107,24 @@ export class FollowResults {
     }
   }
 
-  /** Resolves when the result of `item` is announced, when the job ends, or when it is time to poll. */
-  private async waitForItem(signal: JobEndSignal, item: number): Promise<void> {
+  /** Yields the results that announcements contain. Ends when the store has the next ones, when the job ends, or when it is time to poll. */
+  private async *followAnnounced(
+    signal: JobEndSignal,
+    announced: AnnouncedResults | undefined,
+    known: ReadPosition,
+  ): AsyncGenerator<OrderedPage, void> {
     const until = this.clock.monotonic() + apiLimits.followPollMs;
+    announced?.dropBefore(known.reach);
     for (let left = until - this.clock.monotonic(); left > 0; left = until - this.clock.monotonic()) {
       await signal.wait(left);
       signal.forget();
-      if (signal.state !== undefined || (signal.takeCommits()?.some(({ firstItem }) => firstItem <= item) ?? true))
-        return;
+      const commits = signal.takeCommits();
+      if (signal.state !== undefined || commits === undefined) return;
+      announced?.add(commits);
+      for (let page; (page = announced?.takeNext(known)) !== undefined; known = page.known) {
+        if (page === 'stored') return;
+        yield page;
+      }
     }
   }
 }

@@ -33,9 +33,9 @@ async function startFollower(isOrdered: boolean) {
     void pages.next().then(({ value }) => (seen.text = Buffer.from(value ?? []).toString()));
     await flushPromises();
   };
-  const announce = async (commit: number, item: number): Promise<void> => {
+  const announce = async (commit: number, item: number, other = {}): Promise<void> => {
     const output = { rows: [{ from: item, to: item + 1, seq: 0, bytes: 2 }], lines: '0\n' };
-    handlers.get(resultsStored)!({ job: 'j-1', generation: 1, commit, firstItem: item, output });
+    handlers.get(resultsStored)!({ job: 'j-1', generation: 1, commit, firstItem: item, output, ...other });
     await flushPromises();
   };
   await readNext();
@@ -58,13 +58,27 @@ it('an unordered follower reads from the store only after a gap or a silence, an
   expect(seen).toMatchObject({ reads: 3, leases: 0 });
 });
 
-it('an ordered follower reads when its next item is announced, or after a silence', async () => {
-  const { clock, seen, announce } = await startFollower(true);
-  await announce(1, 7);
-  expect(seen).toMatchObject({ reads: 1, leases: 1 });
-  await announce(2, 0);
-  expect(seen.reads).toBe(2);
-  clock.advance(apiLimits.followPollMs);
-  await flushPromises();
-  expect(seen.reads).toBe(3);
+describe('an ordered follower', () => {
+  const toOutput = (...items: number[]) => ({
+    output: { rows: items.map((from) => ({ from, to: from + 1, seq: 0, bytes: 2 })), lines: `${items.join('\n')}\n` },
+  });
+
+  it('takes small results from their announcements, in order, and reads after a silence', async () => {
+    const { clock, seen, readNext, announce } = await startFollower(true);
+    await announce(1, 1, toOutput(1, 2));
+    expect(seen.text).toBe('');
+    await announce(2, 0);
+    expect(seen.text).toBe('0\n');
+    await readNext();
+    expect(seen).toEqual({ reads: 1, leases: 1, text: '1\n2\n' });
+    await readNext();
+    await clock.advanceAsync(apiLimits.followPollMs);
+    expect(seen.reads).toBe(2);
+  });
+
+  it.each([{ output: undefined }, { generation: 2 }, toOutput(0, 2)])('reads the store after %j', async (other) => {
+    const { seen, announce } = await startFollower(true);
+    await announce(1, 0, other);
+    expect(seen).toMatchObject({ reads: 2, text: '' });
+  });
 });
