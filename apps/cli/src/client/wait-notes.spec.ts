@@ -9,3 +9,15 @@ it('asks the cluster for a reason only in rounds without progress', async () => 
   for (let round = 0; round < 3; round += 1) await clock.advanceAsync(explainAfterMs);
   expect([request.mock.calls.length, advances]).toEqual([1, []]);
 });
+
+it.each([
+  ['http://127.0.0.1', 100, 'This machine is overloaded'],
+  ['http://127.0.0.1', 1, 'The database is unavailable'],
+  ['http://far', 100, 'The database is unavailable'],
+])('explains a late database at %s under a load of %d: %s', async (current, load, text) => {
+  const request = jest.fn().mockResolvedValue({ text: async () => '{"reasons":["store: no reply"]}' });
+  const client = { clock: new FakeClock(), current, headers: {}, note: jest.fn(), request, retryUntil: jest.fn() };
+  void withWaitNotes({ client, readLoad: () => load }, new Promise(() => undefined));
+  for (let round = 0; round < 2; round += 1) await client.clock.advanceAsync(explainAfterMs);
+  expect(client.note.mock.calls).toEqual([[expect.stringContaining(text)]]);
+});

@@ -1,7 +1,10 @@
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { type ClusterClient, callAfterSilence } from '@das/api-client';
 import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
-import { parseTime } from '@das/kernel';
+import { parseTime, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
+import { isLoopback } from '../output/cluster/command-lines.js';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
 export const explainAfterMs = 3_000;
@@ -23,6 +26,16 @@ interface Reason {
 
 const silence: Reason = { code: 'silence', text: 'The node does not respond.' };
 
+/** With more runnable threads for each core, a healthy node misses its time limits. */
+const loadPerCoreMax = 16;
+const overload: Reason = { code: 'overload', text: 'This machine is overloaded. A lower -j gives das more CPU time.' };
+
+function readLoadPerCore(): number {
+  const runnable = tryOr(() => Number(/(\d+)\//.exec(readFileSync('/proc/loadavg', 'utf8'))![1]), 0);
+  // Counting the cores is slow, and seldom necessary.
+  return runnable <= loadPerCoreMax ? 0 : runnable / (cpus().length || Infinity);
+}
+
 interface Wait {
   readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note' | 'request' | 'retryUntil'>;
   /** The job that the command waits for. Undefined during a submission. */
@@ -35,6 +48,8 @@ interface Wait {
   readonly hasAdvanced?: () => boolean;
   /** @default the function of the client */
   readonly note?: (message: string) => void;
+  /** @default the runnable threads for each core of this machine */
+  readonly readLoad?: () => number;
 }
 
 /**
@@ -67,16 +82,26 @@ class WaitNotes {
   async run(): Promise<void> {
     const { wait, signal } = this;
     for (let last: Reason | undefined; ;) {
+      const wasStarved = this.#watchLoad();
       await sleep(wait.client.clock, explainAfterMs, signal);
       // The requests of the command itself report a node that refuses connections.
-      const reason = await this.#findReason().catch((thrown: unknown) => (thrown === silence ? silence : last));
+      const found = await this.#findReason().catch((thrown: unknown) => (thrown === silence ? silence : last));
       if (signal.aborted) return;
+      const isLoss = found === silence || outages.has(found?.code ?? '');
+      const reason = isLoss && wasStarved() ? overload : found;
       // The text of `placement` names the cause, such as an allocator that has paused.
       const isNew = reason?.code !== last?.code || (reason?.code === 'placement' && reason.text !== last?.text);
       if (reason !== undefined && isNew && !wait.isKnown?.(reason.text))
         (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
       last = reason;
     }
+  }
+
+  /** Returns a test for whether a node on this machine lacks CPU time, now or at that call. A late reply then proves no loss. */
+  #watchLoad(): () => boolean {
+    const { client, readLoad = readLoadPerCore } = this.wait;
+    const before = readLoad();
+    return () => isLoopback(new URL(client.current).hostname) && Math.max(before, readLoad()) > loadPerCoreMax;
   }
 
   async #findReason(): Promise<Reason | undefined> {
