@@ -168,7 +168,7 @@ export class AttemptResources {
       folders,
       python: python.path,
       createLink: (spec) => new FileLink(new SwitchboardDialer(this.bus, routes, spec), clock),
-      openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files),
+      openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files, clock),
     });
     return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };
   }

@@ -55,7 +55,7 @@ async function createMachines() {
     node,
     notes,
     asked: [] as FileRequest['ask'][],
-    cache: await ExtentCache.open(join(node, 'cache'), 1e9),
+    cache: await ExtentCache.open(join(node, 'cache'), 1e9, { monotonic: () => 0 }),
     service: await openService(),
     before: async (_request: FileRequest): Promise<void> => undefined,
     restart: async () => {
@@ -233,7 +233,7 @@ it('fetches no file that the items neither read nor name, and keeps only softwar
   await machines.cache.removeScope(job.extents.prefixes[1]);
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
   await read('project/a.txt');
-  await ExtentCache.open(folder, 1e9);
+  await ExtentCache.open(folder, 1e9, { monotonic: () => 0 });
   expect(listCached()).toEqual(['bin/a.py', 'bin/b.py']);
 });
 

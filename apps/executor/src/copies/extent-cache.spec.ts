@@ -6,7 +6,8 @@ import { ExtentCache, toOwnerPrefix } from './extent-cache.js';
 let folder = '';
 beforeEach(() => void (folder = createTestFolder()));
 const extent = Buffer.alloc(10_000, 1);
-const open = (boot = 'first'): Promise<ExtentCache> => ExtentCache.open(join(folder, 'cache'), 30_000, boot);
+const open = (boot = 'first', monotonic = () => 0): Promise<ExtentCache> =>
+  ExtentCache.open(join(folder, 'cache'), 30_000, { monotonic }, boot);
 
 it('deletes the least recently used extent at its limit', async () => {
   const cache = await open();
@@ -29,6 +30,18 @@ it('forgets an extent whose file was deleted', async () => {
   await cache.store('a', extent);
   await rm(join(folder, 'cache/a'));
   expect([await cache.find('a'), cache.has('a')]).toEqual([undefined, false]);
+});
+
+it.each([
+  [1, 0],
+  [100, 1],
+])('after a write of %d ms, gives %d writes to the thread pool', async (ms, pooled) => {
+  let [now, turns] = [0, 0];
+  const cache = await open('first', () => (now += ms));
+  await cache.store('a', extent);
+  setImmediate(() => (turns += 1));
+  await cache.store('b', extent);
+  expect([turns, await readFile(cache.locate('b'))]).toEqual([pooled, extent]);
 });
 
 it('separates the users of a cluster', () => {

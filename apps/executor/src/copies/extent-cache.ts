@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { readFileSync, rename, writeFile as writeWithCallback } from 'node:fs';
-import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { readFileSync, rename, renameSync, writeFileSync, writeFile as writeWithCallback } from 'node:fs';
+import { mkdir, readFile, readdir, rm, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { type Clock, succeeds } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 
 /** Begins the key of an extent of software. No other submitter can guess its version, and `owner` separates the users even if one could. */
@@ -18,6 +19,12 @@ const fileBytesMin = 4_096;
 /** These need half the CPU time of their siblings in `fs/promises`. */
 const [writeExtent, renameExtent] = [promisify(writeWithCallback), promisify(rename)];
 
+/**
+ * A write to the page cache costs less than its four trips to the thread pool, so it is synchronous. A slow disk must not stop the node,
+ * though. After a write of `slowMs`, the pool takes over for `pauseFactor` times as long.
+ */
+const directWrites = { slowMs: 5, pauseFactor: 10 };
+
 const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8');
 
 /** The extents that this node has fetched for copies, one file each. At the limit, it deletes the least recently used ones. */
@@ -26,23 +33,31 @@ export class ExtentCache {
   readonly #keys = new LRUCache<string, string>({ maxSize: Number.MAX_SAFE_INTEGER });
   readonly #storing = new Set<Promise<void>>();
   #writes = 0;
+  /** Monotonic time (ms). */
+  #pooledUntil = 0;
 
   private constructor(
     private readonly folder: string,
     private readonly bytesMax: number,
+    private readonly clock: Pick<Clock, 'monotonic'>,
   ) {}
 
   /**
    * Opens the cache. It begins empty after a boot, because extents are not synced and a power cut can damage them.
    * @throws file system errors.
    */
-  static async open(folder: string, bytesMax: number, boot = readBootId()): Promise<ExtentCache> {
+  static async open(
+    folder: string,
+    bytesMax: number,
+    clock: Pick<Clock, 'monotonic'>,
+    boot = readBootId(),
+  ): Promise<ExtentCache> {
     const mark = join(folder, 'boot');
     if ((await readFile(mark, 'utf8').catch(() => undefined)) !== boot)
       await rm(folder, { recursive: true, force: true });
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await writeFile(mark, boot);
-    const cache = new ExtentCache(folder, bytesMax);
+    const cache = new ExtentCache(folder, bytesMax, clock);
     await cache.#adoptFiles();
     return cache;
   }
@@ -73,12 +88,12 @@ export class ExtentCache {
     await storing.finally(() => this.#storing.delete(storing));
   }
 
-  /** Deletes the extents of a scope. @throws file system errors. */
+  /** Deletes the extents of a scope. Never rejects. */
   async removeScope(prefix: string): Promise<void> {
     await Promise.allSettled(this.#storing);
     for (const key of [...this.#keys.keys()].filter((one) => one.startsWith(prefix))) {
       this.#keys.delete(key);
-      await rm(join(this.folder, key), { force: true });
+      await succeeds(unlink(this.locate(key)));
     }
   }
 
@@ -95,12 +110,21 @@ export class ExtentCache {
   async #write(key: string, content: Uint8Array): Promise<void> {
     const partial = join(this.folder, `${(this.#writes += 1)}.partial`);
     try {
+      if (this.clock.monotonic() >= this.#pooledUntil) return this.#writeDirectly(partial, key, content);
       await writeExtent(partial, content, { mode: 0o600 });
       await renameExtent(partial, join(this.folder, key));
     } catch (error) {
       await rm(partial, { force: true });
       throw error;
     }
+  }
+
+  #writeDirectly(partial: string, key: string, content: Uint8Array): void {
+    const began = this.clock.monotonic();
+    writeFileSync(partial, content, { mode: 0o600 });
+    renameSync(partial, this.locate(key));
+    const ms = this.clock.monotonic() - began;
+    if (ms > directWrites.slowMs) this.#pooledUntil = began + directWrites.pauseFactor * ms;
   }
 
   async #adoptFiles(): Promise<void> {

@@ -82,7 +82,7 @@ export class ExtentFetcher {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.#pending.values());
-    await this.cache.removeScope(this.prefixes[1]).catch(() => undefined);
+    await this.cache.removeScope(this.prefixes[1]);
   }
 
   #toWish({ path, entry, extent }: WantedExtent, isSoftware: boolean, isWanted?: () => boolean): Wish {

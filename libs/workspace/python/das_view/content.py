@@ -114,10 +114,13 @@ class Content:
             self._add_range(start, end)
 
     def _add_range(self, offset: int, end: int) -> None:
+        self.size = max(self.size, end)
+        if self._bounds and self._bounds[-1] == offset:
+            self._bounds[-1] = end
+            return
         # An odd index lies within a range, which then absorbs the new one.
         first, last = bisect.bisect_left(self._bounds, offset), bisect.bisect_right(self._bounds, end)
         self._bounds[first:last] = [offset][first % 2 :] + [end][last % 2 :]
-        self.size = max(self.size, end)
 
     def truncate(self, size: int) -> None:
         os.truncate(self._provide_file(), size)

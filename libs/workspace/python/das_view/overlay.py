@@ -89,7 +89,10 @@ class Overlay:
         return node.content.read(offset, size)
 
     def write(self, node: Node, offset: int, data: bytes, is_append: bool) -> None:
-        self.change(node, 'append' if is_append and offset == node.content.size else 'rewrite')
+        kind = 'append' if is_append and offset == node.content.size else 'rewrite'
+        # Most programs write a few kB at a time, and only the first piece of a part has news for the log.
+        if kind not in node.changes or self.has_ended:
+            self.change(node, kind)
         node.content.write(offset, data)
         node.touch()
 
