@@ -1,7 +1,7 @@
 import type { Ended } from '../support/command-line.js';
 import { until } from '../support/harness.js';
 import { orEmpty } from '../support/processes.js';
-import type { Machine } from './machine.js';
+import type { Machine, UserName } from './machine.js';
 
 /** The start of a command whose items are numbers. The item waits until the test ends its `sleep`, on whichever machine it runs. */
 export const hold = 'sleep 6262.{} 2>/dev/null & wait;';
@@ -17,12 +17,15 @@ interface Run {
 export class HeldItems {
   readonly runs: Run[] = [];
 
-  constructor(private readonly machines: readonly Machine[]) {}
+  constructor(
+    private readonly machines: readonly Machine[],
+    private readonly user?: UserName,
+  ) {}
 
   /** Returns the items that wait on a machine. */
   list(machine?: Machine): Run[] {
     return (machine ? [machine] : this.machines).flatMap((one) =>
-      one.listProcesses().flatMap(({ pid, command }) => {
+      one.listProcesses(this.user).flatMap(({ pid, command }) => {
         const item = Number(/^sleep 6262\.(\d+)$/.exec(command)?.[1] ?? Number.NaN);
         if (Number.isNaN(item)) return [];
         if (!this.runs.some((run) => run.pid === pid))

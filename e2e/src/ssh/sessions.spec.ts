@@ -20,12 +20,17 @@ const waitForBridges = (count: number, user?: UserName) =>
 
 interface Copying {
   readonly jobs?: number;
+  readonly user?: UserName;
   readonly wrap?: (line: string) => string;
 }
 
 /** Copies a large file on the host, in each of some jobs. Calls `meanwhile` before the items continue. Resolves with the number of logins. */
-async function copyOn(host: string, meanwhile: () => Promise<unknown>, { jobs = 1, wrap = String }: Copying = {}) {
-  const [held, before] = [new HeldItems([site.getServer('m2')]), countLogins()];
+async function copyOn(
+  host: string,
+  meanwhile: () => Promise<unknown>,
+  { jobs = 1, user, wrap = String }: Copying = {},
+) {
+  const [held, before] = [new HeldItems([site.getServer('m2')], user), countLogins()];
   const toLine = (item: number) => wrap(`das run -S 0/:,2/${host} '${hold} cp large {}' ::: ${item}`);
   const items = Array.from({ length: jobs }, (_, at) => at + 1);
   const ended = Promise.all(
@@ -83,7 +88,7 @@ describe('the files of a job travel in a session of their own', () => {
   it('after one prompt for a password', async () => {
     const wrap = (line: string) =>
       `python3 /home/.clone/e2e/src/ssh/answer.py "$(cat <<'E'\n${line}\nE\n)" password: '${password}'`;
-    expect(await copyOn('carl@typed', () => waitForBridges(1, 'carl'), { wrap })).toBe(1);
+    expect(await copyOn('carl@typed', () => waitForBridges(1, 'carl'), { user: 'carl', wrap })).toBe(1);
   }, 300_000);
 
   it('behind a jump host', async () => {
