@@ -60,7 +60,11 @@ export const projects = {
     npm: ['zod', 'lru-cache'],
     node: true,
   },
-  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash', 'p-limit'], node: true },
+  'libs/workers': {
+    das: ['kernel', 'contracts', 'platform', 'sandbox'],
+    npm: ['zod', 'unbash', 'p-limit'],
+    node: true,
+  },
   'libs/api': {
     das: [...services, 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
     npm: [...common, '@fastify/busboy', 'express', 'tar'],
@@ -107,6 +111,7 @@ export const projects = {
     das: [
       'execution',
       'workers',
+      'objects',
       'kernel',
       'contracts',
       'api-client',
@@ -210,6 +215,7 @@ export const folders = {
     s3: ['ports'],
     direct: ['memory'],
     client: ['direct', 'memory'],
+    output: ['client', 'memory'],
     cache: ['client', 'memory'],
   },
   'libs/scheduler': { core: [] },

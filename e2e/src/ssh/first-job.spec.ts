@@ -52,6 +52,18 @@ describe('a server that has only sshd', () => {
     expect(await listRunners()).toEqual(['m2', 'node-1']);
   }, 300_000);
 
+  it('returns large output past the broker', async () => {
+    const { laptop } = site;
+    const countBrokerBytes = async (): Promise<number> =>
+      Number(await laptop.run("awk '/^rchar/ { print $2 }' /proc/$(pgrep -x nats-server)/io"));
+    const before = await countBrokerBytes();
+    // These are 23 MB.
+    expect(await laptop.run('cd videos; das run -S 0/:,1/m2 seq ::: 3000000 | cksum')).toBe(
+      await laptop.run('seq 3000000 | cksum'),
+    );
+    expect((await countBrokerBytes()) - before).toBeLessThan(10e6);
+  });
+
   it('gets the fastest of the permitted ciphers', () => {
     const commands = site.laptop.listProcesses().map(({ command }) => command);
     expect(commands).toContainEqual(expect.stringMatching(/^ssh .* Ciphers=aes128-gcm@\S*,chacha20/));

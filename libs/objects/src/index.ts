@@ -1,10 +1,12 @@
 export type { ObjectStorage } from './ports/object-storage.js';
 export { FolderObjectStorage } from './folder/folder-storage.js';
 export { S3ObjectStorage, parseS3Url } from './s3/s3-storage.js';
-export { ObjectClient, createObjectNotFoundFault } from './client/object-client.js';
+export { type AskStore, ObjectClient, createObjectNotFoundFault } from './client/object-client.js';
 export { PackReader } from './client/pack-reader.js';
 export { holdPage, releasePage } from './memory/page-pool.js';
 export { ObjectCache, type ObjectLease } from './cache/object-cache.js';
 export { DirectPages } from './direct/direct-pages.js';
 export { type PageServer, servePages } from './direct/page-server.js';
 export { isIntact } from './is-intact.js';
+export { checkOutput } from './output/check-output.js';
+export { OutputStorage, type WritePage } from './output/output-storage.js';

@@ -16,7 +16,8 @@ export async function* alignToLines(
       yield heldBytes === 0 ? piece.subarray(0, end) : Buffer.concat([...held, piece.subarray(0, end)]);
       [held, heldBytes] = [[], 0];
     }
-    held.push(piece.subarray(end));
+    // The source may reuse its memory for the next piece.
+    held.push(Buffer.from(piece.subarray(end)));
     heldBytes += piece.length - end;
   }
   if (heldBytes > 0) yield Buffer.concat(held);

@@ -6,7 +6,7 @@ import type { Clock, NodeId } from '@das/kernel';
 import type { OutputBudget } from '../output/output.js';
 import type { FileSpool } from '../files/file-spool.js';
 import type { JobCode } from '../code/job-code.js';
-import type { ObjectClient } from '@das/objects';
+import type { ObjectClient, OutputStorage, WritePage } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from './start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
@@ -42,4 +42,7 @@ export interface AttemptContext {
   readonly copies: Copies;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
+  readonly outputStorage: OutputStorage;
+  /** Set if the storage is a folder of this machine. */
+  readonly writePage: WritePage | undefined;
 }

@@ -1,4 +1,5 @@
 import type { OutputPiece, Assignment } from '@das/contracts';
+import { freeMemory } from '@das/platform/basics';
 import {
   type LogBounds,
   type LogBudget,
@@ -110,7 +111,7 @@ function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
   const { context } = scope;
   const { job, command } = scope.spec;
   const slot = scope.assignment.jobSlot;
-  const { node, clock, objects } = context;
+  const { node, clock, outputStorage, writePage = scope.environment.copy?.writePage } = context;
   const run = command?.live === true ? context.createId() : undefined;
   const send = (pieces: OutputPiece[]): Promise<void> =>
     context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
@@ -119,7 +120,7 @@ function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
     mask: scope.environment.mask,
     findItemText: scope.items.findText,
     onLost: (item) => scope.stopper.stop('disk', item),
-    startUpload: () => new Upload(objects, job),
+    startUpload: () => new Upload((bytes) => outputStorage.store(freeAfterUse(bytes), job, writePage)),
     origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
@@ -128,4 +129,12 @@ function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
       logs.hearItem(text, command?.results === 'text');
     },
   });
+}
+
+/** The storage copies each chunk into a page before it takes the next one. */
+async function* freeAfterUse(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  for await (const chunk of chunks) {
+    yield chunk;
+    freeMemory([chunk]);
+  }
 }

@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path';
 import { getJob, isJobEnded } from '@das/contracts';
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -17,7 +18,7 @@ import { LockClient, StoreClient } from '@das/store-client';
 import { ProofFolder } from '@das/workspace';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
-import { DirectPages, ObjectClient } from '@das/objects';
+import { type AskStore, DirectPages, FolderObjectStorage, ObjectClient, OutputStorage } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
 import { ExtentCache } from '../copies/extent-cache.js';
@@ -97,13 +98,6 @@ export class AttemptResources {
     const folder = getScratchFolder(settings, node);
     this.#workers = await ScriptWorkers.open({ node, clock, createId, log, env }, settings, folder);
     const { pools, python, sandbox } = this.#workers;
-    const objects = new ObjectClient(
-      (operation, body, raw) => {
-        return store.askUntilReply(operation, body, this.#stopped.signal, raw);
-      },
-      createId,
-      this.direct,
-    );
     const input = connectForInput({ clock, createId }, store, this.#stopped.signal, this.direct);
     const files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input);
     const code = await openJobCode(
@@ -138,7 +132,7 @@ export class AttemptResources {
       fileSpool: this.fileSpool,
       ...this.#createEnvironments(this.#workers, variables, limits, box?.clusterId),
       claims,
-      objects,
+      ...this.#connectStorage(),
     };
     return this.#context;
   }
@@ -171,6 +165,19 @@ export class AttemptResources {
       openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files, clock),
     });
     return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };
+  }
+
+  #connectStorage(): Pick<AttemptContext, 'objects' | 'outputStorage' | 'writePage'> {
+    const ask: AskStore = (operation, body, raw) =>
+      this.store.askUntilReply(operation, body, this.#stopped.signal, raw);
+    const objects = new ObjectClient(ask, this.createId, this.direct);
+    const { DAS_OBJECTS: where = '' } = this.settings;
+    const folder = isAbsolute(where) ? new FolderObjectStorage(where) : undefined;
+    return {
+      objects,
+      outputStorage: new OutputStorage(ask, this.createId, objects),
+      writePage: folder?.tryPut.bind(folder),
+    };
   }
 
   /**

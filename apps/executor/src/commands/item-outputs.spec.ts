@@ -19,7 +19,7 @@ function setUp(more: Partial<OutputsContext> = {}, store?: FileStorage['store'])
     bytes: seen.objects.push(await buffer(Readable.from(bytes))),
   });
   const outputs = new ItemOutputs({
-    startUpload: () => new Upload({ store: store ?? keep }, parseJobId('j')),
+    startUpload: () => new Upload((bytes) => (store ?? keep)(bytes, { job: parseJobId('j') })),
     mask: new SecretMask(['hunter22']),
     origin: {},
     live: undefined,

@@ -45,7 +45,8 @@ export class StreamCollector {
   async toObject(): Promise<OutputBytes> {
     if (this.#bytes === 0) return '';
     if (this.#upload === undefined) await this.#spill().write(this.#takeChunks());
-    return { $bytes: this.#bytes, sha256: await this.#spill().end() };
+    const { sha256, crc32 } = await this.#spill().end();
+    return { $bytes: this.#bytes, sha256, crc32 };
   }
 
   /** Deletes an incomplete object. */

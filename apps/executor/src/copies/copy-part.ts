@@ -9,6 +9,7 @@ import {
 } from '@das/contracts';
 import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/execution';
 import { formatBytes, succeeds } from '@das/kernel';
+import type { WritePage } from '@das/objects';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import { type SoftwareUser, type View, type ViewChange, listStateFolders, noWrites } from '@das/workspace';
@@ -94,6 +95,10 @@ export class CopyPart {
   get mustStay(): boolean {
     return this.#isFinal || this.#line.hasAskedForReplay || this.#view?.hasUsedNetwork === true;
   }
+
+  /** Sends a page of large output on the stream. @throws {@link failure}. */
+  readonly writePage: WritePage = async (key, page, content) =>
+    (await this.#line.ask({ ask: 'page', key, page, content }, 'done', 'refused')).answer === 'done';
 
   /** Kills the worker. No further request is sent, so the changes of the part cannot return. */
   discard(): void {

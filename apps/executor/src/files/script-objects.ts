@@ -47,7 +47,7 @@ export class ScriptObjects {
     if (this.#uploadBytes > this.allowance.bytesPerItem) return Promise.resolve();
     this.#writtenBytes += bytes.length;
     if (this.#isFlooded) return Promise.resolve();
-    return (this.#upload ??= new Upload(this.storage, this.job)).write(bytes);
+    return (this.#upload ??= this.#startUpload()).write(bytes);
   }
 
   /** Opens an object, or stores the bytes that were added. Resolves with a refusal if the object cannot be opened or stored. */
@@ -86,9 +86,13 @@ export class ScriptObjects {
     const [upload, excess] = [this.#upload, this.#findExcess(used.bytes, used.objects)];
     this.#used.set(item, used);
     [this.#upload, this.#uploadBytes] = [undefined, 0];
-    if (excess === undefined) return (upload ?? new Upload(this.storage, this.job)).end();
+    if (excess === undefined) return (upload ?? this.#startUpload()).end().then(({ sha256 }) => sha256);
     upload?.cancel();
     throw new Fault('PAYLOAD_TOO_LARGE', `das.put cannot store more than ${excess}`);
+  }
+
+  #startUpload(): Upload {
+    return new Upload((bytes) => this.storage.store(bytes, { job: this.job }));
   }
 
   /** Describes the limit that an item with these amounts exceeds. */

@@ -1,17 +1,21 @@
 import { PassThrough } from 'node:stream';
-import type { JobId } from '@das/kernel';
-import type { FileStorage } from './file-writer.js';
+
+/** The names of stored bytes. */
+interface Stored {
+  readonly sha256: string;
+  readonly crc32?: number;
+}
 
 /** Stores bytes while they arrive. */
 export class Upload {
   readonly #bytes = new PassThrough();
-  readonly #stored: Promise<{ readonly sha256: string }>;
+  readonly #stored: Promise<Stored>;
   #endWrite: () => void = () => undefined;
 
-  constructor(storage: FileStorage, job: JobId) {
+  constructor(store: (bytes: AsyncIterable<Uint8Array>) => Promise<Stored>) {
     // If storing fails, the stream is destroyed. `end` reports the error.
     this.#bytes.on('error', () => undefined);
-    this.#stored = storage.store(this.#bytes, { job });
+    this.#stored = store(this.#bytes);
     // A destroyed stream never completes the write that waits.
     this.#stored.catch(() => this.#endWrite());
   }
@@ -25,9 +29,9 @@ export class Upload {
     return new Promise((resolve) => this.#bytes.write(bytes, (this.#endWrite = () => resolve())));
   }
 
-  async end(): Promise<string> {
+  end(): Promise<Stored> {
     this.#bytes.end();
-    return (await this.#stored).sha256;
+    return this.#stored;
   }
 
   cancel(): void {

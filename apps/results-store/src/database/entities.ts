@@ -191,6 +191,8 @@ export class ObjectEntity {
   @Column('boolean') doubted!: boolean;
   /** The users who have sent these bytes. */
   @Column('text', { array: true }) users!: string[];
+  /** The job with whose end an unfinished upload is deleted. */
+  @Column('text', { nullable: true }) job!: string | null;
 }
 
 /** A copy of an object that is being deleted. */

@@ -1,4 +1,4 @@
-import { parsePolicy } from '@das/contracts';
+import { type ObjectDigest, parsePolicy } from '@das/contracts';
 import { FolderObjectStorage, type ObjectStorage, S3ObjectStorage, parseS3Url } from '@das/objects';
 import type { Clock } from '@das/kernel';
 import type { Env, Logger } from '@das/platform';
@@ -34,6 +34,10 @@ class StorageWithEarlier implements ObjectStorage {
 
   async seal(key: string): Promise<void> {
     await this.chosen.seal?.(key);
+  }
+
+  async hash(key: string): Promise<ObjectDigest | undefined> {
+    return this.chosen.hash?.(key);
   }
 }
 

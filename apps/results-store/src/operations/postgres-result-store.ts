@@ -98,6 +98,7 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
       ...handlers,
       readItems: (_, request) => items.readItems(db, blocks, request),
       putObjectPage: (_, request, raw) => objects.putObjectPage(db, requireStorage(storage), request, raw),
+      hashObject: async (_, { key }) => ({ digest: await requireStorage(storage).hash?.(key) }),
       sealObject: (_, request) => objects.sealObject(db, requireStorage(storage), request),
       doubtObject: (_, request) => objects.doubtObject(db, requireStorage(storage), request),
       readObjectPage: (_, request) => objects.readObjectPage(requireStorage(storage), request),

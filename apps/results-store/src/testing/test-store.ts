@@ -15,8 +15,13 @@ const connectPatiently: typeof connectDatabase = async (...settings) => {
 };
 
 /** Opens a store instance for the database of a test. @internal */
-export function testStore(url: string, clock: Clock = new SystemClock(), pool = 4): Promise<PostgresResultStore> {
-  const config = loadConfig(storeConfig, { DAS_DATABASE_URL: url, DAS_DATABASE_POOL: `${pool}` });
+export function testStore(
+  url: string,
+  clock: Clock = new SystemClock(),
+  pool = 4,
+  objects = 'postgres',
+): Promise<PostgresResultStore> {
+  const config = loadConfig(storeConfig, { DAS_DATABASE_URL: url, DAS_DATABASE_POOL: `${pool}`, DAS_OBJECTS: objects });
   return openStore(config, clock, { warn: () => undefined }, {}, connectPatiently);
 }
 

@@ -66,12 +66,19 @@ export class ObjectsController {
     const [stored] = await objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.setHeader('Content-Length', String(stored.bytes));
+      response.setHeader('das-key', stored.key);
       response.status(200).end();
       return;
     }
     const partial = await objects.findPartial(sha256);
     response.setHeader('das-stored', String((partial?.pages ?? 0) * limits.pageBytesMax));
     throw createObjectNotFoundFault(sha256);
+  }
+
+  @Serves(api.reportDamagedObject)
+  async reportDamage({ sha256 }: RequestOf<typeof api.reportDamagedObject>, @Req() request: Request): Promise<object> {
+    await this.objects.open(getCaller(request)).doubt(sha256);
+    return {};
   }
 
   @Serves(api.getPackedFile)

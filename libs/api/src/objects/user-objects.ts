@@ -1,5 +1,6 @@
+import type { OutputObject } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
+import { type ObjectClient, checkOutput, createObjectNotFoundFault } from '@das/objects';
 import { type Identity, getVisibleOwner } from '../shared/caller.js';
 
 /** The only way from a request to the stored objects. The object of another user looks like an object that is not stored (ADR 81). */
@@ -13,8 +14,9 @@ export class UserObjects {
   }
 
   /** Reads an object for a caller who may see the job. A worker can write any digest into a result, so the job must hold the object. */
-  async *readOfJob(job: JobId, sha256: string): AsyncGenerator<Uint8Array, void> {
+  async *readOfJob(job: JobId, object: OutputObject): AsyncGenerator<Uint8Array, void> {
+    const { sha256 } = object;
     if (!(await this.all.isHeld(sha256, job))) throw createObjectNotFoundFault(sha256);
-    yield* this.all.read(sha256);
+    yield* checkOutput(this.all.read(sha256), object, () => this.all.doubt(sha256));
   }
 }

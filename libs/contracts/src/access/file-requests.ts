@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, partIdSchema } from '../values/ids.js';
+import { digestSchema, partIdSchema, storageKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 
 /*
@@ -186,6 +186,13 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     mayCompress: z.boolean().optional(),
   }),
   z.object({ ask: z.literal('attributes'), path }),
+  /** Writes a page of an upload into the storage of the submitter (ADR 126). After `refused`, the node sends it to the store. */
+  z.object({
+    ask: z.literal('page'),
+    key: storageKeySchema,
+    page: bytes.lt(limits.objectBytesMax / limits.pageBytesMax),
+    content,
+  }),
   /** An item has needed this access. If the rules refuse it, the service gives the submitter a hint. The reply is `done`. */
   z.object({ ask: z.literal('explain'), kind: z.enum(['read', 'write']), path }),
   /**

@@ -42,10 +42,18 @@ export const putObject = defineRoute({
 
 export const checkObject = defineRoute({
   summary:
-    'Check whether an object is stored completely. If it is not: 404, with the number of stored bytes in the header das-stored.',
+    'Check whether an object is stored completely. The header das-key then names its copy in the storage. If it is not: 404, with the number of stored bytes in the header das-stored.',
   http: 'HEAD /v1/objects/{sha256}',
   scope: 'submit',
   request: ofObject,
+});
+
+export const reportDamagedObject = defineRoute({
+  summary: 'Report that an object is damaged. If that is true, the next upload of its bytes replaces it.',
+  http: 'POST /v1/objects/{sha256}/damage',
+  scope: 'submit',
+  request: ofObject,
+  reply: z.object({}),
 });
 
 export const getPackedFile = defineRoute({

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
+import { count, crc32Schema, digestSchema, jobIdSchema, nodeIdSchema, storageKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { defineOperation } from '../operation.js';
 
@@ -8,12 +8,6 @@ import { defineOperation } from '../operation.js';
  * are sent in pages of `limits.pageBytesMax`; only the last page of an object may be smaller. Several copies of an object can exist, each
  * with its own storage key.
  */
-
-/** A key is shorter than a digest, because the table `blobs` has both the pages by key and the scripts by digest. */
-export const storageKeySchema = z
-  .string()
-  .regex(/^[A-Za-z0-9_-]{1,63}$/)
-  .describe('random name of one copy of an object in the storage');
 
 const userSchema = z.string().max(64).optional();
 
@@ -68,8 +62,23 @@ export const putObjectPage = defineOperation(
     page: count('number of the page, from 0'),
     confirmed: count('number of pages, counted from the first one, that the store has confirmed').default(0),
     sha256: digestSchema.optional().describe('name under which the unfinished upload can be found'),
+    job: jobIdSchema.optional().describe('the unfinished upload is kept exactly as long as this job runs'),
   }),
   z.object({}),
+  { from: 'worker', unchecked: 'a key is its own permission' },
+);
+
+const objectDigestSchema = z.object({ sha256: digestSchema, bytes: count('size (bytes)'), crc32: crc32Schema });
+export type ObjectDigest = z.infer<typeof objectDigestSchema>;
+
+/**
+ * Hashes an upload for a caller that has not done so (ADR 126). The upload accepts no page afterwards. Idempotent. The reply has no
+ * digest if the upload is not a file in the folder of the storage.
+ */
+export const hashObject = defineOperation(
+  'objects.hash',
+  z.object({ key: storageKeySchema }),
+  z.object({ digest: objectDigestSchema.optional() }),
   { from: 'worker', unchecked: 'a key is its own permission' },
 );
 

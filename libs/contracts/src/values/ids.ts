@@ -58,3 +58,13 @@ export const idempotencyKeySchema = z
   .describe(
     'a repeated submission with the same key returns the same job, for a day or until the job is deleted; same as the REST header Idempotency-Key',
   );
+
+export const crc32Schema = z
+  .uint32()
+  .describe('CRC-32 of the bytes, which reveals damage at less cost than the digest');
+
+/** A key is shorter than a digest, because the table `blobs` has both the pages by key and the scripts by digest. */
+export const storageKeySchema = z
+  .string()
+  .regex(/^[A-Za-z0-9_-]{1,63}$/)
+  .describe('random name of one copy of an object in the storage');

@@ -17,7 +17,7 @@ import type { JobId } from '@das/kernel';
 import type { DirectPages } from '../direct/direct-pages.js';
 import { noteHashed } from '../memory/fresh-copies.js';
 import { releasePage } from '../memory/page-pool.js';
-import { toPages } from './pages.js';
+import { sendPages, toPages, windowPages } from './pages.js';
 
 /** Sends a request to the results-store and repeats it while the store is unavailable. */
 export type AskStore = <Q, R>(
@@ -36,9 +36,6 @@ export interface StoreOptions {
   /** For a code bundle: its name, which is the digest of its manifest, and its number of files. */
   readonly bundle?: { readonly digest: string; readonly files: number } | undefined;
 }
-
-/** Number of pages that are sent or requested at the same time. */
-const windowPages = 4;
 
 /**
  * Stores and reads objects from any service.
@@ -107,7 +104,11 @@ export class ObjectClient {
     const hash = createHash('sha256');
     const key = `o-${this.createId()}`;
     const all = partial === undefined ? bytes : this.#continue(partial, bytes);
-    const size = await this.#putAll(key, all, options, (page) => hash.update(page)).catch((error: unknown) => {
+    const name = options.sha256 === undefined ? {} : { sha256: this.#nameUpload(options.sha256) };
+    const size = await sendPages(toPages(all), (raw, page, confirmed) => {
+      hash.update(raw);
+      return this.#putPage({ key, page, confirmed, ...name }, raw);
+    }).catch((error: unknown) => {
       // Nobody can continue an upload without a digest, and it may be what has filled the disk.
       if (options.sha256 === undefined) this.ask(doubtObject, { key }).catch(() => undefined);
       throw error;
@@ -125,10 +126,7 @@ export class ObjectClient {
     const request = { key, sha256, bytes: size, ...(bundle && { files: bundle.files }), job, user: this.user };
     const { outcome } = (await this.ask(sealObject, request)).body;
     if (outcome === 'sealed') return { sha256, bytes: size };
-    throw new Fault(
-      'STORE_UNAVAILABLE',
-      'the upload of an object was deleted or damaged before it was complete; send it again',
-    );
+    throw createIncompleteFault();
   }
 
   /**
@@ -181,37 +179,6 @@ export class ObjectClient {
     yield* bytes;
   }
 
-  async #putAll(
-    key: string,
-    bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-    { sha256 }: StoreOptions,
-    add: (page: Uint8Array) => void,
-  ): Promise<number> {
-    const sending: Promise<unknown>[] = [];
-    const name = sha256 === undefined ? {} : { sha256: this.#nameUpload(sha256) };
-    let [page, confirmed, size] = [0, 0, 0];
-    const confirmNext = async (): Promise<void> => {
-      await sending.shift();
-      confirmed += 1;
-    };
-    try {
-      for await (const raw of toPages(bytes)) {
-        size += raw.length;
-        if (size > limits.objectBytesMax) throw createTooLargeFault();
-        add(raw);
-        if (sending.length >= windowPages) await confirmNext();
-        sending.push(this.#putPage({ key, page, confirmed, ...name }, raw));
-        // This promise is awaited later. Without this handler, an early failure would count as an unhandled rejection.
-        sending.at(-1)?.catch(() => undefined);
-        page += 1;
-      }
-      while (sending.length > 0) await confirmNext();
-      return size;
-    } finally {
-      await Promise.allSettled(sending);
-    }
-  }
-
   async #putPage(request: RequestOf<typeof putObjectPage>, raw: Uint8Array): Promise<void> {
     if ((await this.direct?.put(request, raw)) !== true) await this.ask(putObjectPage, request, raw);
     releasePage(raw);
@@ -245,5 +212,9 @@ export const createObjectNotFoundFault = (sha256: string, what = `the object ${s
     hint: 'send it with PUT /v1/objects/{sha256}, then repeat the request',
   });
 
-const createTooLargeFault = (): Fault =>
-  new Fault('PAYLOAD_TOO_LARGE', 'the object is larger than 64 GiB', { expected: 'at most 64 GiB per object' });
+/** Returns the fault for an upload that cannot be sealed. */
+export const createIncompleteFault = (): Fault =>
+  new Fault(
+    'STORE_UNAVAILABLE',
+    'the upload of an object was deleted or damaged before it was complete; send it again',
+  );

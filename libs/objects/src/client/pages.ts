@@ -1,4 +1,8 @@
+import { Fault, limits } from '@das/contracts';
 import { takePage } from '../memory/page-pool.js';
+
+/** Number of pages that are sent or requested at the same time. */
+export const windowPages = 4;
 
 /**
  * Copies a sequence of bytes into pages from the pool. All pages except the last one are full. An empty sequence has one empty page,
@@ -23,3 +27,34 @@ export async function* toPages(
   }
   yield page.subarray(0, filled);
 }
+
+/**
+ * Calls `send` for each page in order, with its number and the number of confirmed pages. Returns the size of all pages. Settles only
+ * after all calls have.
+ * @throws Fault PAYLOAD_TOO_LARGE; an error of `pages` or `send`.
+ */
+export async function sendPages(
+  pages: AsyncIterable<Uint8Array>,
+  send: (raw: Uint8Array, page: number, confirmed: number) => Promise<void>,
+): Promise<number> {
+  const sending: Promise<void>[] = [];
+  let [page, size] = [0, 0];
+  try {
+    for await (const raw of pages) {
+      size += raw.length;
+      if (size > limits.objectBytesMax) throw createTooLargeFault();
+      if (sending.length >= windowPages) await sending.shift();
+      sending.push(send(raw, page, page - sending.length));
+      // This promise is awaited later. Without this handler, an early failure would count as an unhandled rejection.
+      sending.at(-1)?.catch(() => undefined);
+      page += 1;
+    }
+    while (sending.length > 0) await sending.shift();
+    return size;
+  } finally {
+    await Promise.allSettled(sending);
+  }
+}
+
+const createTooLargeFault = (): Fault =>
+  new Fault('PAYLOAD_TOO_LARGE', 'the object is larger than 64 GiB', { expected: 'at most 64 GiB per object' });

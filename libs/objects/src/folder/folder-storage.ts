@@ -1,18 +1,24 @@
 import { type Stats, constants } from 'node:fs';
 import { type FileHandle, chmod, open, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Fault, limits, storageKeySchema } from '@das/contracts';
+import { Fault, type ObjectDigest, limits, storageKeySchema } from '@das/contracts';
 import { flushFolder, flushTree } from '@das/durable';
-import { getErrorMessage, formatBytes } from '@das/kernel';
+import { deleteOldest, formatBytes, getErrorMessage, succeeds } from '@das/kernel';
 import { noteSealed } from '../memory/fresh-copies.js';
 import { releasePage, takePage } from '../memory/page-pool.js';
 import type { ObjectStorage } from '../ports/object-storage.js';
+import { digestFile } from './digest-file.js';
+
+/** Number of remembered digests. Each is needed only until its upload is sealed. */
+const digestsMax = 4_096;
 
 /**
  * Stores each object as one file in a folder. The folder can also be on a shared file system. Never creates the folder. If the folder is
  * missing, its file system is probably not mounted.
  */
 export class FolderObjectStorage implements ObjectStorage {
+  readonly #digests = new Map<string, Promise<ObjectDigest>>();
+
   /** `freeMin`: the space that must remain free on the disk (bytes). */
   constructor(
     private readonly folder: string,
@@ -20,13 +26,15 @@ export class FolderObjectStorage implements ObjectStorage {
   ) {}
 
   put(key: string, page: number, bytes: Uint8Array): Promise<void> {
-    return this.#run(async () => {
-      await this.#checkSpace(bytes.length);
-      // These flags create a missing file and keep existing content. The mode `a` would ignore the position, `r+` would reject a missing
-      // file, and `w` would delete the content.
-      const file = await open(this.#getPath(key), constants.O_RDWR | constants.O_CREAT, 0o644);
-      await writeAt(file, bytes, page * limits.pageBytesMax).finally(() => file.close());
-    });
+    return this.#run(() => this.#write(key, page, bytes, constants.O_CREAT));
+  }
+
+  /**
+   * Like {@link put}, for a process beside the store. It creates no file, so it continues only an upload that the store has begun in this
+   * folder. Returns false after any failure.
+   */
+  tryPut(key: string, page: number, bytes: Uint8Array): Promise<boolean> {
+    return succeeds(this.#write(key, page, bytes, 0));
   }
 
   get(key: string, page: number): Promise<Uint8Array | undefined> {
@@ -48,6 +56,35 @@ export class FolderObjectStorage implements ObjectStorage {
       noteSealed(key, facts);
       await flushFolder(this.folder);
     });
+  }
+
+  hash(key: string): Promise<ObjectDigest | undefined> {
+    return this.#run(() => this.#ignoreMissing(this.#hashOnce(this.#getPath(key))));
+  }
+
+  /** A write that has begun before the file became read-only changes its time, so the file is then hashed again. */
+  async #hashOnce(path: string): Promise<ObjectDigest> {
+    const { size, mtimeMs } = await makeReadOnly(path);
+    const state = `${size} ${mtimeMs} ${path}`;
+    // The seal needs the flush, and the disk can work while the processor hashes.
+    const hashing =
+      this.#digests.get(state) ?? Promise.all([digestFile(path, size), flushTree(path)]).then(([digest]) => digest);
+    deleteOldest(this.#digests.set(state, hashing), digestsMax);
+    hashing.catch(() => this.#digests.delete(state));
+    return hashing;
+  }
+
+  async #write(key: string, page: number, bytes: Uint8Array, flags: number): Promise<void> {
+    await this.#checkSpace(bytes.length);
+    const file = await open(this.#getPath(key), constants.O_WRONLY | constants.O_NOFOLLOW | flags, 0o644);
+    try {
+      // The kernel lets root write to a read-only file.
+      if (((await file.stat()).mode & constants.S_IWUSR) === 0)
+        throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
+      await writeAt(file, bytes, page * limits.pageBytesMax);
+    } finally {
+      await file.close();
+    }
   }
 
   /** Converts errors of the file system to faults. Most of these errors are temporary, for example if a file server is unavailable. */
@@ -112,9 +149,13 @@ async function readAt(file: FileHandle, position: number): Promise<Uint8Array | 
   return copy;
 }
 
-async function sealFile(path: string): Promise<Stats> {
+async function makeReadOnly(path: string): Promise<Stats> {
   await chmod(path, 0o444);
-  const facts = await stat(path);
+  return stat(path);
+}
+
+async function sealFile(path: string): Promise<Stats> {
+  const facts = await makeReadOnly(path);
   await flushTree(path);
   return facts;
 }

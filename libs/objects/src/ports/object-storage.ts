@@ -1,3 +1,5 @@
+import type { ObjectDigest } from '@das/contracts';
+
 /**
  * Stores the bytes of objects. Each copy of an object has a random key, and its pages are numbered from 0. Only the results-store uses this
  * interface, because only the results-store knows the names and sizes of the objects. Adapters: folder, S3, and Postgres
@@ -14,4 +16,6 @@ export interface ObjectStorage {
   delete(key: string): Promise<void>;
   /** Makes all pages durable. Called once, after the last `put`. Omitted if `put` already does this. */
   seal?(key: string): Promise<void>;
+  /** Ends an upload, and hashes its bytes. Returns undefined if there is none. Only a folder has it. Can be repeated at no cost. */
+  hash?(key: string): Promise<ObjectDigest | undefined>;
 }

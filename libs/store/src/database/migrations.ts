@@ -100,7 +100,7 @@ const up = [
   `create table objects (
     bytes bigint not null default 0, touched_at bigint not null default ${now}, pages integer not null default 0, files integer,
     sealed boolean not null default false, doubted boolean not null default false, key text primary key, sha256 text,
-    users text[] not null default '{}'
+    users text[] not null default '{}', job text
   )`,
   `create index objects_sha256 on objects (sha256)`,
   `create index objects_touched on objects (touched_at)`,

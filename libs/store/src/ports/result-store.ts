@@ -26,6 +26,7 @@ export const storeOperations = {
   readBlob: { operation: contracts.readBlob, raw: 'reply' },
   findObjects: { operation: contracts.findObjects, needsStorage: true },
   putObjectPage: { operation: contracts.putObjectPage, raw: 'request', needsStorage: true },
+  hashObject: { operation: contracts.hashObject, needsStorage: true },
   sealObject: { operation: contracts.sealObject, needsStorage: true },
   readObjectPage: { operation: contracts.readObjectPage, raw: 'reply', needsStorage: true },
   doubtObject: { operation: contracts.doubtObject, needsStorage: true },

@@ -128,7 +128,7 @@ export interface WorkSink {
     items: number,
     buckets: ReadonlyArray<{ readonly bucket: number; readonly lines: Uint8Array }>,
   ): void | Promise<void>;
-  /** Receives bytes that the command of an item has written. Items that run at once take turns. */
+  /** Receives bytes that the command of an item has written, and may free them. Items that run at once take turns. */
   addOutput(item: number, stream: OutputStream, bytes: Uint8Array): void | Promise<void>;
   /** Receives the success of the next item of a command. Its result is its output. */
   addSuccess(ending: ItemEnding): void | Promise<void>;

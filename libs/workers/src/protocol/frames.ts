@@ -1,9 +1,12 @@
+import { freeMemory } from '@das/platform/basics';
+
 /**
  * The unit of communication with a worker: [u32 length, little endian][letter][payload]. Each frame carries one message of
  * ./executor-messages.ts or ./worker-messages.ts. The worker's side is in python/das_worker/channel.py and nodejs/channel.mjs.
  */
 export interface Frame {
   readonly letter: string;
+  /** Its receiver may pass it to `freeMemory`. */
   readonly payload: Buffer;
 }
 
@@ -51,6 +54,7 @@ export class FrameReader {
 
   constructor(private readonly bytesMaxByLetter: ReadonlyMap<string, number>) {}
 
+  /** The reader frees the memory of a chunk when it has read it. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
@@ -71,8 +75,7 @@ export class FrameReader {
     if (length > most)
       throw new RangeError(`a frame of type ${JSON.stringify(letter)} with ${length} bytes; the limit is ${most}`);
     if (this.#bytes < headBytes + length) return undefined;
-    this.#take(headBytes);
-    return { letter, payload: this.#take(length) };
+    return { letter, payload: this.#take(headBytes + length).subarray(headBytes) };
   }
 
   #peek(length: number): Buffer {
@@ -83,12 +86,13 @@ export class FrameReader {
   }
 
   #take(length: number): Buffer {
-    if (length === 0) return Buffer.alloc(0);
-    const buffer = this.#peek(length);
-    const taken = buffer.subarray(0, length);
-    if (buffer.length === length) this.#chunks.shift();
-    else this.#chunks[0] = buffer.subarray(length);
+    let [count, available] = [0, 0];
+    while (available < length) available += this.#chunks[count++]!.length;
+    const taken = this.#chunks.splice(0, count);
+    const joined = Buffer.concat(taken, length);
+    if (available > length) this.#chunks.unshift(taken.pop()!.subarray(length - available));
     this.#bytes -= length;
-    return taken;
+    freeMemory(taken);
+    return joined;
   }
 }

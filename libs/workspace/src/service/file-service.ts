@@ -61,6 +61,8 @@ export interface FileServiceOptions {
   readonly note: (message: string) => void;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
   readonly clock?: Clock | undefined;
+  /** The folder of objects on this machine. As in the store, the random key of an unfinished upload is the permission to write it. */
+  readonly storage?: { tryPut(key: string, page: number, bytes: Uint8Array): Promise<boolean> } | undefined;
 }
 
 /** A request that has passed its schema, from a node that runs the job. Reading needs no attempt. */
@@ -154,6 +156,8 @@ export class FileService {
         return { answer: 'hints', paths: this.#hints.list(request.path, node) };
       case 'attributes':
         return this.#attributes.read(request);
+      case 'page':
+        return this.#writePage(request);
       case 'explain':
         return this.#accessHints.explain(request, node);
       case 'read':
@@ -172,6 +176,11 @@ export class FileService {
       return this.returns.recover(attempt, { ...request, committed });
     }
     return this.#isClosed ? { answer: 'restart' } : this.#writer.answer(toCaller(node, attempt), attempt, request);
+  }
+
+  async #writePage({ key, page, content }: Extract<FileRequest, { ask: 'page' }>): Promise<FileReply> {
+    if ((await this.options.storage?.tryPut(key, page, content)) === true) return { answer: 'done' };
+    throw new RefusalError({ kind: 'write' });
   }
 
   /** A node can skip `describe`, so every kind of request counts. */

@@ -1,4 +1,7 @@
+import { join } from 'node:path';
 import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import { FolderObjectStorage } from '@das/objects/local';
 import { dialUpgrade, sleep } from '@das/platform/basics';
 import { dialSession } from '@das/ssh/session';
 import {
@@ -72,6 +75,7 @@ export class NodeStreams {
         findNode,
         note,
         tokens: this.served.listTokens(),
+        storage: tryOr(() => new FolderObjectStorage(join(this.served.getHome(), 'objects')), undefined),
       }));
       return (call) => service.answer(call);
     } catch (error) {

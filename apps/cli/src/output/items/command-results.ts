@@ -1,6 +1,7 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
-import { type ClusterClient, followCompletedLines, followJob, readWithFailover } from '@das/api-client';
+import { type ClusterClient, followCompletedLines, followJob } from '@das/api-client';
 import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
+import { resolveOwnHome } from '@das/supervisor';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { HabitOptions } from '../../core/habits/habit.js';
@@ -104,7 +105,12 @@ export class CommandResults {
   }
 
   #readObjects(signal: AbortSignal): ReadObject {
-    return (sha256) => readWithFailover(this.client, api.getObject, { sha256 }, { signal });
+    const { client, context } = this;
+    return async function* (object) {
+      // Most jobs have no large output.
+      const { readStoredOutput } = await import('./stored-output.js');
+      yield* readStoredOutput(client, resolveOwnHome(context.options, context.io), object, signal);
+    };
   }
 
   #createPrinter(into: BatchWriter['into'], signal: AbortSignal): ItemPrinter {

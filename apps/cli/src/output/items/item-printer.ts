@@ -1,6 +1,7 @@
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import {
   type CommandOutcome,
+  type OutputObject,
   type OutputStream,
   api,
   outputStreams,
@@ -10,7 +11,8 @@ import {
 import { createTagger } from '../../core/habits/tag-lines.js';
 import { alignToLines } from '../../core/whole-lines.js';
 
-export type ReadObject = (sha256: string) => AsyncIterable<Uint8Array>;
+/** Each piece can overwrite the previous one, so a reader must copy what it keeps. */
+export type ReadObject = (object: OutputObject) => AsyncIterable<Uint8Array>;
 
 /** What `--tag`, `-v` and `-t` add to the output of an item. */
 export interface Decoration {
@@ -105,8 +107,10 @@ export class BatchWriter {
     if (this.into[stream] === undefined || bytes.length === 0) return;
     if (stream !== this.#stream) await this.flush();
     this.#stream = stream;
-    this.#pieces.push(bytes);
-    if ((this.#bytes += bytes.length) >= batchBytes) await this.flush();
+    const isFull = (this.#bytes += bytes.length) >= batchBytes;
+    // The caller may reuse its memory after this call.
+    this.#pieces.push(isFull ? bytes : Buffer.from(bytes));
+    if (isFull) await this.flush();
   }
 
   async flush(): Promise<void> {

@@ -8,11 +8,17 @@ import { sql } from '../../database/sql.js';
 const checks = new Map<string, Promise<boolean>>();
 
 /** Returns whether a copy has the bytes that its name promises. @throws the faults of the storage. */
-export function checkCopy(storage: ObjectStorage, copy: StoredObject): Promise<boolean> {
+function checkCopy(storage: ObjectStorage, copy: StoredObject): Promise<boolean> {
   const id = JSON.stringify(copy);
   const check = checks.get(id) ?? isIntact(storage, copy).finally(() => checks.delete(id));
   checks.set(id, check);
   return check;
+}
+
+/** Like {@link checkCopy}, but a folder does not read an upload again that it has just hashed. */
+export async function checkUpload(storage: ObjectStorage, copy: StoredObject): Promise<boolean> {
+  const digest = await storage.hash?.(copy.key);
+  return digest === undefined ? checkCopy(storage, copy) : digest.sha256 === copy.sha256 && digest.bytes === copy.bytes;
 }
 
 /**

@@ -7,7 +7,7 @@ import { type Database, type Query, waitForStandbySql } from '../../database/dat
 import { GoneObjectEntity, type JobEntity, ObjectEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
-import { checkCopy, findDamaged } from './damaged-copies.js';
+import { checkUpload, findDamaged } from './damaged-copies.js';
 import { findHeld, findUsable } from './object-access.js';
 
 /**
@@ -101,12 +101,16 @@ export const putObjectPage: typeof putHeldPage = (db, storage, request, raw) =>
 async function putHeldPage(
   db: Database,
   storage: ObjectStorage,
-  { key, page, confirmed, sha256 }: StoreRequest<'putObjectPage'>,
+  { key, page, confirmed, sha256, job }: StoreRequest<'putObjectPage'>,
   raw: Uint8Array,
 ): StoreReply<'putObjectPage'> {
   checkPage(raw);
-  if (page === 0)
-    await db.query(sql`insert into objects (key, sha256) values (${key}, ${sha256}) on conflict do nothing`);
+  // A node that has missed the end of its job still sends pages after the retention has deleted the row.
+  if (page === 0 || job !== undefined)
+    await db.query(
+      sql`insert into objects (key, sha256, job) select ${key}::text, ${sha256}::text, ${job}::text
+       where not exists (select from gone_objects where key = ${key}) on conflict do nothing`,
+    );
   if (page % confirmPages === 0) {
     const open = await db.query(
       sql`update objects set pages = greatest(pages, ${confirmed}), touched_at = ${nowMs} where key = ${key} and not sealed returning 1`,
@@ -131,7 +135,7 @@ export async function sealObject(
 ): StoreReply<'sealObject'> {
   const { key, sha256, bytes, job, verify } = request;
   await storage.seal?.(key);
-  if (verify !== true || (await checkCopy(storage, { key, sha256, bytes }))) return sealChecked(db, storage, request);
+  if (verify !== true || (await checkUpload(storage, { key, sha256, bytes }))) return sealChecked(db, storage, request);
   // If the request is a repetition, the store may have deleted the upload as a second copy.
   const held = job === undefined ? [] : await findStored(db.query, await findHeld(db.query, [sha256], job));
   return { outcome: held.some(({ doubted }) => doubted !== true) ? 'sealed' : 'incomplete' };
@@ -242,7 +246,8 @@ const batchMax = 500;
 
 /**
  * Deletes objects to which no job refers, and unfinished uploads, if they were not used for `limits.objectKeptMs`. Some unfinished uploads
- * are deleted earlier (see {@link discardedMs}). Each upload has a new random key, so a later upload of the same object is not affected.
+ * are deleted earlier (see {@link discardedMs}), and those of a job end with it.
+ * Each upload has a new random key, so a later upload of the same object is not affected.
  */
 export async function deleteObjects(db: Database, storage: ObjectStorage, stop?: AbortSignal): Promise<void> {
   while (stop?.aborted !== true && (await db.changeEntities(discardUnused)) === batchMax);
@@ -257,7 +262,8 @@ export async function deleteObjects(db: Database, storage: ObjectStorage, stop?:
 async function discardUnused(entities: EntityManager, query: Query): Promise<number> {
   const unused = await lockCopies(entities)
     .where(
-      `touched_at < ${nowMs.text} - case when doubted and not sealed then ${discardedMs} else ${limits.objectKeptMs} end`,
+      `case when job is not null and not sealed then not exists (select from jobs where id = copy.job and finished_at is null)
+      else touched_at < ${nowMs.text} - case when doubted and not sealed then ${discardedMs} else ${limits.objectKeptMs} end end`,
     )
     .andWhere(
       `(not sealed or not exists (select from job_objects where sha256 = copy.sha256)

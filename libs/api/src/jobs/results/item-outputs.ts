@@ -4,6 +4,7 @@ import {
   type ItemOutput,
   type JobRecord,
   type OutputFrame,
+  type OutputObject,
   type OutputStream,
   hasOutput,
   outputStreams,
@@ -136,7 +137,7 @@ export class ItemOutputs {
   }
 
   async *#expand(record: JobRecord, outcomes: readonly CommandOutcome[], streams: readonly OutputStream[]) {
-    const readObject = (sha256: string) => this.objects.readOfJob(record.spec.job, sha256);
+    const readObject = (object: OutputObject) => this.objects.readOfJob(record.spec.job, object);
     for (const { output } of outcomes)
       for (const stream of streams)
         for await (const data of readOutputBytes(output[stream], readObject)) yield { stream, data };

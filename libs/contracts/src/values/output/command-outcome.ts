@@ -1,5 +1,5 @@
 /* Functions on the results of commands. They need no schema, so the web page can use them. */
-import type { ItemOutput, OutcomeLine, OutputBytes } from './item-output.js';
+import type { ItemOutput, OutcomeLine, OutputBytes, OutputObject } from './item-output.js';
 
 /** An item of a command that has ended. `error` is set if it failed. */
 export interface CommandOutcome {
@@ -33,10 +33,10 @@ export const listOutputObjects = ({ stdout, stderr }: ItemOutput): string[] =>
 /** Returns the bytes of a stream in pieces. `readObject` is called only for bytes that are not a part of the result. */
 export function readOutputBytes(
   bytes: OutputBytes,
-  readObject: (sha256: string) => AsyncIterable<Uint8Array>,
+  readObject: (object: OutputObject) => AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> | Uint8Array[] {
   if (typeof bytes === 'string') return bytes === '' ? [] : [new TextEncoder().encode(bytes)];
-  return 'sha256' in bytes ? readObject(bytes.sha256) : [decodeBase64(bytes.base64)];
+  return 'sha256' in bytes ? readObject(bytes) : [decodeBase64(bytes.base64)];
 }
 
 function decodeBase64(text: string): Uint8Array {

@@ -1,6 +1,6 @@
 /* The result of a command that runs for one item: the bytes of its two streams, and how it ended (ADR 97). */
 import { z } from 'zod';
-import { count, digestSchema, nodeIdSchema } from '../ids.js';
+import { count, crc32Schema, digestSchema, nodeIdSchema } from '../ids.js';
 
 /** Sizes up to which the bytes of a stream are a part of the result (bytes). Anything larger is an object. */
 export const inlineOutput = { textBytesMax: 1024 * 1024, binaryBytesMax: 64 * 1024 } as const;
@@ -11,10 +11,16 @@ export const outputBytesSchema = z
   .union([
     z.string(),
     z.object({ $bytes: size, base64: z.base64() }),
-    z.object({ $bytes: size, sha256: digestSchema.describe('the object with the bytes: GET /v1/objects/{sha256}') }),
+    z.object({
+      $bytes: size,
+      sha256: digestSchema.describe('the object with the bytes: GET /v1/objects/{sha256}'),
+      crc32: crc32Schema.optional(),
+    }),
   ])
   .describe('text of up to 1 MiB as a string; any other bytes in the tagged form');
 export type OutputBytes = z.infer<typeof outputBytesSchema>;
+/** The bytes of a stream that are an object. */
+export type OutputObject = Extract<OutputBytes, { sha256: string }>;
 
 /** How the process of an item ended, as its worker reports it. A process that was killed together with its worker has no ending. */
 export const itemEndingSchema = z.object({

@@ -54,6 +54,9 @@ export const putObjectPage: MemoryOperation<'putObjectPage'> = ({ data }, { key,
   return {};
 };
 
+/** This store has no folder. */
+export const hashObject: MemoryOperation<'hashObject'> = () => ({});
+
 export const sealObject: MemoryOperation<'sealObject'> = (context, { key, sha256, bytes, files, job, user }) => {
   const { data } = context;
   refer(context, job, sha256);
