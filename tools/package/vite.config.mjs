@@ -63,6 +63,25 @@ const computeLate = {
   },
 };
 
+/** The logger of Nest names these classes while it loads, which makes Node.js load all of `fetch`. */
+const deferFetch = {
+  name: 'defer-fetch',
+  renderChunk: (code) =>
+    code.replace(/var ENTRY_LIST_TYPES = (\[[^\]]+\]);([^;]+)ENTRY_LIST_TYPES/, (_, types, use) => use + types),
+};
+
+/** V8 keeps the source of each chunk, and needs two bytes for each of its characters if one of them is not in Latin-1. */
+const escapeWideCharacters = {
+  name: 'escape-wide-characters',
+  generateBundle(_, bundle) {
+    const escape = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    // A raw template would keep the escape.
+    for (const chunk of Object.values(bundle))
+      if (chunk.type === 'chunk' && !/(\\|String\.raw`[^`]*)[\u0100-\uffff]/.test(chunk.code))
+        chunk.code = chunk.code.replace(/[\u0100-\uffff]/g, escape);
+  },
+};
+
 /** Zod compiles a parser for each schema that it uses. A command uses most schemas only once, and needs 5 % less CPU time without this. */
 const skipParserCompilation = 'globalThis.__zod_globalConfig = { jitless: true };\n';
 
@@ -93,7 +112,7 @@ const addStartFiles = {
 
 export default defineConfig({
   root,
-  plugins: [provideRoutes, copyProtoFiles, computeLate, addStartFiles],
+  plugins: [provideRoutes, copyProtoFiles, deferFetch, computeLate, escapeWideCharacters, addStartFiles],
   define: { DAS_IS_BUNDLE: 'true' },
   ssr: { noExternal: true },
   build: {

@@ -39,7 +39,8 @@ export async function servePages(
 ): Promise<PageServer> {
   const admission = new PageAdmission(key, clock);
   const options = { ...tlsOptions, pskCallback: admission.findKey.bind(admission), handshakeTimeout: handshakeMs };
-  const server = createServer(options, (request, response) => {
+  // Without `ca`, Node.js would parse its root certificates, which a shared key does not need.
+  const server = createServer({ ...options, ca: [] }, (request, response) => {
     if (!admission.isValid(request.socket)) return void request.socket.destroy();
     // The client repeats the request on the bus, which reports the fault.
     respond(store, request, response).catch(() => response.writeHead(503, { 'content-length': 0 }).end());
