@@ -31,3 +31,4 @@ export {
   succeeds,
   tryOr,
 } from './errors.js';
+export { shareRuns } from './share-runs.js';

@@ -5,6 +5,7 @@ limits. Linux has not enforced the limit of file locks since 2.4.25, so that lim
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import resource
 
@@ -12,6 +13,7 @@ import resource
 RLIMIT_LOCKS = 10
 
 
+@functools.lru_cache(maxsize=1)
 def to_number(mark: str) -> int:
     return int.from_bytes(hashlib.sha256(mark.encode()).digest()[:7], 'big')
 

@@ -31,6 +31,7 @@ from das_sandbox.remove_folder import remove_folder
 from das_sandbox.title import show_role
 from limit_mark import has_mark, set_mark
 from memory_watch import MemoryWatch
+from resident_memory import read_file
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -84,6 +85,7 @@ class Reaper:
         self._watched: dict[int, JsonObject] = {}
         self._cgroups = cgroups.find(file_locks.folder(os.path.dirname(scratch)))
         self._memory = MemoryWatch()
+        self._namespaces = count_namespaces(os.getpid())
 
     def serve(self) -> None:
         """Handles requests until the executor closes stdin."""
@@ -124,7 +126,7 @@ class Reaper:
             send({'ended': request['end'], **limit_hits})
 
     def _watch(self, pid: int, worker: JsonObject) -> None:
-        self._watched[pid] = worker
+        self._watched[pid] = {**worker, 'hasNamespace': count_namespaces(pid) > self._namespaces}
         for member in family(pid):
             kill_first(member)
         if self._cgroups.add(pid, worker['limits']):
@@ -155,7 +157,7 @@ class Reaper:
             kill_user(worker['uid'])
         elif worker.get('isSpared'):
             self._cgroups.let_go(pid)
-        else:
+        elif not worker['hasNamespace']:
             kill_descendants(pid, worker['mark'])
         self._cgroups.remove(pid)
         self._memory.remove(pid)
@@ -182,6 +184,12 @@ def send(value: JsonObject) -> None:
         sys.stdout.flush()
     except OSError:
         pass
+
+
+def count_namespaces(pid: int) -> int:
+    """Returns the number of PID namespaces that contain a process, or 0 if it has exited. The kernel kills the processes
+    of a worker that has its own, so they need no search."""
+    return sum(line.count(b'\t') for line in read_file(pid, 'status').split(b'\n') if line.startswith(b'NSpid:'))
 
 
 def kill_group(pid: int) -> None:

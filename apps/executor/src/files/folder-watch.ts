@@ -1,5 +1,6 @@
 import { readFile, readdir, stat } from 'node:fs/promises';
-import type { Cancel, Clock } from '@das/kernel';
+import { dirname } from 'node:path';
+import { type Cancel, type Clock, shareRuns } from '@das/kernel';
 import type { EffectiveLimits, ExceededLimit, PooledWorker } from '@das/workers';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 
@@ -51,6 +52,17 @@ type WatchedWorker = Pick<PooledWorker, 'place' | 'items' | 'stopAtLimit'> & {
 };
 type FolderLimits = Pick<EffectiveLimits, 'scratchBytes' | 'outputFileBytes'>;
 
+/** A process has one scratch folder for each of its nodes. */
+const reserveMeters = new Map<string, () => Promise<number>>();
+
+/** The folders of all workers are on one disk, so hundreds of them can share a measurement. */
+function measureSharedReserve(folder: string): Promise<number> {
+  const scratch = dirname(folder);
+  const measure = reserveMeters.get(scratch) ?? shareRuns(() => measureReserve(scratch));
+  reserveMeters.set(scratch, measure);
+  return measure();
+}
+
 /** Returns the time until the free space is read again (ms). `reserve` is the free space as a multiple of the reserve. */
 function choosePauseMs(reserve: number): number {
   if (reserve > ampleMultiple) return pauseMsMin;
@@ -72,7 +84,7 @@ export class FolderWatch {
     private readonly worker: WatchedWorker,
     private readonly limits: FolderLimits,
     private readonly clock: Clock,
-    private readonly disk = { measureFolder, measureReserve, measureDeletedFiles },
+    private readonly disk = { measureFolder, measureReserve: measureSharedReserve, measureDeletedFiles },
   ) {
     this.#dueMs = clock.monotonic() + pauseMsMin;
   }

@@ -12,6 +12,9 @@ PROGRAM = '[A-Za-z0-9_./][A-Za-z0-9_./+-]*'
 LITERAL = "[A-Za-z0-9_./,:@%+=-]|'[^']*'"
 # The variable with the value of a placeholder.
 VALUE = r'\$\{DAS_V[0-9_]+\+"\$DAS_V[0-9_]+"\}'
+PIECE = re.compile('|'.join([LITERAL, VALUE, '"%s"' % VALUE]))
+WORD = re.compile('(?:%s)+' % PIECE.pattern)
+COMMAND = re.compile(r'[ \t]*(%s)((?:[ \t]+%s)*)[ \t\n]*' % (PROGRAM, WORD.pattern))
 # The keywords and built-in commands of bash and dash. A program of the same name can behave differently.
 OF_THE_SHELL = """. alias bg bind break builtin caller case cd chdir command compgen complete compopt continue coproc
 declare dirs disown do done echo elif else enable esac eval exec exit export false fc fg fi for function getopts hash
@@ -24,12 +27,10 @@ SHELL_SETTINGS = ('BASH', 'SHELLOPTS', 'EXECIGNORE', 'POSIXLY_CORRECT')
 @lru_cache(maxsize=1)
 def parse_plain(text: str) -> list[list[str]] | None:
     """Returns the program and its arguments, each as a list of pieces. Returns None if the text needs a shell."""
-    piece = '|'.join([LITERAL, VALUE, '"%s"' % VALUE])
-    word = '(?:%s)+' % piece
-    found = re.fullmatch(r'[ \t]*(%s)((?:[ \t]+%s)*)[ \t\n]*' % (PROGRAM, word), text)
+    found = COMMAND.fullmatch(text)
     if not found or found[1] in OF_THE_SHELL.split() or any(name.startswith(SHELL_SETTINGS) for name in os.environ):
         return None
-    return [[found[1]], *(re.findall(piece, one) for one in re.findall(word, found[2]))]
+    return [[found[1]], *map(PIECE.findall, WORD.findall(found[2]))]
 
 
 def expand_plain(words: list[list[str]], env: dict[str, str]) -> list[str]:

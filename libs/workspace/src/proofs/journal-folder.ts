@@ -1,7 +1,7 @@
-import { access, mkdir, readFile, readdir, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { access, mkdir, readFile, readdir, rm, stat, statfs, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flushFolder, replaceFile } from '@das/durable';
-import { ignoreMissing } from '@das/kernel';
+import { ignoreMissing, shareRuns } from '@das/kernel';
 import { isNetworkFileSystem } from '../machine/read-place.js';
 
 /** A journal, as its name describes it: `FROM-TO.RUN`. */
@@ -23,6 +23,9 @@ const ownFile = { mode: 0o600, flag: 'wx' } as const;
 
 /** The journals of one job, in the private folder of its proof (ADR 102). All methods throw file system errors. */
 export class JournalFolder {
+  // Hundreds of parts can begin at once, so they share the steps that concern the whole folder.
+  readonly #flush = shareRuns(() => flushFolder(this.path));
+
   constructor(readonly path: string) {}
 
   /** Must be called before the job is submitted. */
@@ -32,7 +35,7 @@ export class JournalFolder {
   }
 
   /** Lists the journals. One counts even if only its fence remains. */
-  async list(): Promise<{ journals: JournalEntry[]; isLost: boolean }> {
+  readonly list = shareRuns(async (): Promise<{ journals: readonly JournalEntry[]; isLost: boolean }> => {
     const names = (await readdir(this.path).catch(ignoreMissing)) ?? [];
     const journals = new Map<string, JournalEntry>();
     for (const file of names) {
@@ -40,7 +43,7 @@ export class JournalFolder {
       if (name !== undefined) journals.set(name, { name, from: Number(from), to: Number(to) });
     }
     return { journals: [...journals.values()], isLost: !names.includes(origin) };
-  }
+  });
 
   /** Returns the time at which an attempt has last begun or ended (ms since 1970), or 0. */
   async readChangeTime(): Promise<number> {
@@ -54,14 +57,14 @@ export class JournalFolder {
     await writeFile(join(this.path, name), text, ownFile);
     await writeFile(join(this.path, name + fence), '', ownFile);
     // Without their names, nobody would know after a power cut that items may have run.
-    await flushFolder(this.path);
+    await this.#flush();
   }
 
   /** Returns whether a worker must flush its records, because other machines read them. Creates a missing folder again. */
-  async prepare(): Promise<{ isShared: boolean }> {
+  readonly prepare = shareRuns(async (): Promise<{ isShared: boolean }> => {
     await mkdir(this.path, { recursive: true, mode: 0o700 });
     return { isShared: isNetworkFileSystem((await statfs(this.path, { bigint: true })).type) };
-  }
+  });
 
   /**
    * Makes the worker of a journal start no further item, and only then reads the journal. Returns an empty text if the journal is lost.
@@ -93,7 +96,7 @@ export class JournalFolder {
 
   /** Deletes a journal that has no replay file. The fence goes first, see {@link add}. */
   async delete(name: string): Promise<void> {
-    for (const file of [name + fence, name]) await rm(join(this.path, file), { force: true });
+    for (const file of [name + fence, name]) await unlink(join(this.path, file)).catch(ignoreMissing);
   }
 
   /** Deletes all journals, because every item of the job has a result. A worker takes a missing fence for a closed one. */

@@ -23,6 +23,7 @@ interface Observation {
 /** Observes the clients of the jobs of this user (ADR 121). */
 export class ClientWatch {
   readonly #last = new LRUCache<string, Observation>({ max: jobsMax });
+  readonly #running = new Map<string, Promise<Presence>>();
   #place: Promise<Place> | undefined;
 
   constructor(
@@ -30,8 +31,15 @@ export class ClientWatch {
     private readonly clock: Clock,
   ) {}
 
-  /** @throws file system errors. */
-  async observe({ key, place }: Proof): Promise<Presence> {
+  /** Concurrent calls share one observation, which takes longer than `trustMs` on a busy node. @throws file system errors. */
+  observe(proof: Proof): Promise<Presence> {
+    const { key } = proof;
+    const running = this.#running.get(key) ?? this.#observe(proof).finally(() => this.#running.delete(key));
+    this.#running.set(key, running);
+    return running;
+  }
+
+  async #observe({ key, place }: Proof): Promise<Presence> {
     const [last, atMs] = [this.#last.get(key), this.clock.monotonic()];
     if (last?.presence === 'present' && atMs - last.atMs < trustMs) return 'present';
     const signs = this.proofs.getClientSigns(toWorkspaceId(key));
