@@ -35,7 +35,7 @@ const exitFailed = 1;
 /** Time in which the parts of a node that stops commit, after their items have ended (ms). Output that is not sent by then goes to disk. */
 const commitMs = 3_000;
 
-type ParserField = 'folder' | 'venv' | 'python' | 'workspace';
+type ParserField = 'folder' | 'venv' | 'python' | 'workspace' | 'submittedFrom';
 
 /** Starts and stops the executor, and publishes its heartbeats. */
 @Injectable()
@@ -146,24 +146,22 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     bundle,
     encoded,
     entry,
-    venv,
-    python,
-    workspace,
+    ...parser
   }: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
     if (bundle === undefined)
       return this.#parse(
         { language: language ?? detectLanguage(filename) ?? 'python', filename, text: codeText },
-        { venv, python, workspace },
+        parser,
       );
     const code = await this.resources.context.code
-      .readEntry(bundle, { entry, language, venv, encoded })
+      .readEntry(bundle, { entry, language, venv: parser.venv, encoded })
       .catch(throwObjectFault);
     const script = { language: code.language, filename: code.entry, text: code.text };
     try {
       // Only the Python parser reads the other files of a bundle. The workers of other languages get no folder, because a worker cannot be
       // reused after it had access to the files.
       const folder = script.language === 'python' ? code.folder : undefined;
-      const found = await this.#parse(script, { folder, venv, python, workspace });
+      const found = await this.#parse(script, { ...parser, folder });
       return { ...found, entry: code.entry, language: code.language };
     } finally {
       code.release();
@@ -175,14 +173,18 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
    */
   async #parse(
     script: ScriptText,
-    { folder, venv, python, workspace }: Readonly<Partial<Record<ParserField, string | undefined>>>,
+    { folder, venv, python, workspace, submittedFrom }: Readonly<Partial<Record<ParserField, string | undefined>>>,
   ): Promise<ReplyOf<typeof inspectScript>> {
     if (workspace !== undefined)
       return this.#parseInPlace(script, workspace, folder).catch((error: unknown) =>
         createInspectionFault(error, undefined),
       );
     const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
-    const inspected = this.resources.context.pools.inspect(script, folder, usedVenv, version);
+    const { pools, workspaces } = this.resources.context;
+    // A sandbox protects nothing from a submitter whose job runs in place, so this node need not start one.
+    const isOwn =
+      script.language !== 'javascript' && submittedFrom !== undefined && (await workspaces.isOwn(submittedFrom));
+    const inspected = isOwn ? pools.inPlace.inspect(script, folder) : pools.inspect(script, folder, usedVenv, version);
     return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
   }
 

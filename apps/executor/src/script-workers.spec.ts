@@ -1,18 +1,31 @@
-import { stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SystemClock, loadConfig, createId } from '@das/platform';
-import { getCodeCacheFolder, executorConfig, getScratchFolder } from './config.js';
+import { type ExecutorConfig, getCodeCacheFolder, executorConfig, getScratchFolder } from './config.js';
 import { node, quietLog } from './testing/fixtures.js';
 import { ScriptWorkers } from './script-workers.js';
 
-it('the folder for bundles exists before the first worker starts, because Landlock ignores missing folders', async () => {
+let config: ExecutorConfig;
+let workers: ScriptWorkers | undefined;
+afterEach(() => workers?.close());
+
+async function openWorkers(): Promise<ScriptWorkers> {
   needs('python');
-  const home = createTestFolder();
-  const env = { PATH: process.env['PATH'], DAS_HOME: home, DAS_SLOTS: '1', DAS_SANDBOX: 'none' };
-  const config = loadConfig(executorConfig, env);
+  const env = { PATH: process.env['PATH'], DAS_HOME: createTestFolder(), DAS_SLOTS: '1', DAS_SANDBOX: 'none' };
+  config = loadConfig(executorConfig, env);
   const context = { node, clock: new SystemClock(), env, createId, log: quietLog };
-  const workers = await ScriptWorkers.open(context, config, getScratchFolder(config, node));
-  await workers.close();
+  return (workers = await ScriptWorkers.open(context, config, getScratchFolder(config, node)));
+}
+
+it('the folder for bundles exists before the first worker starts, because Landlock ignores missing folders', async () => {
+  await openWorkers();
   expect((await stat(getCodeCacheFolder(config, node))).isDirectory()).toBe(true);
+});
+
+it('keeps no worker and no fork server before the first job, and forks the workers of a command in place', async () => {
+  const { pools } = await openWorkers();
+  expect(await readdir(getScratchFolder(config, node))).toEqual([]);
+  const worker = await pools.acquire({ job: 'a', generation: 1, language: 'command', isOwnEnvironment: true });
+  expect(worker.process.preloaded).toBe(true);
 });

@@ -1,6 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import process from 'node:process';
 import {
+  DirectLauncher,
+  ForkServerLauncher,
   type FoundPython,
   type Sandbox,
   Scratch,
@@ -22,12 +24,14 @@ import {
   WorkerPool,
   WorkerPools,
   findNode,
+  precompileWorkerModules,
   probeWorker,
   getWorkerModules,
 } from '@das/workers';
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, isInPod } from '@das/platform';
+import { ViewTemplate } from '@das/workspace/view';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
 import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
@@ -38,6 +42,8 @@ type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId'
 
 /** Runs the scripts of this node: a pool of workers for each runtime, in the strongest sandbox that works here. */
 export class ScriptWorkers {
+  readonly viewTemplate: ViewTemplate;
+
   private constructor(
     readonly pools: WorkerPools,
     readonly sandbox: Sandbox,
@@ -48,10 +54,14 @@ export class ScriptWorkers {
     readonly tools: ToolSandbox,
     /** Why scripts do not run in the strongest sandbox. Undefined if they do, or if the node needs none. */
     readonly sandboxWarning: string | undefined,
-  ) {}
+    /** Forks the workers of commands in place. */
+    private readonly forkServer: ForkServerLauncher,
+  ) {
+    this.viewTemplate = new ViewTemplate(python.path, tools.scratch.root);
+  }
 
   /**
-   * Starts the sandbox and the worker pools. `folder` is the directory for the private folders of workers.
+   * Finds the sandbox that works here. Only the reaper runs afterwards. `folder` is the directory for the private folders of workers.
    * @throws ConfigError, InterpreterMissingError, NoSandboxError, NotStartedError. After these errors, no process is left running.
    */
   static async open(context: WorkersContext, config: ExecutorConfig, folder: string): Promise<ScriptWorkers> {
@@ -62,7 +72,7 @@ export class ScriptWorkers {
     const uid = process.getuid?.() === 0 ? getProbeUid(base) : undefined;
     const python = await findPython({ chosen, path: env.PATH, uid, clock });
     checkSharedFolders(config, env, context.node, python.prefixes);
-    const node = await findNode({ uid, clock });
+    const [node] = await Promise.all([findNode({ uid, clock }), precompileWorkerModules(python.path)]);
     const gpus = await openGpus(context);
     const scratch = new Scratch(folder, (err) => log.warn({ err }, err.message));
     await scratch.open();
@@ -71,12 +81,10 @@ export class ScriptWorkers {
     const reaper = new WorkerReaper(python.path, base, folder, { clock, onUnbounded });
     const onFault = (error: unknown): void =>
       log.error({ err: error }, `a worker cannot be started: ${getErrorMessage(error)}`);
-    let sandbox: Sandbox | undefined;
-    let pools: WorkerPools | undefined;
     try {
       const start = { clock, createId, reaper, scratch, onFault, gpus, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
-      sandbox = await openSandboxFor(context, config, folder, python, forPython);
+      const sandbox = await openSandboxFor(context, config, folder, python, forPython);
       const warning = isSandboxOptional(config) ? undefined : describeWeakSandbox(sandbox);
       logSandbox(context, sandbox, warning, { python: python.path, version: python.version, slots, ...node });
       const { launcher } = sandbox;
@@ -87,19 +95,21 @@ export class ScriptWorkers {
         { languages: ['python', 'command'], pool },
         { languages: ['javascript'], pool: new WorkerPool(forNode), missing: node.missing },
       ] as const;
-      pools = new WorkerPools(
-        families,
+      const forkServer = new ForkServerLauncher({
+        interpreter: python.path,
+        loadModules: getWorkerModules,
+        root: folder,
         clock,
-        onFault,
+      });
+      const inPlace = { ...start, slots, launcher: process.platform === 'linux' ? forkServer : new DirectLauncher() };
+      const pools = new WorkerPools(
+        families,
         createVenvFinder(sandbox, folders, config),
-        new InPlacePool({ ...start, slots }, new InPlaceRuntimes(python)),
+        new InPlacePool(inPlace, new InPlaceRuntimes(python)),
         gpus.all.length,
       );
-      await pools.open();
-      return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher }, warning);
+      return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher }, warning, forkServer);
     } catch (error) {
-      await pools?.close();
-      await sandbox?.close();
       await reaper.close();
       throw error;
     }
@@ -113,7 +123,7 @@ export class ScriptWorkers {
   /** Resolves when all workers and their child processes have exited. */
   async close(): Promise<void> {
     await this.pools.close();
-    await this.sandbox.close();
+    await Promise.all([this.sandbox.close(), this.forkServer.close(), this.viewTemplate.stop()]);
     await this.tools.reaper.close();
   }
 }

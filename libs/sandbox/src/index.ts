@@ -21,6 +21,7 @@ export {
   readInstallSource,
   reaperPath,
   readSandboxModules,
+  tryCompileModules,
 } from './launch/program-files.js';
 export {
   createLibraryEnvironment,
@@ -40,6 +41,7 @@ export {
 export { BubblewrapSandbox } from './modes/bubblewrap.js';
 export { DirectLauncher, spawnProcess } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
+export { ForkServerSockets, type StreamKind } from './fork-server/fork-server-sockets.js';
 export { LandlockSandbox } from './modes/landlock.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
 export { ownPaths, workerHome } from './core/bwrap-args.js';

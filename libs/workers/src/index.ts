@@ -48,7 +48,7 @@ export { InPlacePool } from './pool/in-place-pool.js';
 export type { FindVenvStart } from './pool/venv-workers.js';
 export { type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';
-export { getWorkerModules } from './python/worker-files.js';
+export { getWorkerModules, precompileWorkerModules } from './python/worker-files.js';
 export { GpuAllocator } from './pool/gpu-allocator.js';
 export { type ProcessTable, readProcessTable } from './pool/process-table.js';
 export { measureMemory, takeWorkerStack } from './pool/worker-stack.js';

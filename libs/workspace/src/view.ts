@@ -4,3 +4,4 @@ export { ViewEndedError } from './view/ports.js';
 export { addViewVariables } from './view/view-plan.js';
 export { ViewLauncher } from './view/view-launcher.js';
 export { SoftwareViews } from './view/software-views.js';
+export { ViewTemplate } from './view/view-template.js';

@@ -138,7 +138,7 @@ export class AttemptResources {
   }
 
   #createEnvironments(
-    { folders, python, sandbox, sandboxWarning }: ScriptWorkers,
+    { folders, viewTemplate, sandbox, sandboxWarning }: ScriptWorkers,
     variables: ScriptVariables,
     limits: AttemptContext['limits'],
     cluster: string | undefined,
@@ -160,7 +160,7 @@ export class AttemptResources {
       ...own,
       clock,
       folders,
-      python: python.path,
+      template: viewTemplate,
       createLink: (spec) => new FileLink(new SwitchboardDialer(this.bus, routes, spec), clock),
       openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files, clock),
     });

@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, type CopySettings } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
 import { lowerProcessLimit } from '@das/workspace';
-import { SoftwareViews, ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
+import { SoftwareViews, ViewLauncher, type ViewTemplate, addViewVariables, probeView } from '@das/workspace/view';
 import type { ExtentCache } from '../copies/extent-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart, type LaunchInView } from '../copies/copy-part.js';
@@ -16,8 +16,7 @@ import { createRefusal } from './proof-checker.js';
 
 export interface CopiesContext extends OwnContext {
   readonly clock: Clock;
-  /** The Python of the node, which runs the views. */
-  readonly python: string;
+  readonly template: ViewTemplate;
   readonly createLink: (spec: JobSpec) => FileLink;
   readonly folders: Pick<FolderAccess, 'grant'>;
   readonly openCache: () => Promise<ExtentCache>;
@@ -38,7 +37,7 @@ export class Copies implements Environments {
   #obstacle: Promise<string | undefined> | undefined;
 
   constructor(private readonly context: CopiesContext) {
-    this.#software = new SoftwareViews(context.python, context.clock);
+    this.#software = new SoftwareViews(context.template, context.clock);
   }
 
   async open(
@@ -82,10 +81,13 @@ export class Copies implements Environments {
   }
 
   async #probe(): Promise<string | undefined> {
-    const { python, clock } = this.context;
-    const found = await probeView(python);
-    if (found !== undefined) clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
-    return found?.reason;
+    const { template, clock } = this.context;
+    const found = await probeView(template);
+    if (found === undefined) return undefined;
+    // A repair can install the launcher for namespaces, which only a new template uses.
+    void template.stop();
+    clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
+    return found.reason;
   }
 
   async #openCopy(spec: JobSpec, copy: CopyPart, firstPage: FirstPage): Promise<JobEnvironment> {
@@ -117,7 +119,7 @@ export class Copies implements Environments {
   #createLaunch({ job, owner = '', language }: JobSpec, settings: CopySettings): LaunchInView {
     return (source, ...start) =>
       new ViewLauncher({
-        python: this.context.python,
+        template: this.context.template,
         settings,
         source,
         // The threads of a function can outlive its part, but a command waits for all its processes.

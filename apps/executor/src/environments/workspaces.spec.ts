@@ -53,6 +53,12 @@ it('starts the interpreter of the submitter with the variables of the proof, and
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
 });
 
+it('owns only a workspace whose proof it has for its cluster', async () => {
+  const [{ workspaces }, other] = [await createNode(), await createNode({ cluster: 'other' })];
+  const answers = await Promise.all([workspaces.isOwn('w'), workspaces.isOwn('x'), other.workspaces.isOwn('w')]);
+  expect(answers).toEqual([true, false, false]);
+});
+
 it('gives a command its variables without a hash seed, and the limits of its job', async () => {
   const command = commandSchema.parse({});
   const code = { language: 'command', filename: 'command', digest: 'd', command } as const;

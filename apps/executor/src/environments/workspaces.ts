@@ -24,6 +24,7 @@ export interface JournalPlace {
 /** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
 export class Workspaces implements Environments {
   readonly #clients: ClientWatch;
+  readonly #journals = new WeakMap<CheckedProof, JournalFolder>();
 
   constructor(private readonly context: WorkspacesContext) {
     this.#clients = new ClientWatch(context.proofs, context.clock);
@@ -49,9 +50,10 @@ export class Workspaces implements Environments {
 
   /** @throws NodeIncompatibleError if this node does not run the job in place. */
   async findJournals(spec: JobSpec): Promise<JournalPlace> {
-    const { boot } = await this.#check(spec);
-    const folder = this.context.proofs.getJournals(spec.workspace?.id ?? '');
-    return { folder, boot };
+    const checked = await this.#check(spec);
+    const folder = this.#journals.get(checked) ?? this.context.proofs.getJournals(spec.workspace?.id ?? '');
+    this.#journals.set(checked, folder);
+    return { folder, boot: checked.boot };
   }
 
   async #check(spec: JobSpec): Promise<CheckedProof> {
@@ -62,6 +64,14 @@ export class Workspaces implements Environments {
     // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
     if ((await this.#clients.observe(checked.proof)) === 'present') return checked;
     throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');
+  }
+
+  /** Returns whether this node has the account and the files of the submitter. */
+  isOwn(workspace: string): Promise<boolean> {
+    return this.context.checker.check(workspace).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */

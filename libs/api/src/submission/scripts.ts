@@ -86,6 +86,7 @@ export class Scripts {
       bundle,
       encoded: bundle === undefined ? undefined : encoded,
       entry,
+      submittedFrom: submission.workspace?.id,
     };
     const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts });
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };

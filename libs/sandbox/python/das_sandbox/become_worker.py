@@ -16,7 +16,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
-STREAMS = (('c', 3), ('o', 1), ('e', 2))
+# The letters of the output, the errors and the channel, which become the descriptors from 1 on.
+STREAMS = 'oec'
 # All descriptors of the fork server are lower than this number, because the fork server has few open files.
 FILES_MAX = 4096
 HANDLED = (signal.SIGCHLD, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
@@ -28,10 +29,10 @@ def forget_signals() -> None:
         signal.signal(handled, signal.SIG_DFL)
 
 
-def call_back(path: str, name: str) -> list[int]:
+def call_back(path: str, name: str, kinds: str = STREAMS) -> list[int]:
     """Connects the worker's streams to the executor."""
     streams = []
-    for kind, _ in STREAMS:
+    for kind in kinds:
         stream = socket.socket(socket.AF_UNIX)
         stream.connect(path)
         stream.sendall((name.ljust(32) + kind).encode())
@@ -44,9 +45,9 @@ def take_streams(streams: list[int]) -> None:
     # First moves all streams to high numbers, so that no move overwrites a stream that has not been moved yet.
     high = [os.dup2(handle, 100 + place) for place, handle in enumerate(streams)]
     os.dup2(os.open('/dev/null', os.O_RDONLY), 0)
-    for handle, (_, number) in zip(high, STREAMS):
+    for number, handle in enumerate(high, 1):
         os.dup2(handle, number)
-    os.closerange(4, FILES_MAX)
+    os.closerange(len(streams) + 1, FILES_MAX)
 
 
 def take_account(uid: int | None) -> None:

@@ -1,9 +1,8 @@
 import type { Socket } from 'node:net';
 import process from 'node:process';
 import type { Exit, LaunchedProcess, MountTarget } from '../launch/launcher.js';
-import type { StreamKind } from './fork-server-sockets.js';
 
-export type Streams = Readonly<Record<StreamKind, Socket>>;
+export type Streams = Readonly<Record<'c' | 'o' | 'e', Socket>>;
 
 /** The requests that a sandbox init handles for its worker. */
 export type SandboxInit = Pick<LaunchedProcess, 'bind' | 'resize'>;

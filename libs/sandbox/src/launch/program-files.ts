@@ -1,6 +1,7 @@
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 
 /** The folder with the Python files. */
@@ -53,15 +54,24 @@ export const readConfineSource = (): string =>
  * @throws Error if the interpreter cannot compile them.
  */
 export function compileModules(interpreter: string, modules: readonly PythonModule[]): readonly PythonModule[] {
-  const options = {
-    input: JSON.stringify(modules),
-    encoding: 'utf8',
-    maxBuffer: compiledBytesMax,
-    timeout: compileTimeoutMs,
-  } as const;
-  const { status, stdout, stderr } = spawnSync(interpreter, ['-I', '-S', '-c', read('compile_modules.py')], options);
+  const options = { ...compileOptions, input: JSON.stringify(modules) };
+  const { status, stdout, stderr } = spawnSync(interpreter, listCompileArgs(), options);
   if (status !== 0) throw new Error(`${interpreter} cannot compile the worker: ${stderr.trim().slice(-500)}`);
   return JSON.parse(stdout) as PythonModule[];
 }
-const compiledBytesMax = 16 * 1024 * 1024;
-const compileTimeoutMs = 30_000;
+
+/** Like {@link compileModules}, but does not block this process. Returns undefined after a failure. */
+export function tryCompileModules(
+  interpreter: string,
+  modules: readonly PythonModule[],
+): Promise<readonly PythonModule[] | undefined> {
+  return new Promise((resolve) => {
+    const { stdin } = execFile(interpreter, listCompileArgs(), compileOptions, (error, stdout) =>
+      resolve(error ? undefined : tryOr(() => JSON.parse(stdout) as PythonModule[], undefined)),
+    );
+    stdin?.on('error', () => undefined).end(JSON.stringify(modules));
+  });
+}
+
+const listCompileArgs = (): string[] => ['-I', '-S', '-c', read('compile_modules.py')];
+const compileOptions = { encoding: 'utf8', maxBuffer: 16 * 1024 * 1024, timeout: 30_000 } as const;

@@ -61,15 +61,17 @@ interface CandidateMode {
 }
 
 /**
- * Returns the strongest sandbox mode that works on this machine. Each mode is tested with a real worker.
+ * Returns the strongest sandbox mode that works on this machine. Each mode is tested with a real worker. The result has no process
+ * before its first launch, because many nodes never get a sandbox job.
  * @throws NoSandboxError with the reason of each mode. After an error, no process is left.
  */
 export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
   const refusals: RefusedSandbox[] = [];
   for (const { layer, name, lacksProc = false, open } of listCandidateModes(options)) {
-    const opened = open();
+    const tested = open();
     try {
-      await options.probe(opened.launcher);
+      await options.probe(tested.launcher).finally(tested.close);
+      const opened = open();
       const refused = formatRefusals(refusals);
       const launcher = withHomeLinks(opened.launcher, layer);
       return {
@@ -82,7 +84,6 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
         readable: listReadable(layer, options),
       };
     } catch (error) {
-      await opened.close();
       // The mode `none` has no requirements, so it fails only if the machine lacks a resource, for example memory.
       if (layer === 'none') throw error;
       refusals.push({ layer: name, reason: getErrorMessage(error) });

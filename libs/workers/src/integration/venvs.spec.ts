@@ -65,7 +65,6 @@ describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in t
     });
     const { launcher, readable } = sandbox;
     pool = new WorkerPool({ ...start(new PythonRuntime(interpreter)), launcher, slots: 1, atRest: 0 });
-    await pool.openEmpty();
     workers = new VenvWorkers(pool, async (folder) => ({ runtime: new VenvRuntime(await findVenv(folder, readable)) }));
   });
   afterAll(async () => {

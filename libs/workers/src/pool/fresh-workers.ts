@@ -95,7 +95,7 @@ export class FreshWorkers {
 
   async #launchOne(access: JobAccess, own: OwnStart): Promise<PooledWorker> {
     const { all, onExit } = this.running;
-    if (this.running.closed) throw createClosedError();
+    if (this.running.closed) throw new NotStartedError('the pool is closed');
     const worker = await startWorker({ ...this.options, ...own }, this.network, access);
     all.add(worker);
     if (this.running.closed) worker.kill();
@@ -114,5 +114,3 @@ export class FreshWorkers {
     await Promise.allSettled(this.#launching);
   }
 }
-
-export const createClosedError = (): NotStartedError => new NotStartedError('the pool is closed');

@@ -22,14 +22,13 @@ const inspectMs = 20_000;
 
 /** The workers of jobs with a workspace. Without a launcher, they have all rights of the node, so callers must check the proof first. */
 export class InPlacePool extends WorkerPool {
-  #opening: Promise<void> | undefined;
-
+  /** `start.launcher` starts the workers of commands in place. */
   constructor(
-    private readonly start: Omit<PoolOptions, 'runtime' | 'launcher'>,
+    private readonly start: Omit<PoolOptions, 'runtime'>,
     private readonly runtimes: InPlaceRuntimes,
   ) {
     const runtime = runtimes.createForCommands();
-    super({ ...start, runtime, launcher: new DirectLauncher(), hasOwnAccount: false, atRest: 0 });
+    super({ ...start, runtime, hasOwnAccount: false, atRest: 0 });
   }
 
   /** @throws also NodeIncompatibleError if the interpreter of the submitter cannot run a worker. */
@@ -40,11 +39,13 @@ export class InPlacePool extends WorkerPool {
     isWaiting,
     ...binding
   }: InPlaceBinding): Promise<PooledWorker> {
-    await (this.#opening ??= this.openEmpty());
     const runtime = interpreter
       ? this.#createRuntime(language, interpreter)
       : launcher && this.runtimes.createForCommandsInView();
-    const own = runtime && { runtime, ...(launcher && { launcher, isWaiting, hasOwnAccount: true }) };
+    const own = runtime && {
+      runtime,
+      ...(launcher ? { launcher, isWaiting, hasOwnAccount: true } : { launcher: new DirectLauncher() }),
+    };
     // A copy returns no change after its last part, and its temporary files end with it.
     const runsExitHandlers = interpreter !== undefined && launcher === undefined;
     return super.acquire({ ...binding, own, runsExitHandlers }).catch((error: unknown) => {

@@ -41,20 +41,24 @@ export class InPlaceRuntimes {
 
   constructor(private readonly nodePython: Pick<FoundPython, 'path' | 'version'>) {}
 
-  /** The worker of a command only starts programs. So it runs the Python of the node, and can start before its job is known. */
+  /** The worker of a command only starts programs. So it runs the Python of the node, and can be a fork that knows no job. */
   createForCommands(): Runtime {
     const { path } = this.nodePython;
     const args = [...isolated, '-c', readBootstrapSource()];
-    const start = { modules: getWorkerModules(path), ownAccount: false };
     return {
       language: 'python',
       createStateFile: openStateFile,
       createCommand: (place) => ({
         file: path,
         args: [...args, formatProcessTitle('worker')],
+        forkable: true,
         env: { ...createLibraryEnvironment(), ...createMarks(place) },
       }),
-      attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
+      attach: (process, _place, stateFile) =>
+        new PythonWorker(process, stateFile, {
+          modules: process.preloaded === true ? [] : getWorkerModules(path),
+          ownAccount: false,
+        }),
     };
   }
 

@@ -7,7 +7,9 @@ import { type FakeStart, FakeProcess, fakeStart, attachFakeWorker } from '../tes
 import type { PooledWorker } from './pooled-worker.js';
 import { WorkerPool } from './worker-pool.js';
 
-/** Waits until a condition is true. This needs several iterations of the event loop, because the start of a worker creates real files. */
+/** Gives a pool its first fresh worker. */
+const open = (pool: WorkerPool) => pool.inspect({ language: 'python', filename: 'quick.py', text: '' });
+
 /** Returns a fake worker that never gets ready. */
 const attachUnready = ({ exited }: FakeProcess): RuntimeWorker => ({
   ...attachFakeWorker(exited),
@@ -54,12 +56,12 @@ describe('a machine that cannot start workers', () => {
 
   it('fails with the reason if the first worker cannot be started', async () => {
     able = false;
-    await expect(pool.open()).rejects.toThrow('a worker process could not be started: no memory');
+    await expect(open(pool)).rejects.toThrow('a worker process could not be started: no memory');
     expect([launches, await start.folders()]).toEqual([1, []]);
   });
 
   it('reports for how long all starts have failed, until one succeeds', async () => {
-    await pool.open();
+    await open(pool);
     able = false;
     await use();
     while ((pool.startFailures?.forMs ?? 0) < 3_000) await clock.advanceAsync(100);
@@ -69,10 +71,9 @@ describe('a machine that cannot start workers', () => {
     expect(pool.startFailures).toBeUndefined();
   });
 
-  it('leaves no process if it is closed while it opens', async () => {
-    const opening = expect(pool.open()).rejects.toThrow('the pool is closed');
+  it('starts nothing after it is closed', async () => {
     await pool.close();
-    await opening;
+    await expect(open(pool)).rejects.toThrow('the pool is closed');
     expect([clock.pending, launches]).toEqual([0, 0]);
   });
 
@@ -82,7 +83,7 @@ describe('a machine that cannot start workers', () => {
     const other = await fakeStart(clock, () => dull, { attach: attachUnready });
     const launcher = { launch: () => new Promise<FakeProcess>((resolve) => (launched = () => resolve(dull))) };
     const slow = new WorkerPool({ ...other, launcher, slots: 1 });
-    const opening = expect(slow.open()).rejects.toThrow(NotStartedError);
+    const opening = expect(open(slow)).rejects.toThrow(NotStartedError);
     await until(() => launched !== undefined);
     const closing = slow.close();
     launched?.();
@@ -95,7 +96,7 @@ describe('a machine that cannot start workers', () => {
   it('kills a worker that does not get ready', async () => {
     const other = await fakeStart(clock, () => new FakeProcess(), { attach: attachUnready });
     const stuck = new WorkerPool({ ...other, slots: 1 });
-    await expect(inTime(stuck.open())).rejects.toThrow(NotStartedError);
+    await expect(inTime(open(stuck))).rejects.toThrow(NotStartedError);
     await stuck.close();
     await other.close();
   });
@@ -106,7 +107,7 @@ describe('a machine that cannot start workers', () => {
     const copies = new WorkerPool({ ...other, slots: 1, atRest: 0 });
     const acquired = copies.acquire({ job: 'a', generation: 1, own: { isWaiting: () => wait.isOn } });
     const failed = expect(acquired).rejects.toThrow(NotStartedError);
-    await until(() => clock.pending > 0);
+    await until(() => clock.pending > 1);
     await clock.advanceAsync(600_000);
     wait.isOn = false;
     await clock.advanceAsync(59_000);
@@ -127,7 +128,7 @@ describe('a machine that cannot start workers', () => {
       return process;
     };
     const slow = new WorkerPool({ ...start, launcher: { launch }, slots: 2 });
-    await slow.open();
+    await open(slow);
     await slow.acquire({ job: 'a', generation: 1 });
     await until(() => launches === 2);
     const waiting = slow.acquire({ job: 'b', generation: 1 });
@@ -141,7 +142,7 @@ describe('a machine that cannot start workers', () => {
     const dying = new FakeProcess();
     const other = await fakeStart(clock, () => dying, { attach: attachUnready });
     const broken = new WorkerPool({ ...other, slots: 1 });
-    const opened = expect(broken.open()).rejects.toThrow('could not be started: settings cannot be read');
+    const opened = expect(open(broken)).rejects.toThrow('could not be started: settings cannot be read');
     dying.stderr.end('some warning\nsettings cannot be read\n');
     dying.end({ code: 13, signal: null });
     await opened;
@@ -150,7 +151,7 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('pauses, tries again, and then has its fresh worker', async () => {
-    await pool.open();
+    await open(pool);
     able = false;
     await use();
     await until(() => start.faults.length === 1);
@@ -164,7 +165,7 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('lets an attempt wait for the next start', async () => {
-    await pool.open();
+    await open(pool);
     able = false;
     await use();
     await until(() => start.faults.length === 1);
@@ -175,14 +176,14 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('throws after several failed starts', async () => {
-    await pool.open();
+    await open(pool);
     able = false;
     await use();
     await expect(inTime(use())).rejects.toThrow(NotStartedError);
   });
 
   it('rejects waiting callers when it closes', async () => {
-    await pool.open();
+    await open(pool);
     able = false;
     await use();
     await until(() => start.faults.length === 1);
@@ -195,7 +196,7 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('does not reuse a worker that it has just killed', async () => {
-    await pool.open();
+    await open(pool);
     const inspecting = pool.inspect({ language: 'python', filename: 'job.py', text: 'x' });
     await flushPromises();
     clock.advance(20_000);

@@ -9,7 +9,6 @@ import {
   type PoolOptions,
   type RunningWorkers,
   type StartFailures,
-  createClosedError,
 } from './fresh-workers.js';
 import { obtainWithGpus } from './gpu-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
@@ -52,8 +51,8 @@ const replenishMs = 25;
 const sweepMs = 1_000;
 
 /**
- * Keeps fresh workers ready, so that the first part of a job does not wait for the start of an interpreter. A worker that was used for a
- * job is never used for another one.
+ * Starts nothing before its first use. From then on, it keeps fresh workers ready, so that the first part of a job does not wait for the
+ * start of an interpreter. A worker that was used for a job is never used for another one.
  */
 export class WorkerPool {
   readonly #running: RunningWorkers = { all: new Set(), closed: false, onExit: (worker) => this.#onExit(worker) };
@@ -62,36 +61,10 @@ export class WorkerPool {
   #pausing: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
   #cancelSoon: Cancel | undefined;
-  readonly #cancels: Cancel[] = [];
+  #cancelSweeps: Cancel | undefined;
 
   constructor(private readonly options: PoolOptions) {
     this.#kinds = [new FreshWorkers(false, options, this.#running), new FreshWorkers(true, options, this.#running)];
-  }
-
-  /**
-   * Starts the first workers. Resolves when one of them is ready.
-   * @throws NotStartedError if no worker can be started. The caller must close the pool in this case, too.
-   */
-  async open(): Promise<void> {
-    await this.openEmpty();
-    const first = await this.#kinds[0].launch();
-    this.#addIdle(first);
-    this.#replenish();
-  }
-
-  /** Opens the pool without starting a worker. @throws NotStartedError if the pool is closed. */
-  async openEmpty(): Promise<void> {
-    await this.options.scratch.open();
-    if (this.#running.closed) throw createClosedError();
-    this.#cancels.push(this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish())));
-  }
-
-  /**
-   * Starts a worker with network access, which also starts the fork server for such workers. The fork server keeps running, so that the
-   * first job with network access starts quickly. The pool stops the worker again, unless a job uses it.
-   */
-  async prepareNetwork(): Promise<void> {
-    await this.#startAhead(this.#kinds[1]);
   }
 
   /** Number of running worker processes. */
@@ -112,6 +85,7 @@ export class WorkerPool {
    * @throws NotStartedError after several failed starts; NodeIncompatibleError if the node has too few GPUs.
    */
   async acquire(binding: Binding): Promise<PooledWorker> {
+    this.#startSweeps();
     const { gpus = 0, edition = 0 } = binding;
     const name = [binding.job, binding.generation, gpus, edition].join('/');
     const kind = this.#kinds[binding.network === true ? 1 : 0];
@@ -144,6 +118,7 @@ export class WorkerPool {
    * @throws WorkerExitedError, NotStartedError; NodeIncompatibleError if the worker does not have the version `python`.
    */
   async inspect(code: ScriptText, folder?: string, python?: string, own?: OwnStart): Promise<Inspection> {
+    this.#startSweeps();
     const worker = (own ? undefined : this.#pick('', false)) ?? (await this.#kinds[0].launch({}, own));
     const stop = this.options.clock.callAfter(inspectMs, () => worker.kill());
     try {
@@ -186,7 +161,7 @@ export class WorkerPool {
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
     this.#running.closed = true;
-    for (const cancel of [...this.#cancels, this.#cancelSoon]) cancel?.();
+    for (const cancel of [this.#cancelSweeps, this.#cancelSoon]) cancel?.();
     this.#endPause?.();
     for (const worker of this.#idle) worker.retire();
     // Workers that are still being started are killed as soon as they run.
@@ -230,6 +205,11 @@ export class WorkerPool {
   #addIdle(worker: PooledWorker): void {
     worker.idleSinceMs = this.options.clock.monotonic();
     this.#idle.add(worker);
+  }
+
+  #startSweeps(): void {
+    if (this.#running.closed) return;
+    this.#cancelSweeps ??= this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish()));
   }
 
   #sweep(): void {

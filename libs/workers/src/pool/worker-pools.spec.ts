@@ -1,6 +1,5 @@
-import { FakeClock, flushPromises, until } from '@das/testing';
+import { FakeClock, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
-import { NotStartedError } from '@das/sandbox';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
 import type { InPlacePool } from './in-place-pool.js';
 import { WorkerPool } from './worker-pool.js';
@@ -15,27 +14,17 @@ describe('the pools of a node', () => {
   let node: FakeStart;
   let pools: WorkerPools;
   let nodePool: WorkerPool;
-  let faults: unknown[];
-  let able: boolean;
   const slots = 3;
-  const waitForStart = () => until(() => pools.size >= slots);
 
   beforeEach(async () => {
     clock = new FakeClock();
-    faults = [];
-    able = true;
     let pid = 4_000_000;
     python = await fakeStart(clock, () => new FakeProcess((pid += 1)));
-    node = await fakeStart(clock, () => {
-      if (!able) throw new NotStartedError('no memory');
-      return new FakeProcess((pid += 1));
-    });
+    node = await fakeStart(clock, () => new FakeProcess((pid += 1)));
     const first = { languages: ['python'] as const, pool: new WorkerPool({ ...python, slots }) };
     nodePool = new WorkerPool({ ...node, slots, atRest: 1 });
     const second = { languages: ['javascript', 'command'] as const, pool: nodePool };
-    pools = new WorkerPools([first, second], clock, (error) => void faults.push(error), noVenvs, noWorkspaces);
-    await pools.open();
-    await waitForStart();
+    pools = new WorkerPools([first, second], noVenvs, noWorkspaces);
   });
   afterEach(async () => {
     await pools.close();
@@ -43,20 +32,15 @@ describe('the pools of a node', () => {
     expect(clock.pending).toBe(0);
   });
 
-  it('start one worker of another runtime shortly after the node, before its first job', async () => {
-    expect(nodePool.size).toBe(0);
-    clock.advance(3_000);
-    await until(() => nodePool.size === 1);
-    await flushPromises();
-    // The third worker was started to prepare the node for jobs with network access. The pool then stops it.
-    expect([nodePool.size, pools.size]).toEqual([1, slots + 2]);
-    clock.advance(1_000);
-    await until(() => pools.size === slots + 1);
+  it('start nothing for a runtime before its first job', async () => {
+    await clock.advanceAsync(expectedMs);
+    expect(python.did).toEqual([]);
+    await pools.acquire({ language: 'python', job: 'a', generation: 1 });
+    await clock.advanceAsync(expectedMs);
+    expect(node.did).toEqual([]);
   });
 
   it('keep one worker per slot after a job of the runtime, and only one after some time without jobs', async () => {
-    clock.advance(3_000);
-    await until(() => nodePool.size === 1);
     const worker = await pools.acquire({ language: 'command', job: 'a', generation: 1 });
     clock.advance(takenMs);
     await until(() => nodePool.size === 1 + slots);
@@ -74,15 +58,6 @@ describe('the pools of a node', () => {
     expect(other).not.toBe(worker);
     expect(await pools.acquire({ language: 'command', job: 'a', generation: 1 })).toBe(worker);
   });
-
-  it('report a runtime that cannot start, and use it when it can', async () => {
-    able = false;
-    clock.advance(3_000);
-    await until(() => faults.length === 1);
-    able = true;
-    const worker = await pools.acquire({ language: 'javascript', job: 'a', generation: 1 });
-    expect(worker.alive).toBe(true);
-  });
 });
 
 describe('a node that cannot run a language', () => {
@@ -96,8 +71,6 @@ describe('a node that cannot run a language', () => {
         { languages: ['python'], pool },
         { languages: ['javascript'], pool, missing },
       ],
-      clock,
-      () => undefined,
       noVenvs,
       noWorkspaces,
     );

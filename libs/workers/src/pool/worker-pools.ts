@@ -1,5 +1,4 @@
 import type { Language } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
@@ -27,47 +26,19 @@ export interface LanguageBinding extends InPlaceBinding {
   readonly python?: string | undefined;
 }
 
-/** Time after which all pools except the first one are opened (ms). They are delayed, because a node is busy while it starts. */
-const laterMs = 3_000;
-
-/**
- * The worker pools of a node, one for each runtime. The first one is for Python. If it cannot be opened, the node cannot start. The other pools are opened a
- * little later.
- */
+/** The worker pools of a node, one for each runtime. The first one is for Python. */
 export class WorkerPools {
   readonly #owners = new WeakMap<PooledWorker, WorkerPool>();
-  readonly #opening: Array<Promise<void>> = [];
   readonly #venvs: VenvWorkers;
-  #cancel: Cancel = () => undefined;
 
   constructor(
     private readonly runtimes: readonly [RuntimePool, ...RuntimePool[]],
-    private readonly clock: Clock,
-    /**
-     * Called if a pool other than the first one cannot be opened. The node continues, and each job that needs this pool tries to start
-     * workers again.
-     */
-    private readonly onFault: (error: unknown) => void,
     findVenvStart: FindVenvStart,
     readonly inPlace: InPlacePool,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
   ) {
     this.#venvs = new VenvWorkers(runtimes[0].pool, findVenvStart);
-  }
-
-  /**
-   * Opens the first pool. Resolves when it has a worker.
-   * @throws NotStartedError if no worker can be started. The caller must close the pools in this case, too.
-   */
-  async open(): Promise<void> {
-    const [first, ...later] = this.runtimes;
-    await first.pool.open();
-    this.#cancel = this.clock.callAfter(laterMs, () => {
-      this.#opening.push(first.pool.prepareNetwork());
-      for (const { pool, missing } of later)
-        if (missing === undefined) this.#opening.push(pool.open().catch(this.onFault));
-    });
   }
 
   get #all(): readonly WorkerPool[] {
@@ -131,9 +102,7 @@ export class WorkerPools {
 
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
-    this.#cancel();
     await Promise.all(this.#all.map((pools) => pools.close()));
-    await Promise.all(this.#opening);
   }
 
   #findPool(language: Language): WorkerPool {

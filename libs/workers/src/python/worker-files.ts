@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type PythonModule, compileModules, readInstallSource, readSandboxModules } from '@das/sandbox';
+import {
+  type PythonModule,
+  compileModules,
+  readInstallSource,
+  readSandboxModules,
+  tryCompileModules,
+} from '@das/sandbox';
 import { locateFile } from '@das/kernel/installation';
 
 /** The folder with the Python files. */
@@ -76,7 +82,12 @@ export function getWorkerModules(interpreter: string): readonly PythonModule[] {
   compiled.set(interpreter, modules);
   return modules;
 }
-const compiled = new Map<string, readonly PythonModule[]>();
+const compiled = new Map<string, readonly PythonModule[] | undefined>();
+
+/** Compiles the modules while the other services of a node start. {@link getWorkerModules} would block them for 0.2 s. */
+export async function precompileWorkerModules(interpreter: string): Promise<void> {
+  if (!compiled.has(interpreter)) compiled.set(interpreter, await tryCompileModules(interpreter, readWorkerSources()));
+}
 
 export const readBootstrapSource = (): string => `${readInstallSource()}${read('bootstrap.py')}`;
 /** Returns the bootstrap text for an interpreter whose version is unknown. The text starts with a check of the version. */

@@ -110,7 +110,8 @@ export const createFakeStateFile = (close: () => void) => async (): Promise<Work
 export function attachFakeWorker(exited: Promise<Exit>): RuntimeWorker {
   return {
     ready: Promise.resolve(),
-    inspect: async () => Promise.reject(new WorkerExitedError(await exited)),
+    inspect: async ({ filename }) =>
+      filename === 'quick.py' ? {} : Promise.reject(new WorkerExitedError(await exited)),
     load: async () => undefined,
     run: async () => ({ kind: 'gone', exit: await exited }),
     readPosition: () => ({ item: undefined, counter: 0 }),

@@ -91,7 +91,8 @@ export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench>
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    await pool.open();
+    // The first use makes the pool start its fresh workers.
+    await pool.inspect({ language: 'python', filename: 'empty.js', text: '' });
   } catch (error) {
     await close();
     throw error;

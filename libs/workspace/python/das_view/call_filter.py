@@ -51,7 +51,12 @@ def create_filter(owner: tuple[int, int], shares_software: bool) -> bytes:
             program.put(RETURN, NOTIFY)
             program.here(('after', name))
     program.here('sandbox')
-    return program.assemble() + seccomp.filter_for(machine, network=True, namespaces=True, denial=NOTIFY)
+    return program.assemble() + create_sandbox_filter()
+
+
+def create_sandbox_filter() -> bytes:
+    """Returns the part that is the same for all workers. Only the first call computes it."""
+    return seccomp.filter_for(os.uname().machine, network=True, namespaces=True, denial=NOTIFY)
 
 
 def add_condition(program: seccomp.Program, name: str, owner: tuple[int, int]) -> None:

@@ -14,7 +14,7 @@ from das_sandbox.worker_identity import skip_process_ids
 
 from .calls import CallWatch, apply_filter
 from .mounts import Mounts
-from .program import continue_in_fork, execute, load_code
+from .program import continue_in_fork, execute, forbid_imports
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -105,8 +105,7 @@ class Init:
         try:
             self._step = 'worker'
             pid = os.readlink(b'/proc/self')
-            if 'preload' in plan:
-                load_code(plan['preload'])
+            forbid_imports()
             self._confine()
             self._step = 'connections'
             apply_filter(plan, report, pid)
@@ -114,7 +113,7 @@ class Init:
             os.chdir(plan['folder'])
             os.umask(plan['umask'])
             self._step = 'program'
-            if 'preload' in plan:
+            if plan['isPreloaded']:
                 continue_in_fork(plan['argv'][-1], plan['env'])
             execute(plan['argv'], plan['env'])
         except Exception as fault:

@@ -42,13 +42,17 @@ def execute(argv: list[str], env: dict[str, str]) -> NoReturn:
 
 
 def load_code(preload: JsonObject) -> None:
-    """Loads all code that the fork will run. Must precede `chroot`, after which each file is the submitter's."""
+    """Loads all code that the forks will run."""
     for name in preload['imports']:
         __import__(name)
     install(preload['modules'], compiled)
     # The C library loads this file when a thread exits or is cancelled.
     with contextlib.suppress(OSError):
         ctypes.CDLL('libgcc_s.so.1')
+
+
+def forbid_imports() -> None:
+    """Must precede `chroot`, after which each file is the submitter's."""
     # An empty search path would not suffice, because each package has its own.
     sys.meta_path.remove(PathFinder)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import mmap
 import os
 import select
 from functools import partial
@@ -42,7 +43,8 @@ class Server:
         self._operations = kind(overlay, (plan['uid'], plan['gid']), self._names, self._tell_kernel)
         # The ID of the request that waits for the expiry of the names.
         self._beginning = 0
-        self._buffer = memoryview(bytearray(fuse.REQUEST_BYTES_MAX))
+        # Only the pages that a request has filled use memory.
+        self._buffer = memoryview(mmap.mmap(-1, fuse.REQUEST_BYTES_MAX, mmap.MAP_PRIVATE))
         self._waiting: dict[object, list[tuple[Step, Fail]]] = {}
         # The requests that wait for a lock, by their IDs.
         self._blocked: dict[int, tuple[Step, Fail]] = {}

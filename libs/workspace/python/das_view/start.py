@@ -34,15 +34,14 @@ NAMESPACES = native.CLONE_NEWUSER | native.CLONE_NEWNS | native.CLONE_NEWPID | n
 NOBODY = 65534
 
 
-def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
+def run_view() -> None:
     show_role('copy daemon')
     close_inherited_files()
     # An item decides how many names the daemon keeps, and the limits of its job do not apply here.
     limits.kill_first('self')
     executor = Channel(DAEMON_CHANNEL)
     with contextlib.suppress(EOFError), contextlib.ExitStack() as cleanup:
-        if bytecode:
-            executor.send({'bytecode': bytecode})
+        plan = receive_plan(executor)
         step = 'folders'
         try:
             cleanup.callback(remove_folder, plan['store'])
@@ -59,6 +58,13 @@ def run_view(plan: JsonObject, bytecode: JsonObject | None) -> None:
             cleanup.callback(os.close, handle)
         if handles:
             Server(executor, create_overlay(plan, executor), plan, *handles).serve(init.fileno())
+
+
+def receive_plan(executor: Channel) -> JsonObject:
+    """The executor sends nothing more until the view has replied. Raises EOFError."""
+    while True:
+        for plan in executor.receive():
+            return plan
 
 
 def close_inherited_files() -> None:

@@ -7,6 +7,7 @@ import { type Command, type LaunchContext, isInsideFolder } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ViewLauncher, type ViewLauncherOptions, type ViewProcess } from '../view/view-launcher.js';
+import { ViewTemplate } from '../view/view-template.js';
 import { LocalReplay } from './local-replay.js';
 import { LocalSource } from './local-source.js';
 
@@ -48,6 +49,7 @@ export class ViewBench {
   readonly source = new LocalSource(join(this.root, 'cache'), (path) => this.#findZone(path));
   readonly replay = new LocalReplay(this.root, this.source);
   readonly #workers: ViewProcess[] = [];
+  readonly #templates = new Map<string, ViewTemplate>();
 
   constructor(private readonly kind: NodeKind = 'self') {
     const folders = [
@@ -61,20 +63,27 @@ export class ViewBench {
     if (kind === 'ordinary') chownSync(this.scratch, hostUid, hostUid);
   }
 
+  getTemplate(path = python): ViewTemplate {
+    const template =
+      this.#templates.get(path) ??
+      new ViewTemplate(this.kind === 'ordinary' ? this.#writeOrdinaryPython() : path, this.scratch);
+    this.#templates.set(path, template);
+    return template;
+  }
+
   async launch(
     command: Partial<Command>,
-    more: Partial<LaunchContext & ViewLauncherOptions> = {},
+    more: Partial<LaunchContext & ViewLauncherOptions & { python: string }> = {},
   ): Promise<ViewProcess> {
     const folder = mkdtempSync(join(this.scratch, 'w-'));
     if (this.kind !== 'self') chownSync(folder, hostUid, hostUid);
     const account = this.kind === 'root' ? { uid: hostUid, gid: hostUid } : undefined;
-    const interpreter = more.python ?? (this.kind === 'ordinary' ? this.#writeOrdinaryPython() : python);
     const launcher = new ViewLauncher({
       settings: this.settings,
       source: this.source,
       keepsNames: true,
       ...more,
-      python: interpreter,
+      template: this.getTemplate(more.python),
     });
     const whole = {
       file: 'sh',
@@ -110,6 +119,7 @@ export class ViewBench {
     const script = [
       `mount -t tmpfs -o mode=755 none ${own} && mkdir ${own}/libs && mount --bind ${resolve(__dirname, '../../..')} ${own}/libs`,
       `mknod -m 666 ${own}/fuse c 10 229 && mount --bind ${own}/fuse /dev/fuse`,
+      `chown ${hostUid} .n-*`,
       `exec setpriv --reuid=${hostUid} --regid=${hostUid} --clear-groups ${python} -I -S -B -X utf8 ${own}/libs/workspace/python/view.py ${own}/libs/sandbox/python`,
     ];
     mkdirSync(own, { recursive: true });
@@ -120,6 +130,7 @@ export class ViewBench {
   async close(): Promise<void> {
     for (const worker of this.#workers) worker.signal('SIGKILL');
     await Promise.all(this.#workers.map(({ exited }) => exited));
+    for (const template of this.#templates.values()) await template.stop();
     await Promise.all([this.replay.close(), this.source.helper.close()]);
     for (const { channel, stdout, stderr } of this.#workers)
       for (const stream of [channel, stdout, stderr]) stream.destroy();

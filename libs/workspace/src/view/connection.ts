@@ -25,7 +25,7 @@ export class Connection {
       if ('reply' in message) this.#waiting.get(message.reply)?.(message);
       else onNotice(message);
     });
-    this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
+    this.closed = new Promise((resolve) => (socket.closed ? resolve() : socket.once('close', () => resolve())));
     void this.closed.then(() => this.#waiting.forEach((settle) => settle(undefined)));
   }
 

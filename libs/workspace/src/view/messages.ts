@@ -13,17 +13,8 @@ export interface ViewMount {
   readonly isExact?: boolean;
 }
 
-/** The compiled modules of a view, and the version of the Python that can run them. */
-export interface Bytecode {
-  readonly python: string;
-  readonly modules: string;
-}
-
-/** The first message to the daemon. Without suitable bytecode, the daemon compiles its modules and sends them. */
-export interface Start {
-  readonly plan: ViewPlan;
-  readonly bytecode: Bytecode | undefined;
-}
+/** The first message to the daemon. `isPreloaded`: the template has loaded the code of the worker. */
+export type Start = Omit<ViewPlan, 'preload'> & { readonly isPreloaded: boolean };
 
 /** All that the processes of a view need for their start. */
 export interface ViewPlan {
@@ -103,7 +94,6 @@ export interface StartFailure {
 /** `started` is the process ID of the worker on the node. `ended` is its exit code, or the negative number of a signal. */
 export type Notice =
   | (Question & { readonly id: number })
-  | { readonly bytecode: Bytecode }
   | { readonly started: number }
   | { readonly refused: CopyRefusal }
   /** The first call to another machine waits for a reply. */

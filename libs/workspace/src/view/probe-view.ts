@@ -10,6 +10,7 @@ import { type NodeLimits, createLibraryEnvironment, reaperPath, removeFolder } f
 import { type ViewSource, ViewStartError } from './ports.js';
 import { type NodeUser, type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
 import { ViewLauncher } from './view-launcher.js';
+import { ViewTemplate } from './view-template.js';
 
 const settings: CopySettings = {
   folder: '/',
@@ -40,8 +41,8 @@ const emptySource: ViewSource = {
   refuse: () => undefined,
 };
 
-/** Mounts an empty view with the Python of the node. Returns what prevents it, or undefined if this machine can run jobs on a copy. */
-export async function probeView(python: string, isPod = false): Promise<ViewObstacle | undefined> {
+/** Mounts an empty view with a Python or its template. Returns what prevents it, or undefined if this machine can run jobs on a copy. */
+export async function probeView(python: string | ViewTemplate, isPod = false): Promise<ViewObstacle | undefined> {
   if (process.platform !== 'linux') return { reason: 'it does not run Linux', remedy: 'use a Linux machine' };
   try {
     await launchMissingProgram(python);
@@ -63,17 +64,19 @@ export async function hidesSockets(python: string): Promise<boolean> {
   return (await promisify(execFile)(python, words, { env: createLibraryEnvironment() })).stdout.trim() === 'True';
 }
 
-async function launchMissingProgram(python: string): Promise<void> {
+async function launchMissingProgram(python: string | ViewTemplate): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), 'das-view-'));
+  const template = typeof python === 'string' ? new ViewTemplate(python, root) : python;
   try {
     const folder = join(root, 'own');
     await mkdir(folder);
-    const launcher = new ViewLauncher({ python, settings, source: emptySource });
+    const launcher = new ViewLauncher({ template, settings, source: emptySource });
     await launcher.launch(
       { file: '/missing', args: [], env: {} },
       { folder, account: undefined, mark: 'probe', limits },
     );
   } finally {
+    if (template !== python) await template.stop();
     await removeFolder(root);
   }
 }

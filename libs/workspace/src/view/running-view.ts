@@ -1,33 +1,16 @@
-import type { ChildProcess } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import type { Duplex, Readable } from 'node:stream';
 import { getErrorMessage } from '@das/kernel';
-import { locateFile } from '@das/kernel/installation';
-import {
-  type Exit,
-  type LaunchedProcess,
-  NotStartedError,
-  createLibraryEnvironment,
-  reaperPath,
-  removeFolder,
-  spawnProcess,
-  withNamespaceLauncher,
-  formatProcessTitle,
-} from '@das/sandbox';
+import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '@das/sandbox';
 import { Connection } from './connection.js';
 import { type PartWrites, type View, type ViewSource, ViewStartError, noWrites } from './ports.js';
-import type { Bytecode, Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
+import type { Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
 import { listTempFiles } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
-
-const errorChars = 500;
-
-const program = locateFile('libs/workspace/python/view.py');
-
-let bytecode: Bytecode | undefined;
+import { type ViewStreams, type ViewTemplate, createEndedError } from './view-template.js';
 
 /** The share of one worker in a view of software. */
 export interface SharedSoftware {
@@ -50,20 +33,12 @@ interface WorkerPlace {
 
 /** Resolves when the worker runs its program, or when a view of software is mounted. @throws NotStartedError. No process is left then. */
 export async function spawnView(
-  python: string,
+  template: ViewTemplate,
   plan: ViewPlan,
   source: ViewSource,
   worker?: WorkerPlace,
 ): Promise<RunningView> {
-  const [file, ...args] = withNamespaceLauncher([python, '-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)]);
-  const child = await spawnProcess(file, [...args, formatProcessTitle('copy daemon')], {
-    cwd: '/',
-    env: createLibraryEnvironment(),
-    // Ctrl-C in the terminal of the node must reach only the executor.
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe'],
-  });
-  const running = new RunningView(child, plan, source, worker);
+  const running = new RunningView(await template.fork(plan.preload), plan, source, worker);
   await running.begin();
   if (worker === undefined) for (const stream of [running.channel, running.stdout, running.stderr]) stream.destroy();
   return running;
@@ -90,33 +65,29 @@ export class RunningView implements LaunchedProcess, View {
   #tempFiles = new Set<string>();
 
   constructor(
-    child: ChildProcess,
+    streams: ViewStreams,
     private readonly plan: ViewPlan,
     private readonly source: ViewSource,
     private readonly worker: WorkerPlace | undefined,
   ) {
-    const [, stdout, stderr, channel, daemon, init] = child.stdio as unknown as readonly Duplex[];
-    [this.stdout, this.stderr, this.channel] = [stdout!, stderr!, channel!];
-    this.#daemon = new Connection(daemon!, (notice) => this.#take(notice));
-    this.#init = new Connection(init!, (notice) => this.#take(notice));
-    this.exited = this.#waitForEnd(child);
+    [this.stdout, this.stderr, this.channel] = [streams.o, streams.e, streams.c];
+    this.#daemon = new Connection(streams.d, (notice) => this.#take(notice));
+    this.#init = new Connection(streams.i, (notice) => this.#take(notice));
+    this.exited = this.#waitForEnd();
   }
 
   /** Resolves when the worker runs its program. @throws NotStartedError. After an error, no process is left. */
   async begin(): Promise<void> {
     const started = new Promise<void>((resolve) => (this.#onStarted = resolve));
-    // Node.js discards the unread output of a process that has exited.
-    const keepErrors = (): void => undefined;
-    this.stderr.on('readable', keepErrors);
     const { extentPrefixes, clockOffsetMs } = this.source;
-    this.#daemon.send({ plan: { ...this.plan, extentPrefixes, clockOffsetMs }, bytecode });
+    const { preload, ...plan } = this.plan;
+    this.#daemon.send({ ...plan, isPreloaded: preload !== undefined, extentPrefixes, clockOffsetMs });
     await Promise.race([started, this.exited]);
-    const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
-    this.stderr.off('readable', keepErrors);
     if (this.pid !== 0) return;
+    const errors = String(this.stderr.read() ?? '');
     for (const stream of [this.channel, this.stdout, this.stderr]) stream.destroy();
     if (this.#failure !== undefined) throw new ViewStartError(this.#failure);
-    throw new NotStartedError(`its view has ended: ${errors.slice(-errorChars) || 'it was killed'}`);
+    throw createEndedError(errors);
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
@@ -189,7 +160,6 @@ export class RunningView implements LaunchedProcess, View {
 
   #take(notice: Notice): void {
     if ('failed' in notice) this.#failure ??= notice.failed;
-    else if ('bytecode' in notice) bytecode = notice.bytecode;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
     else if ('refused' in notice) this.source.refuse(notice.refused);
     else if ('connects' in notice) this.#permitNetwork();
@@ -212,8 +182,8 @@ export class RunningView implements LaunchedProcess, View {
     this.#init.send({ reply: 0 });
   }
 
-  async #waitForEnd(child: ChildProcess): Promise<Exit> {
-    await Promise.all([new Promise((resolve) => child.once('exit', resolve)), this.#daemon.closed, this.#init.closed]);
+  async #waitForEnd(): Promise<Exit> {
+    await Promise.all([this.#daemon.closed, this.#init.closed]);
     this.#exit ??= { code: null, signal: 'SIGKILL' };
     // A killed daemon leaves its folder. If it cannot be deleted now, the next start of the node deletes or reports it.
     await removeFolder(this.plan.store).catch(() => undefined);

@@ -4,12 +4,13 @@ import type { ViewPlan } from './messages.js';
 import type { SoftwareUser, ViewSource } from './ports.js';
 import { type RunningView, type SharedSoftware, spawnView } from './running-view.js';
 import { SoftwareSource } from './software-source.js';
+import type { ViewTemplate } from './view-template.js';
 
 /** A view without workers ends after this time (ms). */
 export const softwareIdleMs = 10 * 60_000;
 
 export interface SoftwareViewOptions {
-  readonly python: string;
+  readonly template: ViewTemplate;
   readonly clock: Clock;
   readonly plan: ViewPlan;
   readonly folders: readonly string[];
@@ -35,7 +36,7 @@ export class SoftwareView {
   #cancelIdle: Cancel = () => undefined;
 
   constructor(private readonly options: SoftwareViewOptions) {
-    const { python, plan, folders, extentPrefixes } = options;
+    const { template, plan, folders, extentPrefixes } = options;
     const users = {
       listParts: () => this.#listParts(),
       killAll: () => this.#users.forEach((kill) => kill()),
@@ -44,7 +45,7 @@ export class SoftwareView {
       retire: () => this.retire(),
     };
     this.#source = new SoftwareSource(folders, users, extentPrefixes);
-    this.#starting = spawnView(python, plan, this.#source).catch(() => undefined);
+    this.#starting = spawnView(template, plan, this.#source).catch(() => undefined);
     this.ended = this.#starting.then(async (running) => {
       await running?.exited;
       if (this.#isStopped) return;

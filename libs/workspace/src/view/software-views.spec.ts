@@ -74,13 +74,15 @@ async function runJob(job: string, line: string, options?: Parameters<typeof sta
 function findDaemon(): number {
   const children = (pid: number): number[] =>
     (readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number);
-  return children(process.pid).find((pid) => children(pid).some((init) => children(init).length === 0))!;
+  return children(process.pid)
+    .flatMap(children)
+    .find((pid) => children(pid).some((init) => children(init).length === 0))!;
 }
 
 beforeEach(() => {
   needs('fuse', 'python');
   [bench, clock, zones] = [new ViewBench(), new FakeClock(), {}];
-  [views, tools] = [new SoftwareViews(python, clock), join(bench.home, 'tools')];
+  [views, tools] = [new SoftwareViews(bench.getTemplate(), clock), join(bench.home, 'tools')];
   write('lib/a', 'old');
 });
 afterEach(async () => {

@@ -7,6 +7,7 @@ import type { ViewPlan } from './messages.js';
 import type { SoftwareUser } from './ports.js';
 import type { SharedSoftware } from './running-view.js';
 import { SoftwareView } from './software-view.js';
+import type { ViewTemplate } from './view-template.js';
 
 /** One daemon has one thread, so it serves at most this number of workers. */
 const softwareUsersMax = 16;
@@ -37,7 +38,7 @@ export class SoftwareViews {
   #isClosed = false;
 
   constructor(
-    private readonly python: string,
+    private readonly template: ViewTemplate,
     private readonly clock: Clock,
   ) {}
 
@@ -115,7 +116,7 @@ export class SoftwareViews {
   ): SoftwareView {
     const { user, plan, folders } = start;
     const view = new SoftwareView({
-      python: this.python,
+      template: this.template,
       clock: this.clock,
       plan: toSoftwarePlan(plan),
       folders,

@@ -68,6 +68,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     writeFileSync(planted, 'print("planted")');
     const text = `
 import os, sys, subprocess
+sys.stdout.reconfigure(errors='replace')
 print(sorted(os.listdir('/proc/self/fd')), sorted(os.environ), os.getcwd())
 print(*[line.split()[1] for line in open('/proc/self/status') if line.startswith(('CapPrm', 'CapEff', 'NoNew', 'Seccomp:'))])
 sys.path.append('.')
@@ -231,22 +232,35 @@ describe('a view', () => {
     });
   });
 
+  it('has a daemon from a common template, whose exit ends no view', async () => {
+    const findTemplate = (pid: number): number => readStatus(readStatus(readStatus(pid, 'PPid'), 'PPid'), 'PPid');
+    const [one, other] = await Promise.all([bench.startShell(), bench.startShell()]);
+    const template = findTemplate(one.worker.pid);
+    expect(findTemplate(other.worker.pid)).toBe(template);
+    expect(readFileSync(`/proc/${template}/cmdline`, 'utf8')).toMatch(/^das: copy template/);
+    process.kill(template, 'SIGKILL');
+    await until(() => !readdirSync(bench.scratch).some((name) => name.startsWith('.n-')));
+    for (const { run } of [one, await bench.startShell()]) expect(await run('id -un')).toBe('ada');
+  });
+
   it('leaves nothing if the executor is killed', () => {
     const executor = `
       const [plan, file, ...args] = process.argv.slice(1);
-      const { pid, stdio } = child_process.spawn(file, args, { stdio: ['ignore', 1, 2, 'pipe', 'pipe', 'pipe'] });
-      stdio[4].write('{"plan":' + plan + '}\\n');
-      readline.createInterface({ input: stdio[4] }).on('line', (question) => {
-        if (JSON.parse(question).bytecode) return;
-        fs.writeSync(1, JSON.parse(question).ask + '\\n' + fs.readFileSync('/proc/' + pid + '/task/' + pid + '/children'));
+      const { pid, stdin } = child_process.spawn(file, args, { stdio: ['pipe', 1, 2] });
+      const findChild = (id) => parseInt(fs.readFileSync('/proc/' + id + '/task/' + id + '/children'));
+      const serve = (socket) => socket.on('data', (text) => {
+        if (/^ +d$/.test(text)) socket.write(plan + '\\n');
+        if (!text.includes('{')) return;
+        fs.writeSync(1, JSON.parse(String(text).split('\\n')[0]).ask + '\\n' + findChild(findChild(pid)));
         process.kill(process.pid, 'SIGKILL');
-      });`;
+      });
+      net.createServer(serve).listen('socket', () => stdin.write('{"id":"","socket":"socket"}\\n'));`;
     const sizes = { extentBytes: 1, reserveBytes: 0, sharedMemoryBytes: 4_096 };
     const plan = { store: join(bench.scratch, 'w-view'), folder: '/', uid: 1, gid: 1, texts: {}, mounts: [], ...sizes };
     const programs = ['../../python/view.py', '../../../sandbox/python'].map((path) => join(__dirname, path));
     const args = ['-e', executor, JSON.stringify(plan), python, '-B', ...programs];
-    // The call returns when all processes have closed the output.
-    const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
+    // The call returns when the template has closed the output, for which it waits for the daemon.
+    const { stdout } = spawnSync(process.execPath, args, { cwd: bench.scratch, encoding: 'utf8', timeout: 60_000 });
     const [ask, init] = stdout.split('\n');
     expect([ask, Number(init) > 0, isRunning(Number(init)), listStores()]).toEqual(['stat', true, false, []]);
   });
@@ -270,7 +284,7 @@ describe('probeView', () => {
   });
 
   it.each([
-    ['mount -t tmpfs none /dev', 'it has no /dev/fuse', 'modprobe fuse'],
+    ['mount -t tmpfs none /dev && touch /dev/null', 'it has no /dev/fuse', 'modprobe fuse'],
     ['echo 0 > /proc/sys/user/max_user_namespaces', 'it permits no user namespaces', 'in a container'],
     ['mount -t tmpfs none /proc/tty', 'it cannot mount /proc', 'systempaths=unconfined'],
     [

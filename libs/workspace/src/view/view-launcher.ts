@@ -6,10 +6,10 @@ import type { ViewPlan } from './messages.js';
 import type { View, ViewSource } from './ports.js';
 import { type SharedSoftware, spawnView } from './running-view.js';
 import { createViewPlan, tempName } from './view-plan.js';
+import type { ViewTemplate } from './view-template.js';
 
 export interface ViewLauncherOptions {
-  /** The interpreter of the node, which runs the daemon. */
-  readonly python: string;
+  readonly template: ViewTemplate;
   readonly settings: CopySettings;
   readonly source: ViewSource;
   /** No process uses the view between two parts, so the kernel may keep the names of the work during one. @default false */
@@ -30,14 +30,17 @@ export class ViewLauncher implements Launcher {
    * @throws NotStartedError; the errors of the file system. After an error, no process is left.
    */
   async launch(command: Command, context: LaunchContext): Promise<ViewProcess> {
-    const { python, settings, source, keepsNames = false } = this.options;
+    const { template, settings, source, keepsNames = false } = this.options;
     const plan = { ...(await createViewPlan(settings, command, context)), keepsNames };
     const tempFolder = join(context.folder, tempName);
     await mkdir(tempFolder, { mode: 0o700 });
     if (context.account !== undefined) await chown(tempFolder, context.account.uid, context.account.gid);
     const software = await this.options.joinSoftware?.(plan);
     try {
-      const running = await spawnView(python, { ...plan, software: software?.place }, source, { tempFolder, software });
+      const running = await spawnView(template, { ...plan, software: software?.place }, source, {
+        tempFolder,
+        software,
+      });
       software?.onKill(() => running.signal('SIGKILL'));
       void running.exited.then(() => software?.leave());
       return running;

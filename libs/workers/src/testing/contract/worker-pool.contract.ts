@@ -67,11 +67,6 @@ export function testWorkerPool(how: LaunchMode): void {
     expect([first, ...others].map(({ network }) => network)).toEqual([true, false, false]);
   });
 
-  it('stops the worker that was started to prepare for jobs with network access', async () => {
-    await bench.pool.prepareNetwork();
-    await until(() => bench.pool.size === 2);
-  });
-
   it('stops the workers of an ended job', async () => {
     const worker = await loadWorker('a', counting);
     bench.pool.release(worker);
