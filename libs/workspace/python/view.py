@@ -13,6 +13,6 @@ import sys
 
 # In isolated mode, the module search path does not include the folder of this file.
 sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), sys.argv[1]]
-from das_view.template import serve
+from das_view.template import serve  # noqa: E402
 
 serve()

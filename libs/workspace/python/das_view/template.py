@@ -28,8 +28,7 @@ if TYPE_CHECKING:
 def serve() -> None:
     """Returns when the executor has closed stdin, and all daemons have exited."""
     show_role('copy template')
-    # The kernel then reaps the daemons. The executor sees their exit on their streams.
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    signal.signal(signal.SIGCHLD, lambda *_: reap_daemons(os.WNOHANG))
     # The workers inherit the result.
     create_sandbox_filter()
     with open(0, 'rb', closefd=False) as requests:
@@ -37,8 +36,14 @@ def serve() -> None:
             if 'preload' in request:
                 load_code(request.pop('preload'))
             fork_daemon(call_back(request['socket'], request['id'], STREAMS + 'di'))
+    reap_daemons(0)
+
+
+def reap_daemons(options: int) -> None:
+    """Needs no report, because the executor sees the exit of a daemon on its streams."""
     with contextlib.suppress(ChildProcessError):
-        os.wait()
+        while os.waitpid(-1, options)[0]:
+            pass
 
 
 def fork_daemon(streams: list[int]) -> None:
