@@ -1,6 +1,7 @@
 import process from 'node:process';
 import type { CopySettings, FileReply, JobAttempt } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
 import type { ExtentCache } from './extent-cache.js';
 import { ExtentFetcher } from './extent-fetcher.js';
 import { FactBatcher } from './fact-batcher.js';
@@ -32,6 +33,8 @@ export class CopyJob {
   readonly extentPrefixes: readonly string[];
   /** The attempts whose records the file service can delete. The next part passes them on. */
   readonly committed: JobAttempt[] = [];
+  /** The latest inputs that were fetched. The cache probably has them, so the first request of a part does not ask for their content. */
+  readonly inputs = new LRUCache<string, true>({ max: 4_096 });
   /** The software that items change in place, until the file service knows it. */
   readonly changing = new Set<string>();
   /** The workers of an earlier edition have outdated answers, so they get no further part. */

@@ -47,7 +47,13 @@ async function createMachines() {
   const notes: string[] = [];
   const note = (message: string): void => void notes.push(message);
   const openService = () =>
-    FileService.open(proof, { proofs, tokens: [], note, clock: new FakeClock(), findNode: async () => 'lab-2' });
+    FileService.open(proof, {
+      proofs,
+      tokens: [],
+      note,
+      clock: new FakeClock(),
+      findNodes: async (all) => all.map(() => 'lab-2'),
+    });
   const machines = {
     profiles: new Profiles(),
     home,
@@ -94,7 +100,9 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
     note: (_, message) => void machines.notes.push(message),
   });
   await part.readSettings();
-  const edition = await part.renew();
+  const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
+  const edition = await part.renew(Promise.resolve(raw));
+  await part.recover();
   const changes: ViewChange[] = [];
   const locked: string[] = [];
   const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, statePaths: [] }) };
@@ -105,7 +113,6 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   const launched = await launcher.launch({} as Command, {} as LaunchContext);
   const worker = { process: launched, alive: true, readLimitHits: async () => hits } as PooledWorker;
   await part.begin(worker);
-  const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
   await part.watchItems(async () => ({ count: items.length, source: 0, raw }))();
   const read = async (name: string): Promise<string> => {
     const path = join(machines.home, name);
@@ -146,7 +153,7 @@ it('fetches the inputs of a part, and the modules of a folder, with two requests
 
 it.each([
   ['stage', false],
-  ['apply', true],
+  ['end', true],
 ])('can be taken back only before it requests the replay: at %s', async (ask, isApplied) => {
   const machines = await createMachines();
   const { part, write, complete } = await startPart(machines);
@@ -298,17 +305,34 @@ describe('the paths that a program has used', () => {
   });
 });
 
-it('asks in one request for the inputs and outputs of a later part, and no guess about a private item counts', async () => {
+it('needs two requests for a later part, and no guess about a private item counts', async () => {
   const machines = await createMachines();
   const job = createJob(machines);
   const first = await startPart(machines, job);
   await first.read('project/a.txt');
   await first.part.source.stat(join(machines.folder, 'a.out'));
+  await first.part.source.readAttributes(machines.folder);
+  await first.complete();
+  await flushPromises();
   machines.asked.length = 0;
-  const { part, read } = await startPart(machines, job, ['b.txt', '../notes']);
+  const { part, read, write, complete } = await startPart(machines, job, ['b.txt', '../notes']);
   await part.source.stat(join(machines.folder, 'b.out'));
-  await read('project/b.txt');
-  expect([machines.asked.toSorted(), part.failure]).toEqual([['edition', 'read', 'recover', 'stat'], undefined]);
+  await part.source.readAttributes(machines.folder);
+  await write('b.out', Buffer.from(await read('project/b.txt')));
+  await complete();
+  expect([machines.asked, readFileSync(join(machines.folder, 'b.out'), 'utf8')]).toEqual([
+    ['begin', 'end'],
+    'project/b.txt',
+  ]);
+});
+
+it('gets an input only once if several parts name it', async () => {
+  const machines = await createMachines();
+  const [job, wanted] = [createJob(machines), [] as number[]];
+  machines.before = async (request) => void (request.ask === 'begin' && wanted.push(request.inputs.length));
+  for (const name of ['a.txt', 'b.txt', 'b.txt'])
+    await (await startPart(machines, job, [name])).read(`project/${name}`);
+  expect(wanted).toEqual([0, 1, 0]);
 });
 
 it('renews an old guess, so an item finds a file that has appeared since its part began', async () => {

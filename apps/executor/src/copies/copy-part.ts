@@ -2,7 +2,6 @@ import {
   type Assignment,
   type CopySettings,
   type JobSpec,
-  fileMessagePaths,
   nameItem,
   recordedBytesMax,
   spareReasons,
@@ -118,11 +117,13 @@ export class CopyPart {
     );
   }
 
-  /** Returns the edition for the worker. Asks for the record and the paths of the items in the same round trip. @throws like {@link readSettings}. */
-  renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
-    this.recover().catch(() => undefined);
-    firstItems?.then((page) => page && this.#foresee(page)).catch(() => undefined);
-    return this.source.renew();
+  /** Returns the edition for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
+  async renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
+    const page = firstItems && (await this.#line.guard(firstItems.catch(() => undefined)));
+    this.#hasForeseen = page !== undefined;
+    const { edition, mustRecover } = await this.source.begin(page && this.#listPaths(page));
+    if (!mustRecover) this.#recovering = Promise.resolve(undefined);
+    return edition;
   }
 
   /** Returns the launcher with which this part starts a worker if the job has no idle one. */
@@ -170,7 +171,7 @@ export class CopyPart {
 
   /** Returns the results of an earlier attempt whose changes have reached the submitter. @throws the errors of {@link recoverResults}. */
   recover(): Promise<RecordedPart | undefined> {
-    return (this.#recovering ??= recoverResults(this.#line, this.context.job.committed.splice(0, fileMessagePaths)));
+    return (this.#recovering ??= recoverResults(this.#line));
   }
 
   /** Must be called when the store has replied to the commit of this attempt. */

@@ -78,6 +78,14 @@ export class ExtentFetcher {
     this.sendGuesses();
   }
 
+  /** Stores an input that has arrived with another reply. A failure has no effect. */
+  adopt(extent: WantedExtent, content: Uint8Array): void {
+    const wish = this.#toWish(extent, false);
+    if (this.#isClosed || !this.#lacks(wish)) return;
+    const forget = (): boolean => this.#pending.delete(wish.key);
+    this.#pending.set(wish.key, this.#store(wish, { content }).then(forget, forget));
+  }
+
   /** Deletes the extents that are no software. The next start of the node deletes those that remain after an error. */
   async close(): Promise<void> {
     this.#isClosed = true;

@@ -8,20 +8,20 @@ import { ApiRoutes, type Dialing } from './dialer.js';
 
 const attempt = { job: parseJobId('j-1'), generation: 1, part: formatPartId('map', 0, 2, 0), attempt: 1 };
 const done = { answer: 'done' } as const;
-const toApply = (steps: number): FileRequest => ({ ask: 'apply', steps, resultBytes: 1 });
+const toEnd = (step: number): FileRequest => ({ ask: 'end', step, changes: [], pieces: [] });
 
 function createLink(outcome?: Dialing, isFinal = false) {
   const [clock, seen, results, onStale] = [new FakeClock(), [] as unknown[], [] as unknown[], jest.fn()];
   const service = { answer: (): FileReply | Promise<FileReply> => done };
   const dialer = new FakeDialer(
     clock,
-    ({ request }) => (seen.push('steps' in request && request.steps), service.answer()),
+    ({ request }) => (seen.push('step' in request && request.step), service.answer()),
   );
   dialer.outcome = outcome;
   const link = new FileLink(dialer, clock);
   const detach = link.attach({ attempt, isFinal, onStale });
-  const ask = (steps = 1) =>
-    void link.ask(toApply(steps), attempt).then(
+  const ask = (step = 1) =>
+    void link.ask(toEnd(step), attempt).then(
       (reply) => results.push(reply),
       (error: unknown) => results.push(error),
     );
@@ -39,7 +39,7 @@ describe('a stream', () => {
     ask(1);
     await readAfter(250);
     dialer.canPass = false;
-    for (const steps of [2, 3]) ask(steps);
+    for (const step of [2, 3]) ask(step);
     expect(await readAfter(5_000)).toEqual([done]);
     dialer.outcome = { outcome: 'again' };
     await readAfter(4_000);

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import {
   type FileReply,
+  type FileRequest,
   type PathFacts,
   fileExtentBytes,
   fileMessageBytes,
@@ -15,6 +16,11 @@ const inputExtentsMax = (64 * 1024 * 1024) / fileExtentBytes;
 
 /** An older guess is renewed before its first use (ms). An item must see a file that another process has made while its part ran. */
 const freshMs = 500;
+
+/** The questions that travel with the first request of a part. */
+export type Guesses = Pick<Extract<FileRequest, { ask: 'begin' }>, 'paths' | 'inputs' | 'folders'>;
+export type Begun = Extract<FileReply, { answer: 'begin' }>;
+export const noGuesses: Guesses = { paths: [], inputs: [], folders: [] };
 
 /** The answers of one part. */
 export interface PartFacts {
@@ -35,12 +41,31 @@ export class PartGuesses {
   readonly #attributes = new Map<string, Promise<FileReply | undefined>>();
   #items: ReadonlySet<string> = new Set();
   #learnHabit: ((path: string) => void) | undefined;
+  #likely: string[] | undefined;
   #hasInputs = false;
 
   constructor(
     private readonly job: CopyJob,
     private readonly part: PartFacts,
   ) {}
+
+  /** Lets the first request of the part carry the first questions of {@link foreseeItems}, and keeps the answers. */
+  async askWithBegin(
+    items: readonly string[] | undefined,
+    begin: (guesses: Guesses) => Promise<Begun>,
+  ): Promise<Begun> {
+    const [guesses, askedAt] = [items ? this.#chooseGuesses(items) : noGuesses, this.job.clock.monotonic()];
+    const begun = await begin(guesses);
+    const contents = new Map(begun.extents.map(({ path, content }) => [path, content]));
+    for (const [at, path] of guesses.paths.slice(0, begun.facts.length).entries()) {
+      const [facts, content] = [begun.facts[at]!, contents.get(path)];
+      this.#facts.set(path, { facts: Promise.resolve(facts), askedAt });
+      if (facts.entry && content) this.job.extents.adopt({ path, entry: facts.entry, extent: 0 }, content);
+    }
+    for (const path of begun.plainFolders)
+      this.#attributes.set(path, Promise.resolve({ answer: 'attributes', attributes: [] }));
+    return begun;
+  }
 
   /** Asks for the folders that the start of a worker resolves name by name. */
   foreseeStart(): void {
@@ -55,8 +80,8 @@ export class PartGuesses {
   foreseeItems(items: readonly string[]): void {
     const { habits } = this.job.profile;
     [this.#items, this.#learnHabit] = [new Set(items), habits.watch(items)];
-    this.#foreseeFacts([...listAncestors(this.job.settings?.folder ?? '/'), ...habits.foresee(items)]);
-    for (const path of habits.outputFolders)
+    this.#foreseeFacts(this.#listLikelyPaths(items));
+    for (const path of habits.outputFolders.filter((one) => !this.#attributes.has(one)))
       this.#attributes.set(
         path,
         this.job.link.ask({ ask: 'attributes', path }).catch(() => undefined),
@@ -91,6 +116,21 @@ export class PartGuesses {
     if (!this.#items.has(path) || (entry.bytes > fileMessageBytes && !(isInSequence && extent >= 3))) return;
     this.job.profile.habits.readsItems = true;
     void this.#prefetchInputs();
+  }
+
+  #listLikelyPaths(items: readonly string[]): string[] {
+    const { settings, profile } = this.job;
+    return (this.#likely ??= [
+      ...new Set([...listAncestors(settings?.folder ?? '/'), ...profile.habits.foresee(items)]),
+    ]);
+  }
+
+  #chooseGuesses(items: readonly string[]): Guesses {
+    const [{ habits }, named] = [this.job.profile, new Set(items)];
+    const unknown = this.#listLikelyPaths(items).filter((path) => this.part.find(path) === undefined);
+    const paths = unknown.slice(0, fileMessagePaths);
+    const inputs = habits.readsItems ? paths.filter((path) => named.has(path) && !this.job.inputs.has(path)) : [];
+    return { paths, inputs, folders: [...habits.outputFolders] };
   }
 
   #foreseeFacts(paths: readonly string[]): void {
@@ -131,5 +171,6 @@ function queueInputs(
   for (const [path, { zone, entry } = {}] of inputs)
     if ((zone === 'work' || zone === 'readable') && entry?.kind === 'file')
       extents.push(...listExtents({ path, entry }, 0, inputExtentsMax - extents.length));
+  for (const { path } of extents) job.inputs.set(path, true);
   job.extents.prefetch(extents, { isSoftware: false, isWanted });
 }

@@ -10,7 +10,7 @@ import {
 } from '@das/workspace';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
-import { PartGuesses } from './part-guesses.js';
+import { type Begun, type Guesses, PartGuesses, noGuesses } from './part-guesses.js';
 import type { ServiceLine } from './service-line.js';
 import { holdsForJob } from './software-index.js';
 
@@ -26,7 +26,6 @@ export class PartSource implements ViewSource {
   readonly #own = new KnownPaths();
   readonly #guesses: PartGuesses;
   #chosen: Software | undefined;
-  #renewed: Promise<unknown> | undefined;
 
   constructor(
     private readonly job: CopyJob,
@@ -42,15 +41,15 @@ export class PartSource implements ViewSource {
     return this.job.extentPrefixes;
   }
 
-  /** Returns the edition for the worker of this part. Must be called before all questions, which then need not wait for it. */
-  async renew(): Promise<number> {
+  /** Must resolve before all questions. `items` are the paths that the first items name, if these are known. */
+  async begin(items?: readonly string[]): Promise<Begun> {
     const isFirst = !this.job.hasBegun;
-    const renewing = this.#askEdition().finally(() => (this.#chosen = this.job.software));
-    this.#renewed = renewing.catch(() => undefined);
-    const edition = await renewing;
+    const begun = await this.#guesses.askWithBegin(items, (guesses) => this.#askEdition(guesses));
+    this.#chosen = this.job.software;
     this.job.extents.sendGuesses();
     if (isFirst) this.#guesses.foreseeStart();
-    return edition;
+    if (items !== undefined) this.foresee(items);
+    return begun;
   }
 
   /** Asks ahead for the work of the items that name these paths. */
@@ -101,15 +100,18 @@ export class PartSource implements ViewSource {
     return (this.#chosen ??= this.job.software);
   }
 
-  async #askEdition(): Promise<number> {
-    const changing = [...this.job.changing].slice(0, fileMessagePaths);
-    const asked = this.job.clock.now();
-    const reply = await this.line.guard(this.job.link.ask({ ask: 'edition', changing }));
-    const { edition, now } = this.line.expect(reply, 'edition');
-    this.clockOffsetMs = measureClockOffset(asked, now, this.job.clock.now());
-    for (const path of changing) this.job.changing.delete(path);
-    this.job.adoptEdition(edition);
-    return edition;
+  async #askEdition(guesses: Guesses): Promise<Begun> {
+    const { job } = this;
+    const [changing, committed] = [
+      [...job.changing].slice(0, fileMessagePaths),
+      job.committed.splice(0, fileMessagePaths),
+    ];
+    const asked = job.clock.now();
+    const begun = await this.line.ask({ ask: 'begin', changing, committed, ...guesses }, 'begin');
+    this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
+    for (const path of changing) job.changing.delete(path);
+    job.adoptEdition(begun.edition);
+    return begun;
   }
 
   /** Adds what the hint needs to know about the path. The part now runs in place, where it can change what this node knows. */
@@ -120,7 +122,7 @@ export class PartSource implements ViewSource {
     if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
       this.job.changing.add(path);
       // Other nodes learn it at once. The next part repeats the request, and gets the new edition.
-      this.#askEdition().catch(() => undefined);
+      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noGuesses }).catch(() => undefined);
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
     const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
@@ -136,7 +138,6 @@ export class PartSource implements ViewSource {
   }
 
   async #learn(path: string): Promise<PathFacts> {
-    await this.#renewed;
     const guessed = await (this.#guesses.takeFacts(path) ?? this.#software.index.search(path));
     return this.#find(path) ?? this.#remember(path, guessed ?? (await this.job.batcher.ask(path)));
   }

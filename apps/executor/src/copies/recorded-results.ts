@@ -1,12 +1,11 @@
-import type { JobAttempt } from '@das/contracts';
 import { type RecordedPart, decodeResults } from '@das/execution';
 import type { ServiceLine } from './service-line.js';
 
 /** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the line; Fault. */
-export async function recoverResults(line: ServiceLine, committed: JobAttempt[]): Promise<RecordedPart | undefined> {
+export async function recoverResults(line: ServiceLine): Promise<RecordedPart | undefined> {
   const pages: Uint8Array[] = [];
   for (let offset = 0; ;) {
-    const reply = await line.ask({ ask: 'recover', offset, committed }, 'done', 'recover');
+    const reply = await line.ask({ ask: 'recover', offset }, 'done', 'recover');
     if (reply.answer === 'done') return undefined;
     const page = reply.content;
     pages.push(page);

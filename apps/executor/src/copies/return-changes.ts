@@ -6,15 +6,21 @@ import { createReplayFault } from '@das/execution';
 import { toDescriptorPath } from '@das/kernel';
 import type { ServiceLine } from './service-line.js';
 
-type Stage = Extract<FileRequest, { readonly ask: 'stage' }>;
-/** One change or one piece of content, with its share of a message (bytes). */
-type Load = Pick<Stage, 'changes' | 'pieces'> & { readonly bytes: number };
+type Step = Extract<FileRequest, { readonly ask: 'stage' | 'end' }>;
+
+/** One page of results, one change or one piece of content, with its share of a message (bytes). */
+interface Load {
+  readonly results?: Buffer;
+  readonly change?: Step['changes'][number];
+  readonly piece?: Step['pieces'][number];
+  readonly bytes: number;
+}
 
 /** The number of new file services for which one part sends its changes again. */
 const restartsMax = 5;
 /** The number of requests that can be on their way. */
 const windowRequests = 6;
-/** Larger content arrives before `apply` is sent (bytes). So its part can be taken back while a slow link carries it (ADR 110). */
+/** Larger content arrives before `end` is sent (bytes). So its part can be taken back while a slow link carries it (ADR 110). */
 const smallBytesMax = 32 * 1024;
 
 /**
@@ -27,16 +33,16 @@ export async function returnChanges(line: ServiceLine, changes: readonly ViewCha
   throw new Error('the file service has restarted each time that the files of the part were returned');
 }
 
-/** The service answers the requests of an attempt in order, and `apply` fails if a step is missing. So a small part needs one round trip. */
+/** The service answers the steps of an attempt in order, and `end` fails if one is missing. So they can overlap. */
 async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], results: Buffer): Promise<boolean> {
   const sent: Promise<Extract<FileReply, { answer: 'done' | 'restart' }>>[] = [];
   const ranges = changes.flatMap(({ content }) => content?.ranges ?? []);
   const isSmall = ranges.reduce((sum, [start, end]) => sum + end - start, results.length) <= smallBytesMax;
-  for await (const request of listRequests(changes, results)) {
-    if (request.ask === 'apply' && !isSmall) await sent.at(-1);
+  for await (const request of listSteps(listLoads(changes, results), isSmall)) {
+    if (request.ask === 'end' && !isSmall) await sent.at(-1);
     if (sent.length === windowRequests && (await sent.shift()!).answer === 'restart') return false;
     sent.push(line.ask(request, 'done', 'restart'));
-    const pieces = request.ask === 'stage' ? request.pieces.map(({ content }) => content) : [];
+    const pieces = request.pieces.map(({ content }) => content);
     // The line keeps the first failure, and each later request reports it.
     sent.at(-1)!.then(
       () => freeMemory(pieces),
@@ -48,20 +54,30 @@ async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], re
   return applied.answer === 'done';
 }
 
-async function* listRequests(changes: readonly ViewChange[], results: Buffer): AsyncGenerator<FileRequest> {
-  for (let offset = 0; offset < results.length; offset += fileMessageBytes)
-    yield { ask: 'save', offset, content: results.subarray(offset, offset + fileMessageBytes) };
-  let steps = 0;
-  for await (const loads of groupLoads(listLoads(changes))) {
-    const [staged, pieces] = [loads.flatMap((load) => load.changes), loads.flatMap((load) => load.pieces)];
-    yield { ask: 'stage', step: steps++, changes: staged, pieces };
+async function* listSteps(loads: AsyncIterable<Load>, isSmall: boolean): AsyncGenerator<Step> {
+  let [group, bytes, step] = [[] as Load[], 0, 0];
+  const takeStep = (ask: Step['ask']): Step => {
+    const [changes, pieces] = [group.flatMap((load) => load.change ?? []), group.flatMap((load) => load.piece ?? [])];
+    const content = group[0]?.results;
+    [group, bytes] = [[], 0];
+    return { ask, step: step++, content, changes, pieces };
+  };
+  for await (const load of loads) {
+    if (group.length === fileMessagePaths || bytes + load.bytes > fileMessageBytes) yield takeStep('stage');
+    group.push(load);
+    bytes += load.bytes;
   }
-  yield { ask: 'apply', steps, resultBytes: results.length };
+  if (!isSmall) yield takeStep('stage');
+  yield takeStep('end');
 }
 
-async function* listLoads(changes: readonly ViewChange[]): AsyncGenerator<Load> {
-  for (const { change } of changes)
-    yield { changes: [change], pieces: [], bytes: Buffer.byteLength(JSON.stringify(change)) };
+async function* listLoads(changes: readonly ViewChange[], all: Buffer): AsyncGenerator<Load> {
+  // Each page but the last fills its step, so a page is always the first load.
+  for (let offset = 0; offset < all.length; offset += fileMessageBytes) {
+    const results = all.subarray(offset, offset + fileMessageBytes);
+    yield { results, bytes: results.length };
+  }
+  for (const { change } of changes) yield { change, bytes: Buffer.byteLength(JSON.stringify(change)) };
   for (const [change, { content }] of changes.entries()) if (content?.ranges.length) yield* readPieces(change, content);
 }
 
@@ -73,25 +89,11 @@ async function* readPieces(change: number, { file, ranges }: NonNullable<ViewCha
         const content = Buffer.allocUnsafe(Math.min(fileMessageBytes, end - offset));
         const { bytesRead } = await handle.read(content, 0, content.length, offset);
         if (bytesRead < content.length) throw new Error('a file that an item has written is incomplete');
-        yield { changes: [], pieces: [{ change, offset, content }], bytes: content.length };
+        yield { piece: { change, offset, content }, bytes: content.length };
       }
   } finally {
     await handle.close();
   }
-}
-
-async function* groupLoads(loads: AsyncIterable<Load>): AsyncGenerator<Load[]> {
-  let group: Load[] = [];
-  let bytes = 0;
-  for await (const load of loads) {
-    if (group.length === fileMessagePaths || bytes + load.bytes > fileMessageBytes) {
-      yield group;
-      [group, bytes] = [[], 0];
-    }
-    group.push(load);
-    bytes += load.bytes;
-  }
-  yield group;
 }
 
 /** A part with more written files keeps its worker, because each file needs a descriptor. */

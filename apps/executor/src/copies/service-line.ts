@@ -86,7 +86,7 @@ export class ServiceLine {
   /** Returns a reply of an expected kind. @throws {@link failure}, which any other reply sets. */
   async ask<Answer extends FileReply['answer']>(request: FileRequest, ...expected: Answer[]): Promise<Reply<Answer>> {
     if (this.#isClosed) throw this.fail(new StoppedError());
-    this.hasAskedForReplay ||= request.ask === 'apply';
+    this.hasAskedForReplay ||= request.ask === 'end';
     return this.expect(await this.guard(this.job.link.ask(request, this.#attempt)), ...expected);
   }
 

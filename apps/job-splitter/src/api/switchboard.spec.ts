@@ -9,6 +9,7 @@ import {
   switchboardLimits,
   filesServed,
   findLiveAttempt,
+  findLiveAttempts,
   formatPartId,
   openFileStream,
   workspaceKeyHeader,
@@ -120,11 +121,12 @@ describe('the switchboard of files', () => {
   });
 
   it('names the node of a live attempt to the service', async () => {
-    const url = `/v1/jobs/${await submit(key)}/workspace/attempt?generation=1&part=${part}&attempt=`;
-    expect([(await api.rest.get(`${url}1`)).body, (await api.rest.get(`${url}2`)).body]).toEqual([
-      { node: 'node-1' },
-      {},
-    ]);
+    await api.bus.handle(findLiveAttempts, async (asked) => ({
+      nodes: asked.attempts.map(({ attempt }) => (attempt === 1 ? api.bus.node : null)),
+    }));
+    const attempts = [1, 2].map((attempt) => ({ generation: 1, part, attempt }));
+    const { body } = await post(`/v1/jobs/${await submit(key)}/workspace/attempts`, { attempts }, key);
+    expect(body).toEqual({ nodes: ['node-1', null] });
   });
 
   it('serves a request that offers HTTP/2 as an ordinary one', async () => {

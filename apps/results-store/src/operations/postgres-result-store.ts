@@ -28,7 +28,7 @@ import * as output from './reads/command-output.js';
 import { changeJob, reserveStarts } from './pace.js';
 import { PolicyTable } from './policy-table.js';
 import { checkClaim } from './reads/claims.js';
-import { findLiveAttempt } from './reads/live-attempts.js';
+import { findLiveAttempt, findLiveAttempts } from './reads/live-attempts.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -64,6 +64,7 @@ const handlers = {
   createJob,
   deleteJob,
   findLiveAttempt,
+  findLiveAttempts,
   readOutput,
   readTimeline,
   reserveStarts,

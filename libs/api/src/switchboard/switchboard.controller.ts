@@ -16,8 +16,8 @@ export class SwitchboardController {
     return this.switchboard.poll(parseJobId(job), readWorkspaceId(request), poll, createHttpCall(request.res!).signal);
   }
 
-  @Serves(api.findAttemptNode)
-  async findNode({ job, ...attempt }: RequestOf<typeof api.findAttemptNode>) {
-    return { node: await this.switchboard.findLiveNode({ ...attempt, job: parseJobId(job) }) };
+  @Serves(api.findAttemptNodes)
+  findNodes({ job, attempts }: RequestOf<typeof api.findAttemptNodes>) {
+    return this.switchboard.findLiveNodes(parseJobId(job), attempts);
   }
 }

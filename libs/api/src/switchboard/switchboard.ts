@@ -1,13 +1,14 @@
 import {
-  type AttemptRef,
   Fault,
   type FilePoll,
   type FilePollReply,
+  type JobAttempt,
   type JobRecord,
   type ReplyOf,
   type RequestOf,
   filesServed,
   findLiveAttempt,
+  findLiveAttempts,
   getJob,
   isJobEnded,
   jobEnded,
@@ -65,14 +66,14 @@ export class Switchboard implements OnModuleInit, OnModuleDestroy {
     return polling;
   }
 
-  /** Returns the node of an attempt if the attempt may use the files of its job. @throws the faults of the store. */
-  async findLiveNode(attempt: AttemptRef): Promise<NodeId | undefined> {
-    return (await this.store.ask(findLiveAttempt, attempt)).body.node;
+  /** Returns the node of each attempt that may use the files of its job. @throws the faults of the store. */
+  async findLiveNodes(job: JobId, attempts: JobAttempt[]): Promise<ReplyOf<typeof findLiveAttempts>> {
+    return (await this.store.ask(findLiveAttempts, { job, attempts })).body;
   }
 
   async #answerNode({ node, attempt, publicKey }: RequestOf<typeof openFileStream>): Promise<Outcome> {
     if (!this.#jobs.has(attempt.job)) return { outcome: 'again' };
-    if ((await this.findLiveNode(attempt)) !== node) return { outcome: 'staleAttempt' };
+    if ((await this.store.ask(findLiveAttempt, attempt)).body.node !== node) return { outcome: 'staleAttempt' };
     const served = this.#jobs.get(attempt.job)?.served;
     if (served === undefined) return { outcome: 'again' };
     if (publicKey !== undefined) return this.#offer(served, node, publicKey);

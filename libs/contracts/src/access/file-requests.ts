@@ -22,8 +22,14 @@ export const recordedBytesMax = 64 * 1024 * 1024;
 const bytes = z.int().min(0);
 const resultBytes = bytes.max(recordedBytesMax);
 /** An attempt of the job that a file service serves. */
-export const jobAttemptSchema = z.object({ generation: z.int().min(1), part: partIdSchema, attempt: z.int().min(1) });
+export const jobAttemptSchema = z.object({
+  generation: z.int().min(1),
+  part: partIdSchema.refine(({ length }) => length <= 64),
+  attempt: z.int().min(1),
+});
 export type JobAttempt = z.infer<typeof jobAttemptSchema>;
+/** The file service asks the cluster about at most this number of attempts at once. */
+export const checkedAttemptsMax = 64;
 /** The exact state of the files after a replay that could not be completed. */
 const replayFailure = z.string().max(limits.messageChars).optional();
 /** The frame of a message limits the size. */
@@ -159,12 +165,37 @@ const extentIndexes = z.array(z.int().min(0)).max(profileLimits.extents);
 const usedPaths = z.array(z.tuple([path, extentIndexes])).max(profileLimits.paths);
 export type UsedPaths = z.infer<typeof usedPaths>;
 
+/** A part asks ahead for the attributes of at most this number of folders. */
+export const outputFoldersMax = 2;
+
+/**
+ * One step of the return of a part. The results come first, then all changes, and then all pieces. A piece names its change by the index in
+ * the log, and the pieces of a change ascend. `step` counts from 0, so a repeated one has no effect, and a new service notices that it lacks
+ * the earlier ones.
+ */
+const returned = {
+  step: z.int().min(0),
+  /** The next bytes of the results, which only nodes interpret. */
+  content: content.optional(),
+  changes: several(fileChangeSchema),
+  pieces: several(z.object({ change: z.int().min(0), offset: bytes, content })),
+};
+
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
   /** Leaves the paths of this node for the nodes that start later. Without `used`, asks for them. */
   z.object({ ask: z.literal('profile'), used: usedPaths.optional() }),
-  /** Precedes each part. `changing`: software that items change in place. Its folders become `readable` for all nodes. */
-  z.object({ ask: z.literal('edition'), changing: several(path) }),
+  /** Precedes each part (ADR 125). The last three fields are guesses, which the reply may omit. */
+  z.object({
+    ask: z.literal('begin'),
+    changing: several(path).describe(
+      'software that items change in place; its folders become `readable` for all nodes',
+    ),
+    committed: several(jobAttemptSchema).describe('the attempts whose records are no longer needed'),
+    paths: several(path).describe('as for `stat`'),
+    inputs: several(path).describe('those of `paths` whose content is wanted, if it is small'),
+    folders: z.array(path).max(outputFoldersMax).describe('as for `attributes`'),
+  }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
   z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
@@ -195,26 +226,11 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
   }),
   /** An item has needed this access. If the rules refuse it, the service gives the submitter a hint. The reply is `done`. */
   z.object({ ask: z.literal('explain'), kind: z.enum(['read', 'write']), path }),
-  /**
-   * Collects the log for `apply`. All changes precede all pieces. A piece names its change by the index in the log, and the pieces of a change
-   * ascend. `step` counts these requests of an attempt from 0, so a repeated one has no effect, and a new service notices that it lacks the
-   * earlier ones.
-   */
-  z.object({
-    ask: z.literal('stage'),
-    step: z.int().min(0),
-    changes: several(fileChangeSchema),
-    pieces: several(z.object({ change: z.int().min(0), offset: bytes, content })),
-  }),
-  /** Collects the results of the part for `apply`. Only nodes interpret these bytes. */
-  z.object({ ask: z.literal('save'), offset: resultBytes, content }),
-  /** Records the results, and makes the changes of `steps` earlier requests visible. Repeating it has no effect. */
-  z.object({ ask: z.literal('apply'), steps: z.int().min(1), resultBytes }),
-  /**
-   * Fences the earlier attempts of the part, and returns a page of the results that one of them has recorded. `committed` lists attempts
-   * whose records are no longer needed.
-   */
-  z.object({ ask: z.literal('recover'), offset: resultBytes, committed: several(jobAttemptSchema) }),
+  z.object({ ask: z.literal('stage'), ...returned }),
+  /** The last step. Records the results, and makes the changes of all steps visible. Repeating it has no effect. */
+  z.object({ ask: z.literal('end'), ...returned }),
+  /** Fences the earlier attempts of the part, and returns a page of the results that one of them has recorded. */
+  z.object({ ask: z.literal('recover'), offset: resultBytes }),
 ]);
 export type FileRequest = z.infer<typeof fileRequestSchema>;
 
@@ -266,11 +282,14 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     answer: z.literal('hints'),
     paths: z.array(z.object({ path, facts: pathFactsSchema, extents: extentIndexes })).max(profileLimits.paths),
   }),
-  /** If the number has changed, the node must forget the answers that hold for the whole job. */
   z.object({
-    answer: z.literal('edition'),
-    edition: z.int().min(0),
+    answer: z.literal('begin'),
+    edition: z.int().min(0).describe('after a change, the node must forget the answers that hold for the whole job'),
     now: z.number().min(0).max(9e12).describe('ms since 1970, clock of the submitter'),
+    mustRecover: z.boolean().describe('the part can have run before, so `recover` must precede its items'),
+    facts: several(pathFactsSchema),
+    extents: several(z.object({ path, content })),
+    plainFolders: z.array(path).max(outputFoldersMax).describe('those of `folders` that have no attributes'),
   }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({
@@ -292,7 +311,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     ),
   }),
   z.object({ answer: z.literal('attributes'), attributes: z.array(fileAttributeSchema).max(1_024) }),
-  /** The reply to `stage`, `save` and `apply`. For `recover`, it means that the part has no record. */
+  /** The reply to `stage` and `end`. For `recover`, it means that the part has no record. */
   z.object({ answer: z.literal('done'), failure: replayFailure }),
   z.object({ answer: z.literal('recover'), content, resultBytes, failure: replayFailure }),
   /** Another attempt has taken the part over. The changes are discarded. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jobAttemptSchema } from '../access/file-requests.js';
+import { checkedAttemptsMax, jobAttemptSchema } from '../access/file-requests.js';
 import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { defineRoute } from './define.js';
@@ -18,12 +18,12 @@ export const pollFileStreams = defineRoute({
   reply: filePollReplySchema,
 });
 
-export const findAttemptNode = defineRoute({
+export const findAttemptNodes = defineRoute({
   summary:
-    'Get the node that may return the files of an attempt. The file service asks before it accepts changes. ' +
-    'If the attempt has ended, the reply has no node.',
-  http: 'GET /v1/jobs/{id}/workspace/attempt',
+    'Get the nodes that may return the files of attempts. The file service asks before it accepts changes. ' +
+    'An attempt that has ended has null.',
+  http: 'POST /v1/jobs/{id}/workspace/attempts',
   scope: 'submit',
-  request: ofJob.extend(jobAttemptSchema.shape),
-  reply: z.object({ node: nodeIdSchema.optional() }),
+  request: ofJob.extend({ attempts: z.array(jobAttemptSchema).max(checkedAttemptsMax) }),
+  reply: z.object({ nodes: z.array(nodeIdSchema.nullable()) }),
 });

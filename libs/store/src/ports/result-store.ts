@@ -35,6 +35,7 @@ export const storeOperations = {
   loadJobs: { operation: contracts.loadJobs },
   loadParts: { operation: contracts.loadParts },
   findLiveAttempt: { operation: contracts.findLiveAttempt },
+  findLiveAttempts: { operation: contracts.findLiveAttempts },
   stageOutput: { operation: contracts.stageOutput, raw: 'request' },
   commitPart: { operation: contracts.commitPart, raw: 'request' },
   readOutput: { operation: contracts.readOutput, raw: 'reply' },

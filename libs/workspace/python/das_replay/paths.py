@@ -1,4 +1,4 @@
-"""Reaches paths name by name, and follows no link. So a path means the place for which the rules have decided."""
+"""Reaches paths without following a link. So a path means the place for which the rules have decided."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import ctypes
 import errno
 import os
 import stat
+import struct
 from collections.abc import Generator
 from typing import Any
 
@@ -14,6 +15,8 @@ Json = dict[str, Any]
 
 SAFE = os.O_NOFOLLOW | os.O_NONBLOCK | os.O_NOCTTY
 AT_FDCWD, RENAME_NOREPLACE = -100, 1
+OPENAT2, RESOLVE_NO_SYMLINKS = ctypes.c_long(437), 4
+OPEN_HOW = struct.pack('3Q', os.O_PATH | os.O_DIRECTORY, 0, RESOLVE_NO_SYMLINKS)
 # File systems such as FAT answer with these errors if they lack a feature.
 UNSUPPORTED = (errno.EPERM, errno.ENOTSUP, errno.ENOSYS)
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -34,16 +37,27 @@ def closing(handle: int) -> Generator[int]:
         os.close(handle)
 
 
+def open_folder(path: str) -> int:
+    """Follows no link. Kernels before 5.6 and some containers lack `openat2`, so only the walk reports errors."""
+    handle = LIBC.syscall(OPENAT2, ctypes.c_long(AT_FDCWD), os.fsencode(path), OPEN_HOW, ctypes.c_size_t(len(OPEN_HOW)))
+    if handle >= 0:
+        return handle
+    handle = os.open('/', os.O_PATH)
+    for name in filter(None, path.split('/')):
+        with closing(handle) as outer:
+            handle = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=outer)
+    return handle
+
+
 @contextlib.contextmanager
 def locate(path: str) -> Generator[str]:
     """Yields an address of the path. The caller must not follow a link in its last name."""
-    *folders, name = path.split('/')[1:]
-    handle = os.open('/', os.O_PATH)
-    for folder in folders:
-        with closing(handle) as outer:
-            handle = os.open(folder, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=outer)
-    with closing(handle):
+    folder, _, name = path.rpartition('/')
+    handle = open_folder(folder or '/')
+    try:
         yield '/proc/self/fd/%d/%s' % (handle, name or '.')
+    finally:
+        os.close(handle)
 
 
 @contextlib.contextmanager
@@ -111,9 +125,8 @@ def suppress_unsupported() -> Generator[None]:
             raise
 
 
-def flush_folders(paths: set[str]) -> None:
-    """Writes the names in the folders of the paths to the disk. A folder can be gone or unreadable."""
-    for folder in {os.path.dirname(path) for path in paths}:
-        skipped = contextlib.suppress(FileNotFoundError, NotADirectoryError, PermissionError)
-        with skipped, open_entry(folder, os.O_RDONLY | os.O_DIRECTORY) as handle:
-            os.fsync(handle)
+def flush_folder(path: str) -> None:
+    """Writes the names in a folder to the disk. It can be gone or unreadable."""
+    skipped = contextlib.suppress(FileNotFoundError, NotADirectoryError, PermissionError)
+    with skipped, open_entry(path, os.O_RDONLY | os.O_DIRECTORY) as handle:
+        os.fsync(handle)

@@ -10,25 +10,18 @@ import json
 import os
 import signal
 import sys
-from collections.abc import Generator
-from concurrent.futures import ThreadPoolExecutor
 
 from . import contents
-from .paths import Json, apply_settings, closing, flush_folders, locate, open_entry, suppress_unsupported
-from .steps import replay
+from .group import Group, flush_own_names, name_error
+from .paths import Json, apply_settings, closing, locate, open_entry, suppress_unsupported
+from .steps import replay_group
 
-# Concurrent flushes share one commit of the journal of the file system.
-FLUSHES_AT_ONCE = 4
 # The limits of the reply `attributes`.
 ATTRIBUTES_MAX, VALUE_BYTES_MAX = 1024, 3072
 ACLS = ('system.posix_acl_access', 'system.posix_acl_default')
 
 # The open lock file, while this process has the lock.
 held: list[int] = []
-
-
-class PathError(OSError):
-    """The reply names its `filename`, which is a path of the log."""
 
 
 def serve() -> None:
@@ -39,13 +32,9 @@ def serve() -> None:
     for line in sys.stdin:
         request = json.loads(line)
         try:
-            reply = {'value': HANDLERS[request['ask']](request) or {}}
-        except OSError as fault:
-            path = fault.filename if isinstance(fault, PathError) else None
-            reply = {'code': errno.errorcode.get(fault.errno or 0, 'EIO'), 'path': path}
-        except ValueError:
-            # A text of the log stands for no bytes.
-            reply = {'code': 'EINVAL'}
+            reply = {'value': HANDLERS[request['ask']](request)}
+        except (OSError, ValueError) as fault:
+            reply = {'code': name_error(fault)}
         with contextlib.suppress(BrokenPipeError):
             print(json.dumps(reply), flush=True)
 
@@ -63,28 +52,22 @@ def read_attributes(request: Json) -> Json:
     return {'attributes': attributes}
 
 
-def seal(request: Json) -> None:
-    """Gives the staged files their last state, and writes them to the disk."""
-    changes = request['changes']
-    with ThreadPoolExecutor(FLUSHES_AT_ONCE) as pool:
-        list(pool.map(seal_change, [change for change in changes if change['kind'] != 'link']))
-    for change in changes:
-        if change['kind'] == 'link':
-            seal_change(change)
-    flush_folders({change['staged'] for change in changes})
-
-
-@contextlib.contextmanager
-def name_errors(path: str) -> Generator[None]:
-    try:
-        yield
-    except OSError as fault:
-        raise PathError(fault.errno, fault.strerror, path) from fault
-
-
-def seal_change(change: Json) -> None:
-    with name_errors(change['path']):
-        (stage_link if change['kind'] in ('symlink', 'link') else seal_file)(change)
+def seal(request: Json) -> list[Json]:
+    """Gives the staged files their last state, and writes them to the disk. Then waits for the lock."""
+    group = Group(len(request['parts']))
+    for part, changes in enumerate(request['parts']):
+        for change in sorted(changes, key=lambda one: one['kind'] == 'link'):
+            group.add_folder(part, os.path.dirname(change['staged']))
+            with group.blame([part], change['path']):
+                if change['kind'] in ('symlink', 'link'):
+                    stage_link(change)
+                    continue
+                with open_entry(change['staged'], os.O_RDWR) as staged:
+                    seal_file(staged, change)
+                    group.add_file(part, staged, change['path'])
+    outcomes = group.flush()
+    lock(request['lock'])
+    return outcomes
 
 
 def stage_link(change: Json) -> None:
@@ -97,51 +80,61 @@ def stage_link(change: Json) -> None:
             apply_settings(link, change['set'])
 
 
-def seal_file(change: Json) -> None:
-    with open_entry(change['staged'], os.O_RDWR) as staged:
-        if change['kind'] == 'create':
-            os.ftruncate(staged, change['bytes'])
-            for one in change['attributes']:
-                os.setxattr(staged, one['name'], base64.b64decode(one.get('value', '')))
-            apply_settings(staged, change['set'])
-        else:
-            contents.prepare(staged, change)
-        os.fsync(staged)
+def seal_file(staged: int, change: Json) -> None:
+    if change['kind'] != 'create':
+        return contents.prepare(staged, change)
+    if change['dataBytes'] != change['bytes']:
+        os.ftruncate(staged, change['bytes'])
+    for one in change['attributes']:
+        os.setxattr(staged, one['name'], base64.b64decode(one.get('value', '')))
+    apply_settings(staged, change['set'])
 
 
-def lock(request: Json) -> None:
+def lock(file: str) -> None:
     if not held:
-        held.append(os.open(request['file'], os.O_RDWR | os.O_CREAT, 0o600))
+        os.makedirs(os.path.dirname(file), 0o700, exist_ok=True)
         # Some cluster file systems have no locks. The steps still check each entry.
-        with suppress_unsupported():
-            fcntl.flock(held[0], fcntl.LOCK_EX)
+        with closing(os.open(file, os.O_RDWR | os.O_CREAT, 0o600)) as handle:
+            with suppress_unsupported():
+                fcntl.flock(handle, fcntl.LOCK_EX)
+            held.append(os.dup(handle))
 
 
-def unlock(_: Json) -> None:
-    if held:
-        os.close(held.pop())
+def prepare(request: Json) -> list[Json]:
+    """Creates the files of progress, and writes them and the drafts of the records to the disk."""
+    group = Group(len(request['parts']))
+    for part, files in enumerate(request['parts']):
+        for path in files['rewritten']:
+            with group.blame([part], path):
+                if is_open_elsewhere(path):
+                    group.outcomes[part] = {'openPath': path}
+        with group.blame([part]), closing(os.open(files['draft'], os.O_WRONLY)) as draft:
+            os.close(os.open(files['progress'], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
+            group.add_file(part, draft)
+    outcomes = group.flush()
+    flush_own_names(files['progress'] for files in request['parts'])
+    return outcomes
 
 
-def replay_locked(request: Json) -> Json:
-    """A replay without its file of progress is complete."""
-    lock(request)
-    outcome = replay(request) if os.path.exists(request['progress']) else {}
-    if not outcome:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(request['progress'])
-    return outcome
+def replay(request: Json) -> list[Json]:
+    """Unless this process has had the lock since the check, another one can have begun the replays."""
+    is_resumed = not held
+    lock(request['lock'])
+    with closing(held.pop()):
+        # Other processes already rely on the replay, so an error cannot prevent it.
+        with contextlib.suppress(OSError):
+            flush_own_names(plan['record'] for plan in request['plans'])
+        return replay_group(request['plans'], is_resumed)
 
 
-def find_open_file(request: Json) -> Json:
-    """Returns a file that another process has open. Only its owner can find out, and not on every file system."""
-    for path in request['paths']:
-        with name_errors(path), open_entry(path, os.O_WRONLY) as handle:
-            try:
-                fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_WRLCK)
-            except OSError as fault:
-                if fault.errno == errno.EAGAIN and has_leases(handle):
-                    return {'path': path}
-    return {}
+def is_open_elsewhere(path: str) -> bool:
+    """Only the owner of a file can find out, and not on every file system."""
+    with open_entry(path, os.O_WRONLY) as handle:
+        try:
+            fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        except OSError as fault:
+            return fault.errno == errno.EAGAIN and has_leases(handle)
+    return False
 
 
 def has_leases(handle: int) -> bool:
@@ -152,11 +145,4 @@ def has_leases(handle: int) -> bool:
     return not any(kind.startswith(('nfs', 'cifs', 'smb')) for kind in kinds)
 
 
-HANDLERS = {
-    'attributes': read_attributes,
-    'seal': seal,
-    'lock': lock,
-    'unlock': unlock,
-    'findOpen': find_open_file,
-    'replay': replay_locked,
-}
+HANDLERS = {'attributes': read_attributes, 'seal': seal, 'prepare': prepare, 'replay': replay}

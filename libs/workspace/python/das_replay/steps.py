@@ -3,16 +3,19 @@ finds that it was made, or makes it, or raises an error. It never destroys what 
 
 from __future__ import annotations
 
+import contextlib
 import os
 import stat
+from typing import BinaryIO
 
 from . import contents
+from .group import Group, flush_own_names
 from .paths import (
     Changed,
     Json,
     apply_settings,
     find,
-    flush_folders,
+    flush_folder,
     is_inode,
     is_unchanged,
     locate,
@@ -21,24 +24,54 @@ from .paths import (
 )
 
 
-def replay(request: Json) -> Json:
-    """The file `progress` ends with one byte for each batch that has begun. Returns the step that has failed, if any."""
-    batches, count = request['batches'], 0
-    with open(request['progress'], 'r+b', buffering=0) as progress:
-        begun = len(progress.read().partition(b'\0')[2])
-        for index, batch in enumerate(batches):
-            if index >= begun:
-                progress.write(b'.')
+def replay_group(plans: list[Json], is_resumed: bool) -> list[Json]:
+    """Returns the outcome of each plan. A replay without its file of progress is complete."""
+    group = Group(len(plans))
+    for part, plan in enumerate(plans):
+        with group.blame([part]), contextlib.suppress(FileNotFoundError), open(plan['progress'], 'r+b', 0) as progress:
+            group.outcomes[part] = replay(plan['batches'], progress, is_resumed)
+            for folder in list_folders(plan['batches'][-1:]):
+                group.add_folder(part, folder)
+    for part, outcome in enumerate(group.flush()):
+        if not outcome:
+            with group.blame([part]), contextlib.suppress(FileNotFoundError):
+                os.unlink(plans[part]['progress'])
+    # After a power cut, a replay that seems incomplete could undo later changes.
+    flush_own_names(plan['progress'] for plan in plans)
+    return group.outcomes
+
+
+def replay(batches: list[list[Json]], progress: BinaryIO, is_resumed: bool) -> Json:
+    """`progress` has one byte for each batch that has begun. The first byte needs no flush, because a resumed replay
+    assumes it. The caller flushes the folders of the last batch. Returns the step that has failed, if any."""
+    marks, count = len(progress.read()), 0
+    begun = max(marks, int(is_resumed))
+    for index, batch in enumerate(batches):
+        if index >= marks:
+            mark_batch(progress, batches[index - 1 : index] if index > 0 else [])
+        for step in batch:
+            try:
+                if index >= begun - 1:
+                    STEPS[step['kind']](step, index < begun)
+            except OSError as fault:
+                # The mark keeps the staged files.
                 os.fsync(progress.fileno())
-            for step in batch:
-                try:
-                    if index >= begun - 1:
-                        STEPS[step['kind']](step, index < begun)
-                except OSError as fault:
-                    return {'failed': count, 'reason': fault.strerror}
-                count += 1
-            flush_folders({step[end] for step in batch for end in ('path', 'from', 'staged') if end in step})
+                return {'failed': count, 'reason': fault.strerror}
+            count += 1
     return {}
+
+
+def mark_batch(progress: BinaryIO, previous: list[list[Json]]) -> None:
+    for folder in list_folders(previous):
+        flush_folder(folder)
+    progress.write(b'.')
+    if previous:
+        os.fsync(progress.fileno())
+
+
+def list_folders(batches: list[list[Json]]) -> set[str]:
+    ends = ('path', 'from', 'staged')
+    return {os.path.dirname(step[end]) for batch in batches for step in batch for end in ends if end in step}
 
 
 def create_folder(step: Json, _: bool) -> None:

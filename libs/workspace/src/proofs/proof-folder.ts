@@ -4,13 +4,13 @@ import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createFile, createFileSync, replaceContendedFile, replaceFile } from '@das/durable';
-import { type Cancel, type Clock, ignoreMissing, tryOr } from '@das/kernel';
+import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { Ending, JobNote, Proof } from '../core/proof.js';
 import { ClientSigns } from './client-signs.js';
 import { GrantFolder } from './grant-folder.js';
-import { JournalFolder } from './journal-folder.js';
+import { JournalFolder, recordsFolder } from './journal-folder.js';
 import { PartRecords } from './part-record.js';
 import { jobNoteSchema, proofSchema } from './schema.js';
 import { SeriesFolder } from './series-folder.js';
@@ -38,10 +38,16 @@ const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
 export class ProofFolder {
   readonly home: string;
   readonly path: string;
+  /**
+   * Has the lock that all replays of the user share, and their files of progress. Such a file exists from just before the record of a part
+   * until its replay is complete. Its name is `STAGE@RECORD`, and it has one byte for each batch that has begun.
+   */
+  readonly replays: string;
 
   constructor(env: Env) {
     this.home = getUserFolder(env);
     this.path = join(this.home, '.local/state/das/workspaces');
+    this.replays = join(this.path, 'replays');
   }
 
   /**
@@ -103,8 +109,8 @@ export class ProofFolder {
 
   /** The records of copies lie with the journals. */
   getRecords(id: string): PartRecords {
-    const isOpen = async () => (await stat(this.#getFile('open', id)).catch(ignoreMissing)) !== undefined;
-    return new PartRecords(this.getJournals(id), isOpen);
+    const folder = join(this.getJournals(id).path, recordsFolder);
+    return new PartRecords({ folder, proof: this.#getFile('open', id), replays: this.replays });
   }
 
   /** Deletes all that is stored about a workspace. Only a mark in the series of its job remains. */

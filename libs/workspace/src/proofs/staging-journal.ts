@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import process from 'node:process';
 import { encodeExactly } from '@das/bundles';
 import { createFileSync } from '@das/durable';
-import { tryOr } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { stagedPrefix } from '../core/copies/zones.js';
 import type { ProofFolder } from './proof-folder.js';
@@ -14,22 +13,12 @@ const getFolder = (proofs: ProofFolder): string => join(proofs.path, 'staging');
 const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 const getPrefix = (journal: string): string => `${stagedPrefix}${toDigest(journal)}-`;
 
-/** Returns the file that exists from just before the record of a stage until its replay is complete. It has the path of the record, a zero byte, and one byte for each batch that has begun. */
-export const getProgressFile = (proofs: ProofFolder, stage: string): string => join(proofs.path, 'replays', stage);
-
-/** Returns the file whose lock all replays of the user share. @throws file system errors. */
-export function getReplayLock(proofs: ProofFolder): string {
-  mkdirSync(join(proofs.path, 'replays'), { recursive: true, mode: 0o700 });
-  return join(proofs.path, 'replays', 'lock');
-}
-
 /** The staged files of one attempt. */
 export interface Stage {
-  readonly name: string;
   toPath(folder: string, index: number): string;
-  /** Creates the file of its progress. `record` is the file that will have the plan. @throws file system errors. */
-  begin(record: string): void;
-  /** Undoes `begin`, because the plan was not recorded. */
+  /** Returns the name for the file of its progress. `record` is the file that will have the plan. @throws file system errors. */
+  begin(record: string): string;
+  /** Deletes the file of progress, because the plan was not recorded. */
   cancel(): void;
 }
 
@@ -53,21 +42,25 @@ export class StagingJournal {
   readonly #prefix = getPrefix(this.#name);
   readonly #folders = new Set<string>();
   #count = 0;
+  #file: string | undefined;
 
-  constructor(private readonly proofs: ProofFolder) {}
+  /** `records` is the folder with the records of the job. It is the first entry of the journal. */
+  constructor(
+    private readonly proofs: ProofFolder,
+    private readonly records: string,
+  ) {}
 
   /** Returns the names for the staged files of one attempt. */
   createStage(): Stage {
     const name = `${this.#prefix}${this.#count++}`;
-    const progress = getProgressFile(this.proofs, name);
+    let progress: string | undefined;
     return {
-      name,
       toPath: (folder, index) => join(folder, `${name}.${index}`),
       begin: (record) => {
         this.#create();
-        createFileSync(progress, `${record}\0`);
+        return (progress = `${name}@${basename(record)}`);
       },
-      cancel: () => rmSync(progress, { force: true }),
+      cancel: () => void (progress && rmSync(join(this.proofs.replays, progress), { force: true })),
     };
   }
 
@@ -86,10 +79,13 @@ export class StagingJournal {
   }
 
   #create(): string {
+    if (this.#file !== undefined) return this.#file;
     const file = join(getFolder(this.proofs), this.#name);
     mkdirSync(getFolder(this.proofs), { recursive: true, mode: 0o700 });
-    createFileSync(file, '');
-    return file;
+    // A full disk can have left an incomplete file.
+    rmSync(file, { force: true });
+    createFileSync(file, relative(this.proofs.path, this.records));
+    return (this.#file = file);
   }
 }
 
@@ -101,22 +97,30 @@ export function removeStagedLeftovers(proofs: ProofFolder): void {
   }
 }
 
-/** Deletes the files of progress whose plans were not recorded. The record of a replay that has begun can be deleted already. */
-function cancelUnrecorded(proofs: ProofFolder, prefix: string): void {
-  const stages = tryOr(() => readdirSync(getProgressFile(proofs, '.')), []).filter((stage) => stage.startsWith(prefix));
-  for (const file of stages.map((stage) => getProgressFile(proofs, stage))) {
-    const [record = '', begun = ''] = readFileSync(file, 'utf8').split('\0');
-    if (begun === '' && !statSync(record, { throwIfNoEntry: false })?.size) rmSync(file, { force: true });
+/**
+ * Deletes the files of progress whose plans were not recorded, and returns the stages of the others. The record of a replay that has begun
+ * can be deleted already.
+ */
+function cancelUnrecorded(proofs: ProofFolder, prefix: string, records: string): Set<string> {
+  const hasContent = (file: string): boolean => Boolean(statSync(file, { throwIfNoEntry: false })?.size);
+  const recorded = new Set<string>();
+  for (const name of existsSync(proofs.replays) ? readdirSync(proofs.replays) : []) {
+    if (!name.startsWith(prefix)) continue;
+    const [[stage = '', record = ''], file] = [name.split('@'), join(proofs.replays, name)];
+    if (hasContent(file) || hasContent(join(proofs.path, records, record))) recorded.add(stage);
+    else rmSync(file, { force: true });
   }
+  return recorded;
 }
 
 function clearJournal(proofs: ProofFolder, name: string): void {
   const [file, prefix] = [join(getFolder(proofs), name), getPrefix(name)];
-  const isRecorded = (entry: string): boolean => existsSync(getProgressFile(proofs, entry.replace(/\.\d+$/, '')));
   try {
-    cancelUnrecorded(proofs, prefix);
     // Latin-1 keeps all bytes of a path.
-    for (const folder of readFileSync(file, 'latin1').split('\0').slice(1)) {
+    const [records = '', ...folders] = readFileSync(file, 'latin1').split('\0');
+    const recorded = cancelUnrecorded(proofs, prefix, records);
+    const isRecorded = (entry: string): boolean => recorded.has(entry.replace(/\.\d+$/, ''));
+    for (const folder of folders) {
       const toBytes = (entry: string): Buffer => Buffer.from(`${folder}/${entry}`, 'latin1');
       for (const entry of existsSync(toBytes('.')) ? readdirSync(toBytes('.'), 'latin1') : [])
         if (entry.startsWith(prefix) && !isRecorded(entry)) rmSync(toBytes(entry), { force: true });

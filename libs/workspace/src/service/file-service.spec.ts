@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { fileExtentBytes } from '@das/contracts';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;
@@ -26,7 +27,7 @@ it('refuses a node with another processor', async () => {
 it('announces a node that skips describe', async () => {
   await home.open();
   await home.stat('p');
-  await home.ask({ ask: 'apply', steps: 1, resultBytes: 1 }, { node: 'lab-3' });
+  await home.end({ step: 1 }, { node: 'lab-3' });
   expect(home.events.map(({ node }) => node)).toEqual(['lab-2', 'lab-3']);
 });
 
@@ -38,4 +39,17 @@ it('sends no variable with a token, even if --env names it, and names each one t
   });
   expect(await home.ask(request)).toHaveProperty('settings.variables', { HOME: home.path });
   expect(home.notes).toEqual([expect.stringContaining('do not get A, URL, DAS_NAMED,')]);
+});
+
+it('brings a part those small inputs that it could read, and asks the cluster nothing', async () => {
+  const [most, key] = [Buffer.alloc(fileExtentBytes - 1), `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}`];
+  const files = { diary: 'a', 'p/link': '-> diary', 'p/key': key, 'p/large': most, 'p/small': 'a', 'p/other': 'a' };
+  home.write(files);
+  await home.open();
+  const paths = Object.keys(files).map((name) => home.at(name));
+  const reply = await home.begin({ paths, inputs: paths.slice(0, -1), folders: ['/proc/1', home.at('p')] });
+  await home.service.close();
+  const extents = [{ path: home.at('p/small'), content: Buffer.from('a') }];
+  expect(reply).toMatchObject({ extents, plainFolders: [home.at('p')], mustRecover: false });
+  expect([home.questions, home.grants.listReads()]).toEqual([[], { 'lab-2': [home.at('p')] }]);
 });

@@ -7,44 +7,18 @@ import { selectCopyVariables } from '../core/variables.js';
 import { type ProofFolder, readSalt } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { AccessHints } from './access-hints.js';
+import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { LibraryHints } from './library-hints.js';
-import { type FindNode, LiveAttempts, toCaller } from './live-attempts.js';
+import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
 import { ReadLog, Reader } from './reader.js';
-import { RefusalError, toRefusal } from './refusal.js';
+import { RefusalError, toRefusedReply } from './refusal.js';
 import { Returns } from './returns.js';
 import { Writer } from './writer.js';
-import { Helper } from './helper.js';
 import { withWalker } from './walker.js';
-
-/** Answers the requests for extended attributes. It has its own helper, which never waits for a replay. */
-class AttributeReader {
-  readonly #helper = new Helper();
-  #isClosed = false;
-
-  constructor(private readonly inspector: Inspector) {}
-
-  /** An access control list is a part of the mode. The value of another attribute counts as content. @throws RefusalError. */
-  async read({ path }: Extract<FileRequest, { ask: 'attributes' }>): Promise<FileReply> {
-    const { zone, stats } = withWalker((walker) => this.inspector.look(walker, path, true));
-    if (zone === 'hidden') throw new RefusalError({ kind: 'read', path, detail: 'hidden' });
-    if (stats === undefined) return { answer: 'attributes', attributes: [] };
-    const { attributes } = await this.#helper.ask('attributes', { path }).finally(() => this.#isClosed && this.close());
-    const isWithheld = (name: string): boolean => zone === 'private' && name.startsWith('user.');
-    return {
-      answer: 'attributes',
-      attributes: attributes.map((one) => (isWithheld(one.name) ? { name: one.name } : one)),
-    };
-  }
-
-  close(): Promise<void> {
-    this.#isClosed = true;
-    return this.#helper.close();
-  }
-}
 
 /** A node has sent its first request, which is not answered yet. */
 export interface FileServiceEvent {
@@ -55,7 +29,7 @@ export interface FileServiceEvent {
 
 export interface FileServiceOptions {
   readonly proofs: ProofFolder;
-  readonly findNode: FindNode;
+  readonly findNodes: FindNodes;
   /** The tokens that this machine knows. No variable with one of them reaches a node. */
   readonly tokens: readonly string[];
   readonly note: (message: string) => void;
@@ -72,7 +46,7 @@ export interface FileCall {
   readonly request: FileRequest;
 }
 
-type Return = Extract<FileRequest, { ask: 'recover' | 'save' | 'stage' | 'apply' }>;
+type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
 
 /** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the proof. */
 export class FileService {
@@ -88,7 +62,6 @@ export class FileService {
   readonly #clock: Clock;
   /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
   #used: UsedPaths = [];
-  #isClosed = false;
 
   private constructor(
     proof: Proof,
@@ -96,7 +69,7 @@ export class FileService {
     private readonly returns: Returns,
     private readonly rules: JobRules,
   ) {
-    const { proofs, findNode, tokens, note, clock = new SystemClock() } = options;
+    const { proofs, findNodes, tokens, note, clock = new SystemClock() } = options;
     const salt = readSalt(proofs);
     const { variables, withheld } = selectCopyVariables(proof.variables, proof.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
@@ -106,8 +79,8 @@ export class FileService {
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
-    this.#attempts = new LiveAttempts(findNode);
-    this.#writer = new Writer(this.#inspector, proofs, clock, returns);
+    this.#attempts = new LiveAttempts(findNodes);
+    this.#writer = new Writer(this.#inspector, proofs, clock, returns, this.#attempts);
     this.#clock = clock;
   }
 
@@ -133,7 +106,6 @@ export class FileService {
 
   /** Waits for the changes that are being applied, and deletes all other staged files. Later changes are not accepted. */
   async close(): Promise<void> {
-    this.#isClosed = true;
     await Promise.all([this.#writer.close(), this.#attributes.close()]);
   }
 
@@ -144,8 +116,8 @@ export class FileService {
       case 'profile':
         this.#used = request.used ?? this.#used;
         return request.used === undefined ? { answer: 'profile', used: this.#used } : { answer: 'done' };
-      case 'edition':
-        return { answer: 'edition', edition: this.rules.markChanging(request.changing), now: this.#clock.now() };
+      case 'begin':
+        return this.#begin(node, attempt, request);
       case 'stat':
         return this.#reader.stat(request);
       case 'list':
@@ -167,15 +139,23 @@ export class FileService {
     }
   }
 
-  /** `apply` changes the files of the submitter, so it gets a check of its own. */
-  async #return(node: string, attempt: JobAttempt, request: Return): Promise<FileReply> {
-    if (!(await this.#attempts.check(node, attempt, request.ask === 'apply'))) return { answer: 'stale' };
-    if (request.ask === 'recover') {
-      // Without its record, a part of another node could run twice. A record that stays costs only space.
-      const committed = await this.#attempts.selectOwn(node, request.committed);
-      return this.returns.recover(attempt, { ...request, committed });
-    }
-    return this.#isClosed ? { answer: 'restart' } : this.#writer.answer(toCaller(node, attempt), attempt, request);
+  /** Needs no check of the attempt, because it only reads, and deletes only what this node has sent. */
+  async #begin(node: string, attempt: JobAttempt | undefined, request: Request<'begin'>): Promise<FileReply> {
+    const edition = this.rules.markChanging(request.changing);
+    this.#writer.deleteRecords(node, request.committed);
+    // A node that has restarted runs an attempt again. The first run must not make a record after this reply.
+    if (attempt !== undefined) await this.#writer.forget(toCaller(node, attempt));
+    const mustRecover = attempt !== undefined && this.returns.mustRecover(attempt);
+    const [guessed, plain] = withWalker(
+      () => [this.#reader.readGuesses(request, node), this.#attributes.selectPlain(request.folders)] as const,
+    );
+    return { answer: 'begin', edition, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
+  }
+
+  async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {
+    if (request.ask !== 'recover') return this.#writer.answer(node, attempt, request);
+    const isLive = await this.#attempts.check(node, attempt, request.offset === 0);
+    return isLive ? this.returns.recover(attempt, request) : { answer: 'stale' };
   }
 
   async #writePage({ key, page, content }: Extract<FileRequest, { ask: 'page' }>): Promise<FileReply> {
@@ -189,9 +169,6 @@ export class FileService {
     this.#announced.add(node);
   }
 }
-
-/** Returns the reply for what the service has thrown. */
-export const toRefusedReply = (error: unknown): FileReply => ({ answer: 'refused', refusal: toRefusal(error) });
 
 const formatTokenNote = (names: readonly string[]): string =>
   `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;

@@ -21,11 +21,7 @@ beforeEach(async () => {
 });
 afterEach(() => (jest.restoreAllMocks(), home.service.close()));
 
-async function send(changes: FileChange[], sent: typeof pieces = []) {
-  await home.ask({ ask: 'save', offset: 0, content });
-  await home.ask({ ask: 'stage', step: 0, changes, pieces: sent });
-  return home.ask({ ask: 'apply', steps: 1, resultBytes: 1 });
-}
+const send = (changes: FileChange[], sent: typeof pieces = []) => home.end({ changes, pieces: sent });
 
 describe('a node cannot fill the disk', () => {
   it('with one byte in each block of a new file', async () =>
@@ -43,6 +39,5 @@ describe('a node cannot fill the disk', () => {
       await send(pieces.map((_, at) => ({ kind: 'folder', path: home.at(`p/${at}`), mode: 0o755 }))),
     ).toMatchObject(full));
 
-  it('with results', async () =>
-    expect(await home.ask({ ask: 'save', offset: 0, content: Buffer.alloc(sizes.bytes) })).toMatchObject(full));
+  it('with results', async () => expect(await home.end({ content: Buffer.alloc(sizes.bytes) })).toMatchObject(full));
 });

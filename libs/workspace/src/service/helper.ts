@@ -5,7 +5,7 @@ import type { FileAttribute, FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { findProgram, formatProcessTitle, readEnvironment } from '@das/platform/basics';
-import type { Range, Step } from '../core/replay/steps.js';
+import type { Range, ReplayPlan } from '../core/replay/steps.js';
 import { RefusalError, toRefusal } from './refusal.js';
 
 /** A change with its staged file. `origin` is the file that a write changes, or the staged file that a link names. */
@@ -15,25 +15,30 @@ export type SealedChange = FileChange & {
   readonly origin: string | undefined;
 };
 
+/** The outcome of a request for one part of a group. It is empty after a success. */
+export interface PartOutcome {
+  readonly code?: string;
+  readonly path?: string | null;
+  /** Another process has this file open. */
+  readonly openPath?: string;
+  /** The index of a step among those of all batches. */
+  readonly failed?: number;
+  readonly reason?: string;
+}
+
 /** The requests to python/replay.py, and their replies. */
 interface Calls {
   attributes: [{ path: string }, { attributes: FileAttribute[] }];
-  seal: [{ changes: readonly SealedChange[] }, unknown];
-  /** Waits for the lock. It ends with `unlock`, or with the process. */
-  lock: [{ file: string }, unknown];
-  unlock: [object, unknown];
-  findOpen: [{ paths: readonly string[] }, { path?: string }];
-  /** Takes the lock of `file` if that is necessary. `failed` is the index of a step among those of all batches. */
-  replay: [
-    { batches: readonly (readonly Step[])[]; progress: string; file: string },
-    { failed?: number; reason?: string },
-  ];
+  /** Then waits for the lock. It ends with `replay`, or with the process. */
+  seal: [{ parts: readonly (readonly SealedChange[])[]; lock: string }, PartOutcome[]];
+  prepare: [{ parts: readonly { draft: string; progress: string; rewritten: readonly string[] }[] }, PartOutcome[]];
+  /** Takes the lock if that is necessary. */
+  replay: [{ plans: readonly (ReplayPlan & { record: string })[]; lock: string }, PartOutcome[]];
 }
 
 interface Reply {
   readonly value?: unknown;
   readonly code?: string;
-  readonly path?: string | null;
 }
 
 interface Running {
@@ -57,9 +62,9 @@ export class Helper {
   async ask<Ask extends keyof Calls>(ask: Ask, request: Calls[Ask][0]): Promise<Calls[Ask][1]> {
     const { child, waiting } = (this.#running ??= this.#start());
     child.stdin.write(`${JSON.stringify({ ask, ...request })}\n`);
-    const { value, code, path } = await new Promise<Reply>((resolve) => waiting.push(resolve));
-    if (value !== undefined) return value;
-    throw code === undefined ? new HelperEndedError() : new RefusalError(toRefusal({ code }, path ?? undefined));
+    const { value, code } = await new Promise<Reply>((resolve) => waiting.push(resolve));
+    if (value !== undefined) return value as Calls[Ask][1];
+    throw code === undefined ? new HelperEndedError() : new RefusalError(toRefusal({ code }));
   }
 
   /** Resolves when the process has answered all requests, and has ended. */

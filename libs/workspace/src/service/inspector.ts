@@ -2,7 +2,6 @@ import { hash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
-import { tryOr } from '@das/kernel';
 import { searchedBytesMax } from '../core/copies/credentials.js';
 import { decideAccess } from '../core/copies/zones.js';
 import { readUser } from '../machine/read-place.js';
@@ -41,21 +40,20 @@ export class Inspector {
     private readonly tokens: readonly string[],
   ) {}
 
-  /** Runs `change`, which changes these paths. A free name, such as one in /tmp, stays work if it exists afterwards. */
-  async claimDuring<T>(paths: readonly string[], change: () => Promise<T>): Promise<T> {
-    try {
-      withWalker((walker) => {
-        for (const path of paths) {
-          const { zone, freeIn } = this.look(walker, path);
-          if (zone === 'work' && freeIn !== undefined) this.rules.claim(path, freeIn);
-        }
-      });
-      return await change();
-    } finally {
-      const release = (walker: Walker): void => this.rules.release(paths, (path) => !walker.find(path).stats);
-      // An error must not hide that the changes were made.
-      tryOr(() => withWalker(release), undefined);
-    }
+  /** Must precede a change of these paths. A free name, such as one in /tmp, then stays work when it exists. */
+  claim(paths: readonly string[]): void {
+    withWalker((walker) => {
+      for (const path of paths) {
+        if (this.rules.staysWork(path)) continue;
+        const { zone, freeIn } = this.look(walker, path);
+        if (zone === 'work' && freeIn !== undefined) this.rules.claim(path, freeIn);
+      }
+    });
+  }
+
+  /** Must follow the change, also if it has failed. */
+  release(paths: readonly string[]): void {
+    withWalker((walker) => this.rules.release(paths, (path) => !walker.find(path).stats));
   }
 
   /** `isContentUsed`: the caller will read or replace the content. A listing would be slow if it searched each file for keys. */

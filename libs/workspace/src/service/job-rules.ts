@@ -99,12 +99,15 @@ export class JobRules {
     return true;
   }
 
+  /** Returns whether a path needs no claim. */
+  staysWork(path: string): boolean {
+    const { work, project } = this.#places;
+    return listAncestors(path).some((one) => work.has(one) || project.has(one));
+  }
+
   /** Keeps a missing path of the work in the work after its creation. `freeIn` exists above it. Beyond a limit, it does nothing. */
   claim(path: string, freeIn: string): void {
-    const { work, project } = this.#places;
-    const isKept = (one: string): boolean => work.has(one) || project.has(one);
-    if (!listAncestors(path).some(isKept) && ++this.#claims <= claimsMax)
-      this.#store({ claimed: join(freeIn, listNamesBelow(freeIn, path)[0]!) });
+    if (++this.#claims <= claimsMax) this.#store({ claimed: join(freeIn, listNamesBelow(freeIn, path)[0]!) });
   }
 
   /** Ends the claims on these paths, or on folders above them, whose names are free. The person can use such a name later. */

@@ -1,45 +1,52 @@
-import type { JobAttempt } from '@das/contracts';
+import { type JobAttempt, checkedAttemptsMax } from '@das/contracts';
+import { yieldTurn } from '@das/platform/basics';
 import { LRUCache } from 'lru-cache';
 
-/** Returns the node of an attempt if the attempt may use the files of its job. Rejects if the cluster cannot be asked. */
-export type FindNode = (attempt: JobAttempt) => Promise<string | undefined>;
+/** Returns the node of each attempt that may use the files of its job. Rejects if the cluster cannot be asked. */
+export type FindNodes = (attempts: JobAttempt[]) => Promise<readonly (string | null | undefined)[]>;
 
 const attemptsMax = 4_096;
 
-interface Check {
-  readonly isLive: Promise<boolean>;
-  isPending: boolean;
+interface Question {
+  readonly attempts: JobAttempt[];
+  readonly nodes: ReturnType<FindNodes>;
 }
 
-/** A node only claims its attempt in a request, because the switchboard cannot read the stream. So the service asks the cluster. */
+/**
+ * A node only claims its attempt in a request, because the switchboard cannot read the stream. So the service asks the cluster. The attempts
+ * that arrive during one question share the next.
+ */
 export class LiveAttempts {
-  readonly #checks = new LRUCache<string, Check>({ max: attemptsMax });
+  readonly #checks = new LRUCache<string, Promise<boolean>>({ max: attemptsMax });
+  #unsent: Question | undefined;
+  #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly findNode: FindNode) {}
+  constructor(private readonly findNodes: FindNodes) {}
 
   /**
-   * Returns whether an attempt belongs to this node. The calls for one attempt resolve in their order. `isFresh`: an answer that has
-   * arrived earlier does not count. Never rejects: without an answer, the attempt counts as ended.
+   * Returns whether an attempt belongs to this node. The calls for one attempt resolve in their order. `isFresh`: a question that was sent
+   * earlier does not count. Never rejects: without an answer, the attempt counts as ended.
    */
   check(node: string, attempt: JobAttempt, isFresh: boolean): Promise<boolean> {
     const key = toCaller(node, attempt);
     const known = this.#checks.get(key);
-    if (known !== undefined && (known.isPending || !isFresh)) return known.isLive;
-    const asking = this.findNode(attempt).catch(() => undefined);
-    const check: Check = {
-      isPending: true,
-      isLive: asking.then((found) => ((check.isPending = false), found === node)),
-    };
-    this.#checks.set(key, check);
-    return check.isLive;
+    if (known !== undefined && !isFresh) return known;
+    const { attempts, nodes } = (this.#unsent ??= this.#queueQuestion());
+    const index = attempts.push(attempt) - 1;
+    if (attempts.length === checkedAttemptsMax) this.#unsent = undefined;
+    const isLive = nodes.then((found) => found[index] === node);
+    this.#checks.set(key, isLive);
+    return isLive;
   }
 
-  /** Returns those attempts that an earlier check has confirmed for this node. The cluster confirms none that has ended. */
-  async selectOwn(node: string, attempts: readonly JobAttempt[]): Promise<JobAttempt[]> {
-    const isOwn = await Promise.all(
-      attempts.map(async (attempt) => this.#checks.peek(toCaller(node, attempt))?.isLive),
-    );
-    return attempts.filter((_, index) => isOwn[index]);
+  #queueQuestion(): Question {
+    const attempts: JobAttempt[] = [];
+    const nodes = this.#turn.then(yieldTurn).then(() => {
+      if (this.#unsent?.attempts === attempts) this.#unsent = undefined;
+      return this.findNodes(attempts).catch(() => []);
+    });
+    this.#turn = nodes;
+    return { attempts, nodes };
   }
 }
 

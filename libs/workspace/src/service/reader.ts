@@ -10,6 +10,7 @@ import {
   fileMessageBytes,
   fileMessagePaths,
 } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { listAncestors } from '../core/path-names.js';
 import type { FolderRead } from '../proofs/grant-folder.js';
@@ -94,6 +95,23 @@ export class Reader {
       }),
     );
     return { answer: 'read', extents: answers };
+  }
+
+  /** Returns the facts of the paths, and as many whole inputs as fit into one extent. Omits what fails or is refused. */
+  readGuesses({ paths, inputs }: Request<'begin'>, node: string): Pick<Reply<'begin'>, 'facts' | 'extents'> {
+    const [facts, wanted] = [tryOr(() => this.stat({ ask: 'stat', paths }).facts, []), new Set(inputs)];
+    let spareBytes = fileExtentBytes;
+    const files = facts.flatMap(({ zone, entry }, at) => {
+      const isInput = wanted.has(paths[at]!) && (zone === 'work' || zone === 'readable') && entry?.kind === 'file';
+      if (!isInput || entry.bytes === 0 || entry.bytes > spareBytes) return [];
+      spareBytes -= entry.bytes;
+      return { path: paths[at]!, version: entry.version, extent: 0 };
+    });
+    const { extents } = this.read({ ask: 'read', extents: files }, node);
+    return {
+      facts,
+      extents: extents.flatMap(({ content }, at) => (content ? { path: files[at]!.path, content } : [])),
+    };
   }
 
   /** Bytecode belongs to the folder of its source. */

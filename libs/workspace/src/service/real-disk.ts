@@ -8,7 +8,7 @@ import type { Disk } from '../core/replay/dry-run.js';
 import { type Inspector, getKind } from './inspector.js';
 import { listNames } from './reader.js';
 import { actOn, getCode } from './refusal.js';
-import { type Walker, withWalker } from './walker.js';
+import { Walker } from './walker.js';
 
 const nameBytesMax = 255;
 /** The usual space for a folder, a link, or a single byte of a file. */
@@ -16,12 +16,14 @@ export const blockBytes = 4_096;
 
 /** Two mounts can have one device. The kernel compares them before it finds that the source is missing. */
 function areApart(walker: Walker, one: string, other: string): boolean {
-  const name = stagedPrefix + createId();
+  const [name, second] = [stagedPrefix + createId(), new Walker()];
   try {
-    withWalker((second) => renameSync(`${walker.enter(one)}/${name}`, `${second.enter(other)}/${name}`));
+    renameSync(`${walker.enter(one)}/${name}`, `${second.enter(other)}/${name}`);
     return false;
   } catch (error) {
     return getCode(error) === 'EXDEV';
+  } finally {
+    second.close();
   }
 }
 

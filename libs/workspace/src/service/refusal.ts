@@ -1,4 +1,4 @@
-import type { CopyRefusal } from '@das/contracts';
+import type { CopyRefusal, FileReply } from '@das/contracts';
 import { RefusalError } from '../core/replay/dry-run.js';
 
 /** These errors mean that a path has changed since it was inspected. */
@@ -15,6 +15,9 @@ export function toRefusal(error: unknown, path?: string): CopyRefusal {
   if (path !== undefined && changeCodes.has(getCode(error))) return { kind: 'changed', path };
   return { kind: 'submitterDisk', path, detail: getCode(error) || (error as Error).name };
 }
+
+/** Returns the reply for what the service has thrown. */
+export const toRefusedReply = (error: unknown): FileReply => ({ answer: 'refused', refusal: toRefusal(error) });
 
 /** Runs `act`. @throws RefusalError, which names the path. */
 export function actOn<T>(path: string, act: () => T): T {

@@ -1,5 +1,6 @@
-import { appendFileSync, closeSync, openSync, readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { fileMessageBytes } from '@das/contracts';
+import { PartRecord } from '../proofs/part-record.js';
 import { toWorkspaceId } from '../proofs/proof-folder.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import { Returns, endProof } from './returns.js';
@@ -11,100 +12,94 @@ beforeEach(async () => {
   await home.open();
   returns = new Returns(home.proof, home.proofs);
 });
-afterEach(() => home.service.close());
+afterEach(() => (jest.restoreAllMocks(), home.service.close()));
 
 const toAttempt = (attempt: number) => ofItem(4, attempt).attempt;
-const save = (text: string, offset = 0, attempt = 1) =>
-  returns.save(toAttempt(attempt), { ask: 'save', offset, content: Buffer.from(text) });
+const send = async (ask: 'stage' | 'end', text: string, step = 0, call: object = ofItem(4)) =>
+  (await home.end({ ask, step, content: Buffer.from(text) }, call)).answer;
 const getId = (): string => toWorkspaceId(home.proof.key);
-
-/** Makes the decision of the file service, for a part whose replay ends at once. */
-async function record(attempt = 1, failure?: string): Promise<boolean> {
-  const one = returns.records.get(toAttempt(attempt));
-  const isRecorded = await one.record({ steps: [] });
-  if (isRecorded) await one.finish(failure);
-  return isRecorded;
-}
 const takeOver = async (attempt: number) => (await returns.takeOver(toAttempt(attempt)))?.results.toString();
+const recover = (item: number, attempt: number, offset = 0) =>
+  home.ask({ ask: 'recover', offset }, ofItem(item, attempt));
 
 it('gives the recorded results to every later attempt, and to a second run of the same one', async () => {
-  await save('a\nb', 0, 2);
-  await record(2);
+  await send('end', 'a\nb', 0, ofItem(4, 2));
   expect([await takeOver(2), await takeOver(3), await takeOver(9)]).toEqual(['a\nb', 'a\nb', 'a\nb']);
-  expect(await save('c', 0, 2)).toEqual({ answer: 'fenced' });
+  expect(await send('end', 'c', 0, ofItem(4, 2))).toBe('fenced');
 });
 
 it.each([
-  ['a later attempt has begun', () => takeOver(2)],
-  ['the same attempt has begun again', () => takeOver(1)],
+  ['a later attempt has begun in place', () => takeOver(2)],
+  ['a later attempt has begun on a copy', () => recover(4, 2)],
+  ['the same attempt has begun again in place', () => takeOver(1)],
+  ['the same attempt has begun again on its copy', () => home.begin({}, ofItem(4))],
   ['the job has ended', () => endProof(home.proofs, getId())],
   ['the proof is erased, and the drafts are not yet', () => home.proofs.end(getId())],
 ])('makes no record after %s', async (_, fence) => {
-  await save('a');
+  await send('stage', 'a');
   await fence();
-  expect([await record(), await returns.records.list()]).toEqual([false, []]);
+  expect(await send('end', 'b', 1)).not.toBe('done');
+  expect(await returns.records.list()).toEqual([]);
 });
 
-it('refuses a fenced attempt, even if it sends its results again', async () => {
-  await takeOver(2);
-  const apply = await returns.findReply(toAttempt(1), { ask: 'apply', steps: 1, resultBytes: 1 });
-  expect([await save('a'), apply]).toEqual([{ answer: 'fenced' }, { answer: 'fenced' }]);
+it('makes no record if the end of the job deletes the draft at the last moment', async () => {
+  const { adopt } = PartRecord.prototype;
+  jest.spyOn(PartRecord.prototype, 'adopt').mockImplementation(function (this: PartRecord, draft) {
+    rmSync(draft.path);
+    return adopt.call(this, draft);
+  });
+  expect([await send('end', 'a'), readdirSync(home.proofs.replays)]).toEqual(['fenced', ['lock']]);
+});
+
+it.each<[string, () => unknown, number]>([
+  ['is not the first', () => undefined, 2],
+  ['is fenced', () => takeOver(2), 1],
+  ['is about to get its record', () => void send('end', 'a'), 1],
+])('makes an attempt recover if it %s', async (_, prepare, attempt) => {
+  await prepare();
+  expect(await home.begin({}, ofItem(4, attempt))).toMatchObject({ mustRecover: true });
+});
+
+it('lets neither the begin nor the results of another node reach a draft', async () => {
+  const hostile = { ...ofItem(4), node: 'hostile' };
+  await send('stage', 'a');
+  await home.begin({}, hostile);
+  await send('stage', '\n{"batches":["forged"]}', 0, hostile);
+  await send('end', 'b', 1);
+  await send('stage', '\n{"batches":["forged"]}', 1, hostile);
+  expect(await returns.records.get(toAttempt(1)).read()).toMatchObject({
+    results: Buffer.from('ab'),
+    plan: { batches: [] },
+  });
 });
 
 it('lets exactly one of the record and the fence win', async () => {
-  for (let item = 0; item < 50; item += 1) {
-    const one = returns.records.get(ofItem(item).attempt);
-    await one.save(0, Buffer.from('a'));
-    const delay = async () => {
-      for (let turn = 0; turn < item; turn += 1) await one.readOutcome();
-    };
-    const fencing = delay().then(() => returns.records.takeOver(ofItem(item, 2).attempt));
-    expect(await one.record(null)).toBe((await fencing) !== undefined);
+  for (let item = 0; item < 30; item += 1) {
+    const ending = send('end', 'a', 0, ofItem(item));
+    for (let turn = 0; turn < 3 * item; turn += 1) await returns.records.get(toAttempt(9)).readOutcome();
+    const found = await returns.records.takeOver(ofItem(item, 2).attempt, true);
+    expect(await ending).toBe(found ? 'done' : 'fenced');
   }
 });
 
-it('keeps the plan of a record if a late request adds a forged one to the results', async () => {
-  await save('a');
-  const one = returns.records.get(toAttempt(1));
-  // The request has passed its checks, and has opened the draft.
-  const late = openSync(`${one.path}.draft`, 'a');
-  await record();
-  appendFileSync(late, '\n{"steps":["forged"]}');
-  closeSync(late);
-  expect(await one.read()).toEqual({ results: Buffer.from('a'), plan: { steps: [] } });
-});
-
-it('counts a repeated piece of results once, and begins again after a gap', async () => {
-  const answers = [await save('ab'), await save('cd', 2), await save('cd', 2), await save('x', 9)];
-  expect(answers.map(({ answer }) => answer)).toEqual(['done', 'done', 'done', 'restart']);
-  const apply = (resultBytes: number) => returns.findReply(toAttempt(1), { ask: 'apply', steps: 1, resultBytes });
-  expect([await apply(5), await apply(4)]).toEqual([{ answer: 'restart' }, undefined]);
-});
-
-it('sends a record to a copy in pages, with its failure, and deletes it after the commit', async () => {
-  await home.ask({ ask: 'save', offset: 0, content: Buffer.alloc(fileMessageBytes) }, ofItem(4));
-  await save('y', fileMessageBytes);
-  await record(1, 'a is half written');
-  const recover = (offset: number, committed = [toAttempt(7)]) =>
-    home.ask({ ask: 'recover', offset, committed }, ofItem(4, 2));
+it('sends a record to a copy in pages, with its failure', async () => {
+  for (let run = 0; run < 2; run += 1)
+    expect([await send('stage', 'x'.repeat(fileMessageBytes)), await send('end', 'y', 1)]).toEqual(['done', 'done']);
+  await returns.records.get(toAttempt(1)).markFailed('a is half written');
   const last = { content: Buffer.from('y'), resultBytes: fileMessageBytes + 1, failure: 'a is half written' };
-  expect(await recover(fileMessageBytes)).toMatchObject(last);
-  await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, ofItem(5));
-  expect(readdirSync(`${home.proofs.getJournals(getId()).path}/returned`)).toEqual([]);
+  expect(await recover(4, 2, fileMessageBytes)).toMatchObject(last);
 });
 
-it('keeps a record that another node reports as committed', async () => {
-  await home.ask({ ask: 'save', offset: 0, content: Buffer.from('a') }, ofItem(4));
-  await record();
-  await home.ask({ ask: 'recover', offset: 0, committed: [toAttempt(1)] }, { ...ofItem(5), node: 'hostile' });
+it('deletes a record only if its own node reports the commit', async () => {
+  await send('end', 'a');
+  await home.begin({ committed: [toAttempt(1)] }, { node: 'hostile' });
   expect(await takeOver(2)).toBe('a');
+  await home.begin({ committed: [toAttempt(1)] });
+  expect(readdirSync(returns.records.places.folder)).toEqual([]);
 });
 
 it('limits the fences of all parts together, even if the cluster confirms each attempt', async () => {
-  await save('a');
-  await record();
-  const recover = (item: number, attempt: number) =>
-    home.ask({ ask: 'recover', offset: 0, committed: [] }, ofItem(item, attempt));
+  await send('end', 'a');
   const replies = [await recover(4, 2 ** 50), await recover(4, 100_000), await recover(5, 3), await recover(6, 1)];
   expect(replies.map(({ answer }) => answer)).toEqual(['refused', 'recover', 'refused', 'done']);
 });

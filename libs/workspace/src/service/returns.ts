@@ -9,7 +9,7 @@ import {
 } from '@das/contracts';
 import { readSpareBytes } from '@das/platform/basics';
 import type { Ending, Proof } from '../core/proof.js';
-import type { PartRecord, PartRecords } from '../proofs/part-record.js';
+import type { PartRecord, PartRecords, RecordDraft } from '../proofs/part-record.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { RefusalError } from './refusal.js';
 import { completeReplay } from './replay.js';
@@ -34,8 +34,8 @@ export class Returns {
   }
 
   /** Fences the earlier attempts of a part. Returns their results if the part has ended. */
-  async takeOver(successor: JobAttempt): Promise<Returned | undefined> {
-    const record = await this.records.takeOver(successor);
+  async takeOver(successor: JobAttempt, isInPlace = true): Promise<Returned | undefined> {
+    const record = await this.records.takeOver(successor, isInPlace);
     return record && { ...(await this.#complete(record)), results: (await record.read()).results };
   }
 
@@ -44,51 +44,45 @@ export class Returns {
     for (const { record } of await this.records.list()) await this.#complete(record);
   }
 
-  async recover(attempt: JobAttempt, { offset, committed }: Request<'recover'>): Promise<FileReply> {
-    for (const record of committed.map((one) => this.records.get(one)))
-      if ((await record.readOutcome()) !== undefined) await record.delete();
-    const returned = await this.takeOver(attempt);
+  /** Returns false if nothing has preceded or fenced an attempt. */
+  mustRecover(attempt: JobAttempt): boolean {
+    return attempt.attempt > 1 || this.records.get(attempt).readDecision() !== undefined;
+  }
+
+  async recover(attempt: JobAttempt, { offset }: Request<'recover'>): Promise<FileReply> {
+    const returned = await this.takeOver(attempt, false);
     if (returned === undefined) return { answer: 'done' };
     const { results, failure } = returned;
     const content = results.subarray(offset, offset + fileMessageBytes);
     return { answer: 'recover', content, resultBytes: results.length, failure };
   }
 
-  /** @throws RefusalError if the disk lacks space for the results, and for their copy in the record. */
-  async save(attempt: JobAttempt, { offset, content: bytes }: Request<'save'>): Promise<FileReply> {
-    const record = this.records.get(attempt);
-    if ((await record.readDecision()) !== undefined) return { answer: 'fenced' };
-    const saved = offset === 0 ? 0 : await record.countSavedBytes();
-    if (offset > saved || offset + bytes.length > recordedBytesMax) return { answer: 'restart' };
-    if (offset + 2 * bytes.length > readSpareBytes(this.proofs.path))
+  /** Adds results to a draft. @throws RefusalError if they are too large, or if the disk lacks space. */
+  save(draft: RecordDraft, bytes: Uint8Array): void {
+    if (draft.bytes + bytes.length > recordedBytesMax)
+      throw new RefusalError({ kind: 'unsupported', detail: 'returns too many results' });
+    if (bytes.length > readSpareBytes(this.proofs.path))
       throw new RefusalError({ kind: 'submitterDisk', path: this.proofs.path, detail: 'ENOSPC' });
-    // A repeated request has a smaller offset.
-    if (offset === saved) await record.save(offset, bytes);
-    return { answer: 'done' };
+    draft.append(bytes);
   }
 
-  /** Returns whether a piece of results is in the record of its attempt. The node then repeats its requests after a break. */
-  async isRepeated(attempt: JobAttempt, { offset, content }: Request<'save'>): Promise<boolean> {
-    const record = this.records.get(attempt);
-    if ((await record.readDecision()) !== 'recorded') return false;
-    return (await record.read()).results.subarray(offset, offset + content.length).equals(content);
-  }
-
-  /** Returns the reply to `apply` if the attempt is decided or lacks results. Returns undefined if its changes can be checked now. */
-  async findReply(attempt: JobAttempt, { resultBytes }: Request<'apply'>): Promise<FileReply | undefined> {
-    const record = this.records.get(attempt);
-    const decision = await record.readDecision();
-    if (decision === 'recorded') return { answer: 'done', ...(await this.#complete(record)) };
-    if (decision === 'fenced') return { answer: 'fenced' };
-    return resultBytes > 0 && (await record.countSavedBytes()) === resultBytes ? undefined : { answer: 'restart' };
+  /** Answers a step of an attempt that is decided. After a break, its node repeats the steps whose replies it has missed. */
+  async answerAgain(record: PartRecord, { ask, step, content }: Request<'stage' | 'end'>): Promise<FileReply> {
+    if (record.readDecision() !== 'recorded') return { answer: 'fenced' };
+    if (content !== undefined) {
+      // Other results come from a second run of the attempt. Each step before this one was full of results.
+      const recorded = (await record.read()).results.subarray(step * fileMessageBytes, (step + 1) * fileMessageBytes);
+      if (!recorded.equals(content)) return { answer: 'fenced' };
+    }
+    return { answer: 'done', ...(ask === 'end' && (await this.#complete(record))) };
   }
 
   async #complete(record: PartRecord): Promise<Pick<Returned, 'failure'>> {
     let outcome = await record.readOutcome();
     if (outcome === undefined) {
-      const failure = await completeReplay(this.proofs, (await record.read()).plan);
+      const failure = await completeReplay(this.proofs, { ...(await record.read()).plan, record: record.path });
       // Another process can have ended the replay first, and the files can have changed since then.
-      if ((await record.readOutcome()) === undefined) await record.finish(failure);
+      if (failure !== undefined && (await record.readOutcome()) === undefined) await record.markFailed(failure);
       outcome = await record.readOutcome();
     }
     return { ...(outcome?.failure !== undefined && { failure: outcome.failure.slice(0, limits.messageChars) }) };

@@ -1,15 +1,17 @@
-import { constants, unlinkSync, writeSync } from 'node:fs';
+import { constants, unlinkSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { getParent } from '../core/path-names.js';
+import { type UsedNames, listUsedNames } from '../core/replay/groups.js';
 import { planReplay } from '../core/replay/plan.js';
 import type { Range, Step } from '../core/replay/steps.js';
 import type { Stage, StagingJournal } from '../proofs/staging-journal.js';
-import type { Helper, SealedChange } from './helper.js';
+import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
 import { blockBytes, openDisk } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
+import { StagedContent } from './staged-content.js';
 import { type Walker, withWalker } from './walker.js';
 
 /** Limits the memory for the logs of all attempts (bytes). It suffices for about 100,000 new files. */
@@ -46,19 +48,21 @@ function measureSpace(change: FileChange): number {
   return 3 * blockBytes + change.dataBytes * (change.kind === 'write' && change.keptBytes > 0 ? 3 : 2);
 }
 
-function checkSpace(walker: Walker, { path }: FileChange, staged: string, bytes: number): void {
-  if (bytes > actOn(path, () => readSpareBytes(walker.enter(getParent(staged)))))
+function checkSpace({ path }: FileChange, bytes: number, locate: () => string): void {
+  if (bytes > actOn(path, () => readSpareBytes(locate())))
     throw new RefusalError({ kind: 'submitterDisk', path, detail: 'ENOSPC' });
 }
 
 /** The log of one attempt and its staged files, before they are visible. All methods except {@link discard} throw RefusalError. */
 export class StagedPart {
-  stage: Stage;
+  readonly stage: Stage;
+  readonly #content = new StagedContent();
   readonly #log: FileChange[] = [];
   readonly #files = new Map<number, StagedFile>();
   readonly #load: StagingLoad = { listBytes: 0, awaitedBytes: 0 };
   /** The result of the first check. The log is complete then. */
   #steps: Step[] | undefined;
+  #claimed: readonly string[] = [];
 
   constructor(private readonly context: StagingContext) {
     this.stage = context.journal.createStage();
@@ -71,8 +75,8 @@ export class StagedPart {
   }
 
   /** Adds the next piece to the content of a change. */
-  write(walker: Walker, index: number, offset: number, piece: Uint8Array): void {
-    this.#steps ??= this.check();
+  write(index: number, offset: number, piece: Uint8Array): void {
+    this.#steps ??= this.#check();
     const [change, file] = [this.#log[index], this.#files.get(index)];
     if (file === undefined || change === undefined || !('dataBytes' in change))
       throw refuse('returns content without a file');
@@ -82,13 +86,8 @@ export class StagedPart {
       ('bytes' in change && offset + piece.length > change.bytes);
     if (isTooLong || offset < start + size) throw refuse('returns more content than it has announced', change.path);
     // A piece can use more space than it has bytes.
-    checkSpace(walker, change, file.path, this.context.load.awaitedBytes);
-    const position = change.kind === 'create' ? offset : file.receivedBytes;
-    actOn(change.path, () =>
-      walker.open(file.path, constants.O_WRONLY, (descriptor) => {
-        for (let done = 0; done < piece.length;) done += writeSync(descriptor, piece, done, undefined, position + done);
-      }),
-    );
+    checkSpace(change, this.context.load.awaitedBytes, () => this.#content.select(file.path));
+    actOn(change.path, () => this.#content.write(piece, change.kind === 'create' ? offset : file.receivedBytes));
     if (size > 0 && offset === start + size) file.ranges.splice(-1, 1, [start, size + piece.length]);
     else if (piece.length > 0) {
       this.#count('listBytes', rangeBytes);
@@ -98,9 +97,9 @@ export class StagedPart {
     this.#count('awaitedBytes', -piece.length);
   }
 
-  /** Tries all that can fail without a change of the real files, and makes the staged files durable. */
-  async seal(helper: Helper): Promise<void> {
-    const steps = (this.#steps ??= this.check());
+  /** Ends the content, and returns what the commit needs. Also throws file system errors. */
+  async seal(): Promise<{ readonly changes: SealedChange[]; readonly names: UsedNames }> {
+    const steps = (this.#steps ??= this.#check());
     const origins = new Map(steps.flatMap((step) => (step.kind === 'write' ? [[step.path, step.origin]] : [])));
     const changes = [...this.#files].map(([index, { path: staged, ranges, receivedBytes }]): SealedChange => {
       const change = this.#log[index]!;
@@ -109,12 +108,37 @@ export class StagedPart {
       const origin = change.kind === 'link' ? this.#files.get(change.file)?.path : origins.get(change.path);
       return { ...change, staged, ranges, origin };
     });
-    if (changes.length > 0) await helper.ask('seal', { changes });
-    this.#count('awaitedBytes', -this.#load.awaitedBytes);
+    await this.#content.finish();
+    return { changes, names: listUsedNames(this.#log) };
   }
 
-  /** Compares the log with the disk as it is now, and returns the steps of its replay. The first call creates the staged files. */
-  check(): Step[] {
+  /** Returns the steps for the disk as it is now. Their new names stay in the work, unless they are free at {@link discard}. */
+  checkAndClaim(): Step[] {
+    // The helper has reserved the space.
+    this.#count('awaitedBytes', -this.#load.awaitedBytes);
+    const steps = this.#check();
+    this.#claimed = steps.flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
+    this.context.inspector.claim(this.#claimed);
+    return steps;
+  }
+
+  /** Ends the use of this object. `isRecorded`: the staged files now belong to its replay. */
+  discard(isRecorded = false): void {
+    this.#count('awaitedBytes', -this.#load.awaitedBytes);
+    this.#count('listBytes', -this.#load.listBytes);
+    this.#content.close();
+    // An error must not hide that the changes were made.
+    tryOr(() => this.context.inspector.release(this.#claimed), undefined);
+    if (isRecorded) return;
+    withWalker((walker) => {
+      // A file may not exist yet. After another error, the journal leads to it later.
+      for (const { path } of this.#files.values()) tryOr(() => unlinkSync(walker.locate(path)), undefined);
+    });
+    tryOr(() => this.stage.cancel(), undefined);
+  }
+
+  /** Compares the log with the disk, and returns the steps of its replay. The first call creates the staged files. */
+  #check(): Step[] {
     const places = new Map<number, string>();
     const staged = new Set([...this.#files.values()].map(({ path }) => path));
     return withWalker((walker) => {
@@ -128,46 +152,24 @@ export class StagedPart {
     });
   }
 
-  /** Runs `replay`, and keeps the new names of its steps in the work. */
-  claimDuring<T>(steps: readonly Step[], replay: () => Promise<T>): Promise<T> {
-    const paths = steps.flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
-    return this.context.inspector.claimDuring(paths, replay);
-  }
-
-  /** Forgets the log. `isRecorded`: the staged files now belong to its replay. */
-  discard(isRecorded = false): void {
-    this.#count('awaitedBytes', -this.#load.awaitedBytes);
-    this.#count('listBytes', -this.#load.listBytes);
-    withWalker((walker) => {
-      // A file may not exist yet. After another error, the journal leads to it later.
-      for (const { path } of isRecorded ? [] : this.#files.values())
-        tryOr(() => unlinkSync(walker.locate(path)), undefined);
-    });
-    if (!isRecorded) tryOr(() => this.stage.cancel(), undefined);
-    this.stage = this.context.journal.createStage();
-    this.#files.clear();
-    this.#log.length = 0;
-    this.#steps = undefined;
-  }
-
   /** The staged file of a write has no gaps. In the real file, each range can need another block at both ends. */
   #checkSpaceOfRanges(walker: Walker): void {
     let bytes = 0;
     for (const [index, { path, ranges }] of this.#files) {
       const change = this.#log[index]!;
-      if (change.kind === 'write') checkSpace(walker, change, path, (bytes += 2 * blockBytes * ranges.length));
+      if (change.kind === 'write')
+        checkSpace(change, (bytes += 2 * blockBytes * ranges.length), () => walker.enter(getParent(path)));
     }
   }
 
   #createFile(walker: Walker, index: number, path: string): void {
     const change = this.#log[index]!;
     actOn(change.path, () => {
-      checkSpace(walker, change, path, measureSpace(change) + this.context.load.awaitedBytes);
+      checkSpace(change, measureSpace(change) + this.context.load.awaitedBytes, () => walker.enter(getParent(path)));
       this.#count('awaitedBytes', measureSpace(change));
       this.context.journal.addFolder(getParent(path));
       this.#files.set(index, { path, ranges: [], receivedBytes: 0 });
-      if ('dataBytes' in change)
-        walker.open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, () => undefined);
+      if ('dataBytes' in change) this.#content.select(path, constants.O_CREAT | constants.O_EXCL);
     });
   }
 

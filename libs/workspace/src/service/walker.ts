@@ -1,8 +1,8 @@
-import { type BigIntStats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
+import { type BigIntStats, type Stats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
 import { encodeExactly } from '@das/bundles';
 import { toDescriptorPath } from '@das/kernel';
 import type { PathTraits } from '../core/copies/zones.js';
-import { getName, getParent, listNamesBelow } from '../core/path-names.js';
+import { getName, getParent } from '../core/path-names.js';
 import { RefusalError, getCode } from './refusal.js';
 
 /** O_PATH, which Node.js does not export. It needs no right to read the folder. */
@@ -13,11 +13,14 @@ const safeFlags = constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCT
 /** A program on this machine would get these errors too. All others are failures of the service. */
 export const pathErrors: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ENAMETOOLONG']);
 
+/** Beyond this number of open folders, a walker begins again at the root. */
+const openFoldersMax = 128;
+
 /** The parts of a path whose modes keep out other accounts. */
 export type Barriers = Pick<PathTraits, 'closedAt' | 'ownerOnlyAt'>;
 
 interface OpenFolder {
-  readonly name: string;
+  readonly path: string;
   readonly descriptor: number;
   readonly barriers: Barriers;
 }
@@ -39,28 +42,17 @@ const addBarriers = (outer: Barriers, path: string, mode: number, needed: number
 
 /**
  * Opens a path name by name, and follows no link. So a path always means the place for which the rules have decided, also if a folder becomes
- * a link later. Node.js lacks `openat`, but /proc/self/fd has the same effect. The folders of the last path stay open for the next one.
+ * a link later. Node.js lacks `openat`, but /proc/self/fd has the same effect. The folders stay open for the next paths.
  */
 export class Walker {
-  readonly #folders: OpenFolder[] = [];
-  /** The folder that is open last, if the walk has reached it. */
-  #entered: string | undefined;
+  readonly #folders = new Map<string, OpenFolder>();
+  /** The innermost folder that the last walk has reached. */
+  #reached: OpenFolder | undefined;
 
   /** Returns an address of a folder, which is valid until the next call. @throws file system errors; ENOTDIR for a link. */
   enter(folder: string): string {
-    if (folder === this.#entered) return this.#address;
-    this.#entered = undefined;
-    const names = ['/', ...listNamesBelow('/', folder)];
-    const firstOther = this.#folders.findIndex(({ name }, at) => name !== names[at]);
-    if (firstOther >= 0) this.#leave(firstOther);
-    for (const name of names.slice(this.#folders.length)) {
-      const descriptor = openSync(name === '/' ? name : encodeExactly(`${this.#address}/${name}`), folderFlags);
-      const path = `/${names.slice(1, this.#folders.length + 1).join('/')}`;
-      const barriers = addBarriers(this.#barriers, path, fstatSync(descriptor).mode, 0o1);
-      this.#folders.push({ name, descriptor, barriers });
-    }
-    this.#entered = folder;
-    return this.#address;
+    if (this.#folders.size > openFoldersMax && !this.#folders.has(folder)) this.close();
+    return this.#reach(folder);
   }
 
   /** Like {@link enter}, for any path. The caller must not follow a link in the last name. */
@@ -81,11 +73,18 @@ export class Walker {
     }
   }
 
-  /** Runs `use` with a descriptor of a regular file. @throws file system errors, and RefusalError if the path is something else. */
-  open<T>(path: string, flags: number, use: (descriptor: number) => T): T {
+  /** Returns a descriptor of a regular file. @throws file system errors, and RefusalError if the path is something else. */
+  openFile(path: string, flags: number): number {
     const descriptor = openSync(this.locate(path), flags | safeFlags, 0o600);
+    if (readStatsOrClose(descriptor).isFile()) return descriptor;
+    closeSync(descriptor);
+    throw new RefusalError({ kind: 'changed', path });
+  }
+
+  /** Runs `use` with the descriptor of {@link openFile}. */
+  open<T>(path: string, flags: number, use: (descriptor: number) => T): T {
+    const descriptor = this.openFile(path, flags);
     try {
-      if (!fstatSync(descriptor).isFile()) throw new RefusalError({ kind: 'changed', path });
       return use(descriptor);
     } finally {
       closeSync(descriptor);
@@ -94,37 +93,56 @@ export class Walker {
 
   /** Closes all folders. The walker remains usable. */
   close(): void {
-    this.#leave(0);
-    this.#entered = undefined;
-  }
-
-  get #address(): string {
-    return toDescriptorPath(this.#folders.at(-1)?.descriptor ?? -1);
+    for (const { descriptor } of this.#folders.values()) closeSync(descriptor);
+    this.#folders.clear();
+    this.#reached = undefined;
   }
 
   get #barriers(): Barriers {
-    return this.#folders.at(-1)?.barriers ?? {};
+    return this.#reached?.barriers ?? {};
+  }
+
+  #reach(path: string): string {
+    this.#reached = this.#folders.get(path) ?? this.#openFolder(path);
+    return toDescriptorPath(this.#reached.descriptor);
+  }
+
+  #openFolder(path: string): OpenFolder {
+    const address = path === '/' ? path : encodeExactly(`${this.#reach(getParent(path))}/${getName(path)}`);
+    const descriptor = openSync(address, folderFlags);
+    const barriers = addBarriers(this.#barriers, path, readStatsOrClose(descriptor).mode, 0o1);
+    const folder = { path, descriptor, barriers };
+    this.#folders.set(path, folder);
+    return folder;
   }
 
   #describeError(error: string): Finding {
-    const reached = `/${this.#folders
-      .slice(1)
-      .map(({ name }) => name)
-      .join('/')}`;
-    return { error, freeIn: error === 'ENOENT' ? reached : undefined, barriers: this.#barriers };
-  }
-
-  #leave(depth: number): void {
-    for (const { descriptor } of this.#folders.splice(depth)) closeSync(descriptor);
+    return { error, freeIn: error === 'ENOENT' ? this.#reached?.path : undefined, barriers: this.#barriers };
   }
 }
 
-/** Runs a synchronous function with a walker of its own. */
+function readStatsOrClose(descriptor: number): Stats {
+  try {
+    return fstatSync(descriptor);
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+}
+
+let current: Walker | undefined;
+
+/**
+ * Runs a synchronous function with a walker, which nested calls share. No folder stays open afterwards: the person could move it to a private
+ * place, or change its mode, and a later request would not notice.
+ */
 export function withWalker<T>(use: (walker: Walker) => T): T {
-  const walker = new Walker();
+  if (current !== undefined) return use(current);
+  const walker = (current = new Walker());
   try {
     return use(walker);
   } finally {
+    current = undefined;
     walker.close();
   }
 }

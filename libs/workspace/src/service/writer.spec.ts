@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import type { FileChange, FileReply } from '@das/contracts';
+import { flushPromises } from '@das/testing';
 import { PartRecord } from '../proofs/part-record.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
@@ -47,17 +48,15 @@ const getOutcome = (reply: FileReply): string => (reply.answer === 'refused' ? r
 
 async function stage(changes: Edit[], call: Call = {}, step = 0): Promise<string> {
   const pieces = changes.flatMap(({ text }, index) => (text ? toPiece(index, text) : []));
-  if (step === 0) await home.ask({ ask: 'save', offset: 0, content: Buffer.from('x') }, call);
-  return getOutcome(await home.ask({ ask: 'stage', step, changes, pieces }, call));
+  return getOutcome(await home.end({ ask: 'stage', step, changes, pieces }, call));
 }
-const apply = async (call: Call = {}, steps = 1) =>
-  getOutcome(await home.ask({ ask: 'apply', steps, resultBytes: 1 }, call));
+const apply = async (call: Call = {}, step = 1) => getOutcome(await home.end({ step }, call));
 const send = async (changes: Edit[], call: Call = {}) => (await stage(changes, call), apply(call));
 
 describe('a node only claims its attempt, so', () => {
   it('the attempt of another node can neither fence nor stage', async () => {
     home.findNode = async () => 'lab-3';
-    const recover = await home.ask({ ask: 'recover', offset: 0, committed: [] });
+    const recover = await home.ask({ ask: 'recover', offset: 0 });
     expect([recover.answer, await stage([file('p/new', 'x')]), home.listAll()]).toEqual(['stale', 'stale', ['old']]);
   });
 
@@ -66,6 +65,18 @@ describe('a node only claims its attempt, so', () => {
     home.findNode = async () => undefined;
     expect([await apply(), fs.existsSync(home.at('p/new'))]).toEqual(['stale', false]);
   });
+
+  it('a question that was sent before the last step does not count for it', async () => {
+    let late!: Promise<FileReply>;
+    home.findNode = async () => {
+      home.findNode = async () => undefined;
+      late = home.end({ changes: [folder('p/new')] });
+      await flushPromises();
+      return 'lab-2';
+    };
+    await home.ask({ ask: 'recover', offset: 0 });
+    expect([await late, home.listAll()]).toEqual([{ answer: 'stale' }, ['old']]);
+  });
 });
 
 describe('the changes of a part', () => {
@@ -73,13 +84,13 @@ describe('the changes of a part', () => {
     await send([file('p/new', 'x')]);
     await home.service.close();
     await home.open();
-    const steps = await home.ask({ ask: 'stage', step: 0, changes: [file('p/new', 'x')], pieces: [toPiece(0, 'x')] });
-    expect([steps.answer, home.listAll()]).toEqual(['restart', ['new', 'old']]);
-    expect([await send([file('p/new', 'x')]), home.listAll()]).toEqual(['done', ['new', 'old']]);
-    expect(await home.ask({ ask: 'save', offset: 0, content: Buffer.from('y') })).toEqual({ answer: 'fenced' });
+    expect([await stage([file('p/new', 'x')]), home.listAll()]).toEqual(['done', ['new', 'old']]);
+    expect([await apply(), home.listAll()]).toEqual(['done', ['new', 'old']]);
+    const other = await home.end({ ask: 'stage', content: Buffer.from('y') });
+    expect([other.answer, await apply()]).toEqual(['fenced', 'fenced']);
   });
 
-  it('appear together at apply, with their modes and times', async () => {
+  it('appear together at the end, with their modes and times', async () => {
     home.write({ 'p/gone/a': '' });
     const tool = file('p/out/sub/tool', 'x', { set: { mode: 0o755, modifiedNs: '1500000000500000000' } });
     const changes = [folder('p/out'), folder('p/out/sub'), tool, rewrite('p/old')];
@@ -220,7 +231,7 @@ describe('no staged file remains', () => {
       throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
     });
     await stage(changes);
-    expect(await home.ask({ ask: 'apply', steps: 1, resultBytes: 1 })).toMatchObject({
+    expect(await home.end({ step: 1 })).toMatchObject({
       refusal: { kind: 'submitterDisk', detail: 'ENOSPC' },
     });
     expect([home.listAll(), readText('p/old')]).toEqual([['old'], 'old']);
@@ -238,6 +249,12 @@ describe('no staged file remains', () => {
       ['old'],
       'old',
     ]);
+  });
+
+  it('if a flush fails while a large file arrives', async () => {
+    const fail = (_: number, done: fs.NoParamCallback) => done(Object.assign(new Error('lost'), { code: 'EIO' }));
+    jest.spyOn(fs, 'fdatasync').mockImplementation(fail as never);
+    expect([await send([file('p/a', 'x'.repeat(2 ** 24))]), home.listAll()]).toEqual(['submitterDisk', ['old']]);
   });
 
   it('if the node stays silent', async () => {
@@ -258,10 +275,10 @@ describe('no staged file remains', () => {
     await home.open();
     await stage([file('p/a')]);
     jest.restoreAllMocks();
-    const { record } = PartRecord.prototype;
+    const { adopt } = PartRecord.prototype;
     let found: string[] = [];
-    jest.spyOn(PartRecord.prototype, 'record').mockImplementation(async function (this: PartRecord, plan) {
-      if (moment === 'after') await record.call(this, plan);
+    jest.spyOn(PartRecord.prototype, 'adopt').mockImplementation(function (this: PartRecord, draft) {
+      if (moment === 'after') adopt.call(this, draft);
       removeStagedLeftovers(home.proofs);
       found = home.listAll();
       return moment === 'after';

@@ -1,30 +1,37 @@
-import { type CopyRefusal, type FileReply, type FileRequest, type JobAttempt, limits } from '@das/contracts';
+import { type FileReply, type FileRequest, type JobAttempt, limits } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
+import { RecordDraft } from '../proofs/part-record.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
 import { StagingJournal } from '../proofs/staging-journal.js';
+import { Committer } from './committer.js';
 import type { Inspector } from './inspector.js';
-import { toRefusal } from './refusal.js';
-import { Replayer } from './replay.js';
+import { type LiveAttempts, toCaller } from './live-attempts.js';
+import { toRefusedReply } from './refusal.js';
 import type { Returns } from './returns.js';
 import { StagedPart, type StagingContext } from './staged-part.js';
 import { withWalker } from './walker.js';
 
-type Stage = Extract<FileRequest, { ask: 'stage' }>;
-type Save = Extract<FileRequest, { ask: 'save' }>;
-type Apply = Extract<FileRequest, { ask: 'apply' }>;
+type Step = Extract<FileRequest, { ask: 'stage' | 'end' }>;
 
 /** An attempt without a request for this time is forgotten, because its node has probably died. A living node can begin again. */
 export const attemptIdleMs = 120_000;
 /** Above this number, the attempt that has been idle longest is forgotten early. */
 const attemptsMax = 10_000;
 
-interface Attempt {
-  readonly ref: JobAttempt;
+/** What the steps of an attempt have brought so far. */
+interface Received {
   readonly staged: StagedPart;
+  readonly draft: RecordDraft;
   steps: number;
-  refusal?: CopyRefusal;
-  /** The changes are recorded already, and the node has missed the reply. */
-  isRepeated?: boolean;
+}
+
+interface Attempt {
+  readonly node: string;
+  readonly ref: JobAttempt;
+  received?: Received | undefined;
+  /** The reply to all further steps. */
+  rejection?: FileReply;
   /** Resolves when the requests so far are answered. */
   turn: Promise<unknown>;
   cancelExpiry?: Cancel;
@@ -34,111 +41,118 @@ interface Attempt {
 export class Writer {
   readonly #context: StagingContext;
   readonly #attempts = new Map<string, Attempt>();
-  readonly #replayer: Replayer;
-  readonly #endings = new Set<Promise<unknown>>();
+  /** The attempts whose replay is complete. */
+  readonly #replayed = new LRUCache<string, true>({ max: attemptsMax });
+  readonly #committer: Committer;
+  readonly #endings = new Map<string, Promise<unknown>>();
+  #isClosed = false;
 
   constructor(
     inspector: Inspector,
     proofs: ProofFolder,
     private readonly clock: Clock,
     private readonly returns: Returns,
+    private readonly live: LiveAttempts,
   ) {
-    this.#context = { inspector, journal: new StagingJournal(proofs), load: { listBytes: 0, awaitedBytes: 0 } };
-    this.#replayer = new Replayer(proofs);
+    const journal = new StagingJournal(proofs, returns.records.places.folder);
+    this.#context = { inspector, journal, load: { listBytes: 0, awaitedBytes: 0 } };
+    this.#committer = new Committer(proofs);
   }
 
-  /** Answers the requests of an attempt in order. After a refusal, all its requests get that refusal. */
-  answer(key: string, ref: JobAttempt, request: Save | Stage | Apply): Promise<FileReply> {
-    const attempt = this.#touch(key, ref);
-    const reply = attempt.turn.then(async (): Promise<FileReply> => {
-      try {
-        if (attempt.refusal === undefined) return await this.#handle(attempt, request);
-      } catch (error) {
-        attempt.refusal = toRefusal(error);
-        attempt.staged.discard();
-      }
-      return { answer: 'refused', refusal: attempt.refusal };
+  /** Answers the steps of an attempt in order. Never rejects. */
+  async answer(node: string, ref: JobAttempt, request: Step): Promise<FileReply> {
+    if (this.#isClosed) return { answer: 'restart' };
+    const attempt = this.#touch(node, ref);
+    const replying = attempt.turn.then(async () => {
+      const reply = attempt.rejection ?? (await this.#handle(attempt, request).catch(toRefusedReply));
+      if (reply.answer !== 'done') discard(attempt);
+      if (reply.answer !== 'done' && reply.answer !== 'restart') attempt.rejection = reply;
+      // Invented attempts must not displace real ones.
+      if (reply.answer === 'stale') void this.forget(toCaller(node, ref));
+      return reply;
     });
-    attempt.turn = reply;
-    return reply;
+    attempt.turn = replying;
+    return replying;
   }
 
-  /** Waits for the requests in progress, and deletes all staged files. */
+  /** Deletes the records that this node has made for these attempts. Without its record, a part of another node could run twice. */
+  deleteRecords(node: string, committed: readonly JobAttempt[]): void {
+    for (const ref of committed.filter((one) => this.#replayed.delete(toCaller(node, one)))) {
+      this.returns.records.get(ref).delete();
+      void this.forget(toCaller(node, ref));
+    }
+  }
+
+  /** Resolves when the steps of an attempt so far have either made a record, or are discarded. `key` comes from {@link toCaller}. */
+  async forget(key: string): Promise<void> {
+    const attempt = this.#attempts.get(key);
+    if (attempt !== undefined) {
+      this.#attempts.delete(key);
+      attempt.cancelExpiry?.();
+      const ending: Promise<void> = attempt.turn.then(() => {
+        discard(attempt);
+        if (this.#endings.get(key) === ending) this.#endings.delete(key);
+      });
+      this.#endings.set(key, ending);
+    }
+    await this.#endings.get(key);
+  }
+
+  /** Waits for the commits in progress, and deletes all staged files. */
   async close(): Promise<void> {
-    for (const key of this.#attempts.keys()) this.#forget(key);
-    await Promise.all(this.#endings);
-    await this.#replayer.close();
+    this.#isClosed = true;
+    for (const key of this.#attempts.keys()) void this.forget(key);
+    await Promise.all(this.#endings.values());
+    await this.#committer.close();
     this.#context.journal.clear();
   }
 
-  #touch(key: string, ref: JobAttempt): Attempt {
-    const attempt = this.#attempts.get(key) ?? {
-      ref,
-      staged: new StagedPart(this.#context),
-      steps: 0,
-      turn: Promise.resolve(),
-    };
+  #touch(node: string, ref: JobAttempt): Attempt {
+    const key = toCaller(node, ref);
+    const attempt = this.#attempts.get(key) ?? { node, ref, turn: this.#endings.get(key) ?? Promise.resolve() };
     attempt.cancelExpiry?.();
-    attempt.cancelExpiry = this.clock.callAfter(attemptIdleMs, () => this.#forget(key));
+    attempt.cancelExpiry = this.clock.callAfter(attemptIdleMs, () => void this.forget(key));
     this.#attempts.delete(key);
     this.#attempts.set(key, attempt);
     const [oldest = key] = this.#attempts.keys();
-    if (this.#attempts.size > attemptsMax) this.#forget(oldest);
+    if (this.#attempts.size > attemptsMax) void this.forget(oldest);
     return attempt;
   }
 
-  #forget(key: string): void {
-    const attempt = this.#attempts.get(key);
-    if (attempt === undefined) return;
-    this.#attempts.delete(key);
-    attempt.cancelExpiry?.();
-    const ending = attempt.turn.then(() => attempt.staged.discard()).finally(() => this.#endings.delete(ending));
-    this.#endings.add(ending);
+  async #handle(attempt: Attempt, request: Step): Promise<FileReply> {
+    // `end` changes the files of the submitter, so it gets a check of its own.
+    if (!(await this.live.check(attempt.node, attempt.ref, request.ask === 'end'))) return { answer: 'stale' };
+    const [record, steps] = [this.returns.records.get(attempt.ref), attempt.received?.steps ?? 0];
+    if (steps === 0 && record.readDecision() !== undefined) return this.returns.answerAgain(record, request);
+    if (request.step < steps && request.ask === 'stage') return { answer: 'done' };
+    if (request.step !== steps || this.#isClosed) return { answer: 'restart' };
+    attempt.received ??= { staged: new StagedPart(this.#context), draft: new RecordDraft(record), steps };
+    this.#stage(attempt.received, request);
+    return request.ask === 'end' ? this.#commit(attempt, attempt.received) : { answer: 'done' };
   }
 
-  #handle(attempt: Attempt, request: Save | Stage | Apply): Promise<FileReply> {
-    if (request.ask === 'save') return this.#save(attempt, request);
-    return request.ask === 'stage' ? this.#stage(attempt, request) : this.#apply(attempt, request);
-  }
-
-  /** The results come first. A node that has restarted can run an attempt again, and its earlier steps must not count. */
-  async #save(attempt: Attempt, request: Save): Promise<FileReply> {
-    if (request.offset === 0) restart(attempt);
-    const reply = await this.returns.save(attempt.ref, request);
-    attempt.isRepeated = reply.answer === 'fenced' && (await this.returns.isRepeated(attempt.ref, request));
-    return attempt.isRepeated ? { answer: 'done' } : reply;
-  }
-
-  async #stage(attempt: Attempt, { step, changes, pieces }: Stage): Promise<FileReply> {
-    if (attempt.isRepeated === true) return { answer: 'done' };
-    if (step > attempt.steps) return restart(attempt);
-    if (step < attempt.steps) return { answer: 'done' };
-    // After a break, a new service gets the steps of an attempt that is decided. Its results show how.
-    if (step === 0 && (await this.returns.records.get(attempt.ref).readDecision()) !== undefined)
-      return restart(attempt);
-    for (const change of changes) attempt.staged.add(change);
-    withWalker((walker) => {
-      for (const { change, offset, content } of pieces) attempt.staged.write(walker, change, offset, content);
+  #stage(received: Received, { content: results, changes, pieces }: Step): void {
+    if (results !== undefined) this.returns.save(received.draft, results);
+    for (const change of changes) received.staged.add(change);
+    withWalker(() => {
+      for (const { change, offset, content } of pieces) received.staged.write(change, offset, content);
     });
-    attempt.steps += 1;
-    return { answer: 'done' };
+    received.steps += 1;
   }
 
-  async #apply(attempt: Attempt, request: Apply): Promise<FileReply> {
-    const { staged, ref } = attempt;
-    const known = await this.returns.findReply(ref, request);
-    if (known !== undefined || request.steps !== attempt.steps) return { ...restart(attempt), ...known };
-    const record = this.returns.records.get(ref);
-    const { isRecorded, failure } = await this.#replayer.commit(staged, record);
-    if (!isRecorded) return { ...restart(attempt), answer: 'fenced' };
-    staged.discard(true);
-    await record.finish(failure);
+  async #commit(attempt: Attempt, { staged, draft }: Received): Promise<FileReply> {
+    if (draft.bytes === 0) return { answer: 'restart' };
+    const { isRecorded, failure } = await this.#committer.commit(staged, draft);
+    if (!isRecorded) return { answer: 'fenced' };
+    discard(attempt, true);
+    if (failure === undefined) this.#replayed.set(toCaller(attempt.node, attempt.ref), true);
+    else await draft.record.markFailed(failure);
     return { answer: 'done', failure: failure?.slice(0, limits.messageChars) };
   }
 }
 
-function restart(attempt: Attempt): { readonly answer: 'restart' } {
-  attempt.staged.discard();
-  attempt.steps = 0;
-  return { answer: 'restart' };
+function discard(attempt: Attempt, isRecorded = false): void {
+  attempt.received?.staged.discard(isRecorded);
+  attempt.received?.draft.discard();
+  attempt.received = undefined;
 }

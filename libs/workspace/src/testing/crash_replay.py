@@ -1,4 +1,4 @@
-"""Runs the replay of the request on the input, and dies just before a call that changes the disk, or within a write.
+"""Runs the replay of the plans on the input, and dies just before a call that changes the disk, or within a write.
 Arguments: the folder of `das_replay`, and the number of calls that succeed. Exits with 0 if the replay has fewer."""
 
 import json
@@ -31,4 +31,4 @@ for function in 'mkdir rmdir unlink rename write pwrite ftruncate chmod utime fs
     guard(os, function)
 guard(paths.LIBC, 'renameat2')
 os.umask(0)
-sys.exit(bool(steps.replay(json.load(sys.stdin))))
+sys.exit(any(steps.replay_group(json.load(sys.stdin), False)))

@@ -2,52 +2,66 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CopyRefusal } from '@das/contracts';
+import type { ReplayPlan } from '../core/replay/steps.js';
+import { PartRecord, RecordDraft } from '../proofs/part-record.js';
 import { ProofFolder } from '../proofs/proof-folder.js';
-import { StagingJournal, getProgressFile } from '../proofs/staging-journal.js';
+import { StagingJournal } from '../proofs/staging-journal.js';
+import { Committer } from '../service/committer.js';
 import type { Inspector } from '../service/inspector.js';
 import { RefusalError } from '../service/refusal.js';
-import { type ReplayPlan, Replayer } from '../service/replay.js';
+import type { RecordedPlan } from '../service/replay.js';
 import { StagedPart } from '../service/staged-part.js';
-import { withWalker } from '../service/walker.js';
 import type { ViewChange } from '../view/ports.js';
 import { type LocalSource, toVersion } from './local-source.js';
+
+/** Begins the replay of a group in a process that dies after this number of calls. Returns false if the replay has fewer. */
+export function crashReplay(plans: readonly ReplayPlan[], calls: number): boolean {
+  const args = ['-I', '-S', '-B', join(__dirname, 'crash_replay.py'), join(__dirname, '../../python'), `${calls}`];
+  const { status, stderr } = spawnSync('/usr/bin/python3', args, { input: JSON.stringify(plans), encoding: 'utf8' });
+  if (status !== 0 && status !== 9) throw new Error(`the replay has failed: ${stderr}`);
+  return status === 9;
+}
 
 /** Returns the logs of a view to the files of this machine, with the zones of a {@link LocalSource}. */
 export class LocalReplay {
   readonly proofs: ProofFolder;
-  readonly #replayer: Replayer;
+  readonly #committer: Committer;
   readonly #context: ConstructorParameters<typeof StagedPart>[0];
 
   constructor(home: string, source: LocalSource) {
     this.proofs = new ProofFolder({ HOME: home });
-    this.#replayer = new Replayer(this.proofs);
-    const inspector: Pick<Inspector, 'look' | 'claimDuring' | 'toVersion' | 'isOwn'> = {
-      claimDuring: (_, change) => change(),
+    this.#committer = new Committer(this.proofs);
+    const inspector: Pick<Inspector, 'look' | 'claim' | 'release' | 'toVersion' | 'isOwn'> = {
+      claim: () => undefined,
+      release: () => undefined,
       look: (walker, path) => ({ zone: source.findZone(path), ...walker.find(path) }),
       toVersion,
       isOwn: () => true,
     };
     const load = { listBytes: 0, awaitedBytes: 0 };
-    this.#context = { inspector: inspector as Inspector, journal: new StagingJournal(this.proofs), load };
+    this.#context = {
+      inspector: inspector as Inspector,
+      journal: new StagingJournal(this.proofs, this.proofs.path),
+      load,
+    };
   }
 
   /** Returns a refusal, or the text of a failure. `afterRecord` runs between the record and the replay. */
   async apply(
     changes: readonly ViewChange[],
-    afterRecord: (plan: ReplayPlan) => unknown = () => undefined,
+    afterRecord: (plan: RecordedPlan) => unknown = () => undefined,
   ): Promise<CopyRefusal | string | undefined> {
     const staged = new StagedPart(this.#context);
+    const { path, replays } = this.proofs;
+    const draft = new RecordDraft(new PartRecord({ folder: path, proof: path, replays }, 'record'));
+    const readPlan = () => JSON.parse(readFileSync(draft.path, 'utf8')) as ReplayPlan;
+    draft.record.adopt = () => (afterRecord({ ...readPlan(), record: draft.path }), true);
     try {
       for (const { change } of changes) staged.add(change);
       for (const [index, { content }] of changes.entries())
         for (const [start, end] of content?.ranges ?? [])
-          withWalker((walker) => staged.write(walker, index, start, readFileSync(content!.file).subarray(start, end)));
-      const record = async (plan: unknown) => (await afterRecord(plan as ReplayPlan), true);
-      const { failure } = await this.#replayer.commit(staged, {
-        path: '',
-        record,
-        readDecision: async () => undefined,
-      });
+          staged.write(index, start, readFileSync(content!.file).subarray(start, end));
+      const { failure } = await this.#committer.commit(staged, draft);
       staged.discard(true);
       return failure;
     } catch (error) {
@@ -57,16 +71,11 @@ export class LocalReplay {
     }
   }
 
-  /** Begins a replay in a process that dies after this number of calls. Returns false if the replay has fewer. */
-  crash({ stage, batches }: ReplayPlan, calls: number): boolean {
-    const args = ['-I', '-S', '-B', join(__dirname, 'crash_replay.py'), join(__dirname, '../../python'), `${calls}`];
-    const input = JSON.stringify({ batches, progress: getProgressFile(this.proofs, stage) });
-    const { status, stderr } = spawnSync('/usr/bin/python3', args, { input, encoding: 'utf8' });
-    if (status !== 0 && status !== 9) throw new Error(`the replay has failed: ${stderr}`);
-    return status === 9;
+  crash(plan: ReplayPlan, calls: number): boolean {
+    return crashReplay([{ ...plan, progress: join(this.proofs.replays, plan.progress) }], calls);
   }
 
   close(): Promise<void> {
-    return this.#replayer.close();
+    return this.#committer.close();
   }
 }

@@ -13,7 +13,6 @@ import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
-import type { FindNode } from '../service/live-attempts.js';
 import { createProof } from './proofs.js';
 
 /** Returns an attempt of the part that has only this item. */
@@ -32,7 +31,9 @@ export class ServedHome {
   readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
   service!: FileService;
   /** The node for which the cluster knows an attempt. By default, it is the one that has asked last. */
-  findNode: FindNode = async () => this.#asking;
+  findNode: (attempt: JobAttempt) => Promise<string | undefined> = async () => this.#asking;
+  /** The number of attempts in each question to the cluster. */
+  readonly questions: number[] = [];
   #asking = '';
   #proofText: string | undefined;
   proof!: Proof;
@@ -75,7 +76,7 @@ export class ServedHome {
     this.service = await FileService.open(proof, {
       proofs,
       clock,
-      findNode: (attempt) => this.findNode(attempt),
+      findNodes: (attempts) => (this.questions.push(attempts.length), Promise.all(attempts.map(this.findNode))),
       tokens: [this.token],
       note: (message) => this.notes.push(message),
       onEvent: (event) => this.events.push(event),
@@ -86,6 +87,22 @@ export class ServedHome {
   async ask(request: FileRequest, call: Partial<FileCall> = {}): Promise<FileReply> {
     this.#asking = call.node ?? 'lab-2';
     return fileReplySchema.parse(await this.service.answer({ node: this.#asking, ...ofItem(0), request, ...call }));
+  }
+
+  begin(
+    fields: Partial<Extract<FileRequest, { ask: 'begin' }>> = {},
+    call: Partial<FileCall> = {},
+  ): Promise<FileReply> {
+    return this.ask({ ask: 'begin', changing: [], committed: [], paths: [], inputs: [], folders: [], ...fields }, call);
+  }
+
+  /** Sends the only step of a part, unless `fields` say otherwise. */
+  end(
+    fields: Partial<Extract<FileRequest, { ask: 'stage' | 'end' }>> = {},
+    call: Partial<FileCall> = {},
+  ): Promise<FileReply> {
+    const content = fields.step ? undefined : Buffer.from('x');
+    return this.ask({ ask: 'end', step: 0, content, changes: [], pieces: [], ...fields }, call);
   }
 
   async stat(path: string): Promise<PathFacts> {

@@ -66,13 +66,13 @@ export class NodeStreams {
   /** After a failure, such as a full disk, the stream refuses all requests, and the next one tries again. */
   async #openService(): Promise<FileService['answer']> {
     const { proof, proofs, client, note } = this.served;
-    const findNode = (attempt: JobAttempt): Promise<string | undefined> => this.#findNode(attempt);
+    const findNodes = (attempts: JobAttempt[]) => this.#findNodes(attempts);
     try {
       const service = await (this.#service ??= FileService.open(proof, {
         proofs,
         clock: client.clock,
         onEvent: ({ node, workFolders }) => this.#announce(node, workFolders),
-        findNode,
+        findNodes,
         note,
         tokens: this.served.listTokens(),
         storage: tryOr(() => new FolderObjectStorage(join(this.served.getHome(), 'objects')), undefined),
@@ -95,17 +95,17 @@ export class NodeStreams {
   }
 
   /** Outlasts an outage, because the node would otherwise lose the work of its part. */
-  async #findNode(attempt: JobAttempt): Promise<string | undefined> {
+  async #findNodes(attempts: JobAttempt[]): Promise<(string | null)[]> {
     const [{ client, job }, { signal }] = [this.served, this.#stopped];
     while (!signal.aborted) {
       try {
-        return (await client.call(api.findAttemptNode, { job, ...attempt }, { signal })).node;
+        return (await client.call(api.findAttemptNodes, { job, attempts }, { signal })).nodes;
       } catch (error) {
         if (isFinalError(error)) break;
         await sleep(client.clock, retryMs, signal);
       }
     }
-    return undefined;
+    return [];
   }
 
   #noteViolation(node: string, violation: string): void {

@@ -1,4 +1,5 @@
 /// <reference types="jest" />
+import { partIdSchema } from '@das/contracts';
 import { type NewScenario, node1 } from './scenario.js';
 
 export function liveAttemptRules(given: NewScenario): void {
@@ -11,6 +12,19 @@ export function liveAttemptRules(given: NewScenario): void {
       expect([await find(1), await find(2), await find(1, 2)]).toEqual([node1, undefined, undefined]);
       await s.save(job, { ended: [[part, 1]] });
       expect(await find(1)).toBeUndefined();
+    });
+
+    it('answers for several attempts, even if some of them cannot exist', async () => {
+      const s = await given();
+      const [job, part] = await s.start();
+      const invented = [`map:0-${'9'.repeat(30)}`, 'map:0-1~99999'].map((id) => ({ part: partIdSchema.parse(id) }));
+      const attempts = [...invented, { generation: 2 ** 50 }, {}, { attempt: 2 }].map((fields) => ({
+        generation: 1,
+        part,
+        attempt: 1,
+        ...fields,
+      }));
+      expect(await s.store.findLiveAttempts({ job, attempts })).toEqual({ nodes: [null, null, null, node1, null] });
     });
 
     it('returns the node of an attempt that was lost with this node, until its part has a later attempt', async () => {

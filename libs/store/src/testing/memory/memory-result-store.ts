@@ -7,7 +7,7 @@ import * as events from './events.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
 import * as output from './command-output.js';
-import { findLiveAttempt } from './live-attempts.js';
+import { findLiveAttempt, findLiveAttempts } from './live-attempts.js';
 import * as locks from './locks.js';
 import * as nodes from './nodes.js';
 import * as objects from './objects.js';
@@ -34,6 +34,7 @@ const handlers = {
   ...work,
   changeJob,
   findLiveAttempt,
+  findLiveAttempts,
   readTimeline,
   reserveStarts,
 };

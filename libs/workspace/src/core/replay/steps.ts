@@ -54,6 +54,13 @@ export type Step = { readonly path: string } & (
     }
 );
 
+/** All that another process needs to complete a replay. It is JSON. */
+export interface ReplayPlan {
+  /** The name of the file of progress. */
+  readonly progress: string;
+  readonly batches: readonly (readonly Step[])[];
+}
+
 /**
  * Divides steps into batches, after each of which the replay stores its progress. No step of a batch changes the meaning of another one's
  * paths. So the disk shows for each of them whether it was made, and most plans need one flush.

@@ -1,0 +1,51 @@
+/* Parts that end together are checked against one state of the disk (ADR 125). So none of them may depend on the changes of another. */
+import type { FileChange } from '@das/contracts';
+import { getParent } from '../path-names.js';
+
+/** The paths on which the check and the replay of a log depend. */
+export interface UsedNames {
+  /** The log needs or changes the state of these paths, and of all below them. */
+  readonly exclusive: ReadonlySet<string>;
+  /** These only have to be folders, or to become folders. */
+  readonly shared: ReadonlySet<string>;
+}
+
+/** Limits the time for which a group holds the lock. */
+const partsMax = 64;
+
+/** Some file systems have several spellings for one name. */
+const unifySpelling = (path: string): string => path.normalize().toUpperCase();
+
+/** Returns the paths that decide whether a log can join a group. */
+export function listUsedNames(log: readonly FileChange[]): UsedNames {
+  const [exclusive, shared] = [new Set<string>(), new Set<string>()];
+  for (const change of log) {
+    const isShared = change.kind === 'folder' || (change.kind === 'expect' && change.seen === 'folder');
+    for (const path of (change.kind === 'rename' ? [change.from, change.path] : [change.path]).map(unifySpelling)) {
+      if (!isShared) exclusive.add(path);
+      for (let folder = isShared ? path : getParent(path); !shared.has(folder); folder = getParent(folder))
+        shared.add(folder);
+    }
+  }
+  return { exclusive, shared };
+}
+
+/** Divides the waiting parts into the next group and the rest. The first part is always in the group. */
+export function selectGroup<Part extends { readonly names: UsedNames }>(
+  waiting: readonly Part[],
+): [group: Part[], rest: Part[]] {
+  const [group, rest]: [Part[], Part[]] = [[], []];
+  for (const part of waiting) {
+    const fits = group.length < partsMax && !group.some(({ names }) => areInConflict(names, part.names));
+    (fits ? group : rest).push(part);
+  }
+  return [group, rest];
+}
+
+const areInConflict = (one: UsedNames, other: UsedNames): boolean =>
+  overlap(one.exclusive, other.exclusive) ||
+  overlap(one.exclusive, other.shared) ||
+  overlap(one.shared, other.exclusive);
+
+const overlap = (one: ReadonlySet<string>, other: ReadonlySet<string>): boolean =>
+  one.size > other.size ? overlap(other, one) : [...one].some((path) => other.has(path));

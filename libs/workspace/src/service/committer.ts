@@ -1,0 +1,120 @@
+import { yieldTurn } from '@das/platform/basics';
+import { type UsedNames, selectGroup } from '../core/replay/groups.js';
+import { divideIntoBatches } from '../core/replay/steps.js';
+import type { RecordDraft } from '../proofs/part-record.js';
+import type { ProofFolder } from '../proofs/proof-folder.js';
+import { Helper, type PartOutcome, type SealedChange } from './helper.js';
+import { RefusalError, toRefusal } from './refusal.js';
+import { type RecordedPlan, getReplayLock, replayPlans } from './replay.js';
+import type { StagedPart } from './staged-part.js';
+import { withWalker } from './walker.js';
+
+/** `failure` describes the state after a step has failed. */
+export type CommitOutcome = { readonly isRecorded: boolean; readonly failure?: string | undefined };
+
+interface Member {
+  readonly staged: StagedPart;
+  readonly draft: RecordDraft;
+  readonly changes: readonly SealedChange[];
+  readonly names: UsedNames;
+  readonly settle: () => void;
+  outcome: CommitOutcome | { readonly error: unknown };
+}
+
+interface Planned {
+  readonly member: Member;
+  readonly plan: RecordedPlan;
+}
+
+/**
+ * Checks, records and replays staged parts under a lock that also holds against other processes of the user (ADR 106). The parts that arrive
+ * meanwhile form the next group, which shares the lock and the flushes (ADR 125). Each part still has its own record and its own outcome.
+ */
+export class Committer {
+  readonly #helper = new Helper();
+  #waiting: Member[] = [];
+  #isBusy = false;
+
+  constructor(private readonly proofs: ProofFolder) {}
+
+  /** The caller discards both arguments afterwards. @throws RefusalError and file system errors; the real files are unchanged then. */
+  async commit(staged: StagedPart, draft: RecordDraft): Promise<CommitOutcome> {
+    const sealed = await staged.seal();
+    const { outcome } = await new Promise<Member>((resolve) => {
+      const member: Member = {
+        ...sealed,
+        staged,
+        draft,
+        outcome: { isRecorded: false },
+        settle: () => resolve(member),
+      };
+      this.#waiting.push(member);
+      if (!this.#isBusy) void this.#commitAll();
+    });
+    if ('error' in outcome) throw outcome.error;
+    return outcome;
+  }
+
+  close(): Promise<void> {
+    return this.#helper.close();
+  }
+
+  async #commitAll(): Promise<void> {
+    this.#isBusy = true;
+    while (this.#waiting.length > 0) {
+      // The parts that have arrived together join, and those of the last group delete their staged files.
+      await yieldTurn();
+      const [group, rest] = selectGroup(this.#waiting);
+      this.#waiting = rest;
+      await this.#commitGroup(group);
+      for (const { settle } of group) settle();
+    }
+    this.#isBusy = false;
+  }
+
+  async #commitGroup(group: readonly Member[]): Promise<void> {
+    const recorded = await this.#record(group).catch((error: unknown) => {
+      for (const member of group) member.outcome = { error };
+      return [];
+    });
+    const plans = recorded.map(({ plan }) => plan);
+    const failures = await replayPlans(this.#helper, this.proofs, plans);
+    for (const [at, { member }] of recorded.entries()) member.outcome = { isRecorded: true, failure: failures[at] };
+  }
+
+  /** Takes the lock, and returns the parts that have got a record. @throws if the helper fails; no part has a record then. */
+  async #record(group: readonly Member[]): Promise<Planned[]> {
+    const lock = getReplayLock(this.proofs);
+    const sealed = await this.#helper.ask('seal', { parts: group.map(({ changes }) => changes), lock });
+    const planned = withWalker(() => group.flatMap((one, at) => continuePart(one, sealed[at]!, () => [planPart(one)])));
+    const parts = planned.map(({ member, plan }) => ({
+      draft: member.draft.path,
+      progress: `${this.proofs.replays}/${plan.progress}`,
+      rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
+    }));
+    const prepared = await this.#helper.ask('prepare', { parts });
+    return planned.flatMap((one, at) => {
+      const { draft } = one.member;
+      return continuePart(one.member, prepared[at]!, () => (draft.record.adopt(draft) ? [one] : []));
+    });
+  }
+}
+
+function planPart(member: Member): Planned {
+  const { staged, draft } = member;
+  const plan = { batches: divideIntoBatches(staged.checkAndClaim()), progress: staged.stage.begin(draft.record.path) };
+  draft.addPlan(plan);
+  return { member, plan: { ...plan, record: draft.record.path } };
+}
+
+/** Runs `next` unless the helper has reported a failure for the part. A failure ends only this part. */
+function continuePart(member: Member, { code, path, openPath }: PartOutcome, next: () => Planned[]): Planned[] {
+  try {
+    if (openPath !== undefined) throw new RefusalError({ kind: 'shared', path: openPath, detail: 'open' });
+    if (code !== undefined) throw new RefusalError(toRefusal({ code }, path ?? undefined));
+    return next();
+  } catch (error) {
+    member.outcome = { error };
+    return [];
+  }
+}
