@@ -35,8 +35,8 @@ it('the second machine has neither the account, the files nor the programs of th
 
 it('a first and a second job on a copy cost the recorded requests and bytes', async () => {
   const parts = 10;
-  // A slow part renews its guesses, and questions that arise together share a request.
-  const timed = new Set(['request stat', 'request read']);
+  // A slow part renews its guesses, and questions that arise together share a request. The first part can be a second attempt.
+  const timed = new Set(['request stat', 'request read', 'request recover', 'HTTP request']);
   await site.run(`mkdir -p ~/counts/out; cd ~/counts; for i in $(seq ${parts}); do seq 1000 > $i.txt; done`);
   for (const scenario of ['a first job on a copy', 'a second job on a copy']) {
     const probe = 'NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
@@ -52,7 +52,10 @@ it('a first and a second job on a copy cost the recorded requests and bytes', as
       );
     // In the first job, a part can begin before its predecessor has shown the habits.
     const ofWork = scenario.includes('first') ? atMost : exactly;
-    expectCounts(`${scenario}, in ${parts} parts`, { ...toCounts(work, ofWork), ...toCounts(software, atMost) });
+    expectCounts(`${scenario}, in ${parts} parts`, {
+      ...toCounts({ ...Object.fromEntries([...timed].map((name) => [name, 0])), ...work }, ofWork),
+      ...toCounts(software, atMost),
+    });
   }
 });
 

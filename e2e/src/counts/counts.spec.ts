@@ -3,13 +3,14 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { api } from '@das/contracts';
+import { api, partIdSchema } from '@das/contracts';
 import { startProcess } from '../support/command-line.js';
 import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, dasProgram, script, until } from '../support/harness.js';
 import { pythons, runChecked, sdk } from '../python/pytest.js';
 import { exactly, expectCounts, roughly } from './gate.js';
 import { countCalls, divideByParts, divideBySeconds, nodeProbe } from './node-counts.js';
+import { countService } from './service-counts.js';
 
 const parts = 100;
 const idleMs = 8_000;
@@ -48,6 +49,28 @@ it('a part costs the recorded calls', async () => {
     expect(await running.node(1).view(id)).toMatchObject({ state: 'succeeded' });
   });
   expectCounts('a part of one item', divideByParts(calls, parts));
+});
+
+it.each([
+  ['the files of one part on a copy', 1],
+  ['the files of 64 parts on a copy at once', 64],
+])('%s cost the recorded calls', async (scenario, size) => {
+  const { id } = await running
+    .node(1)
+    .submit({ code: script('def map(n):\n    return n\n'), input: { range: [0, 1] } });
+  await running.node(1).text(api.followEvents, { job: id });
+  const attempts = Array.from({ length: size }, (_, at) => ({
+    generation: 1,
+    part: partIdSchema.parse(`map:${at}-${at + 1}`),
+    attempt: 1,
+  }));
+  // The statements are those of one question of the service.
+  const calls = await countCalls(running, async () => {
+    for (let count = 0; count < parts; count += 1)
+      await running.node(1).text(api.findAttemptNodes, { job: id, attempts });
+  });
+  const ofService = await countService(size).finally(() => jest.restoreAllMocks());
+  expectCounts(scenario, { ...divideByParts(calls, parts), ...ofService });
 });
 
 it('a call of the Python client costs the recorded calls', async () => {

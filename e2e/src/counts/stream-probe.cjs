@@ -1,4 +1,5 @@
 // Counts the frames of a file service, and writes the counts to the file COUNTS_FILE at its exit. Node.js loads it with `--require`.
+const { subscribe } = require('node:diagnostics_channel');
 const { writeFileSync } = require('node:fs');
 
 const counts = { work: {}, software: { 'software: kB': 0, 'software: requests': 0 } };
@@ -7,11 +8,16 @@ const { parse, stringify } = JSON;
 
 /** Only the requests about the work are exact. All others depend on the programs of the machine. */
 function isAboutWork({ ask, path, paths, extents }) {
+  if (ask === 'begin') return true;
   const named = path ?? paths?.at(-1) ?? extents?.[0].path;
   return named === undefined ? ask !== 'profile' : named.startsWith(`${process.cwd()}/`);
 }
 
 const add = (group, name, value) => (group[name] = (group[name] ?? 0) + value);
+
+subscribe('http.client.request.start', ({ request }) => {
+  if (request.path.endsWith('/attempts')) add(counts.work, 'HTTP request', 1);
+});
 
 JSON.parse = (...args) => {
   const head = parse(...args);
@@ -23,7 +29,7 @@ JSON.parse = (...args) => {
 };
 
 JSON.stringify = (head, ...rest) => {
-  for (const { content = 0 } of head?.answer === 'read' ? head.extents : [])
+  for (const { content = 0 } of ['read', 'begin'].includes(head?.answer) ? head.extents : [])
     if (kinds.get(head.id)) add(counts.work, 'bytes of inputs', content);
     else add(counts.software, 'software: kB', Math.ceil(content / 1_000));
   return stringify(head, ...rest);

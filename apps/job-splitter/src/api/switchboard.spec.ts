@@ -7,6 +7,7 @@ import {
   type FilePollReply,
   type JobView,
   switchboardLimits,
+  checkedAttemptsMax,
   filesServed,
   findLiveAttempt,
   findLiveAttempts,
@@ -124,9 +125,9 @@ describe('the switchboard of files', () => {
     await api.bus.handle(findLiveAttempts, async (asked) => ({
       nodes: asked.attempts.map(({ attempt }) => (attempt === 1 ? api.bus.node : null)),
     }));
-    const attempts = [1, 2].map((attempt) => ({ generation: 1, part, attempt }));
+    const attempts = Array.from({ length: checkedAttemptsMax }, (_, at) => ({ generation: 1, part, attempt: at + 1 }));
     const { body } = await post(`/v1/jobs/${await submit(key)}/workspace/attempts`, { attempts }, key);
-    expect(body).toEqual({ nodes: ['node-1', null] });
+    expect(body).toEqual({ nodes: ['node-1', ...attempts.slice(1).map(() => null)] });
   });
 
   it('serves a request that offers HTTP/2 as an ordinary one', async () => {

@@ -24,6 +24,7 @@ export const findAttemptNodes = defineRoute({
     'An attempt that has ended has null.',
   http: 'POST /v1/jobs/{id}/workspace/attempts',
   scope: 'submit',
+  bodyBytesMax: 256 * checkedAttemptsMax,
   request: ofJob.extend({ attempts: z.array(jobAttemptSchema).max(checkedAttemptsMax) }),
   reply: z.object({ nodes: z.array(nodeIdSchema.nullable()) }),
 });
