@@ -166,7 +166,7 @@ const usedPaths = z.array(z.tuple([path, extentIndexes])).max(profileLimits.path
 export type UsedPaths = z.infer<typeof usedPaths>;
 
 /** A part asks ahead for the attributes of at most this number of folders. */
-export const outputFoldersMax = 2;
+const guessedFoldersMax = 8;
 
 /**
  * One step of the return of a part. The results come first, then all changes, and then all pieces. A piece names its change by the index in
@@ -194,7 +194,7 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     committed: several(jobAttemptSchema).describe('the attempts whose records are no longer needed'),
     paths: several(path).describe('as for `stat`'),
     inputs: several(path).describe('those of `paths` whose content is wanted, if it is small'),
-    folders: z.array(path).max(outputFoldersMax).describe('as for `attributes`'),
+    folders: z.array(path).max(guessedFoldersMax).describe('as for `attributes`'),
   }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
@@ -289,7 +289,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     mustRecover: z.boolean().describe('the part can have run before, so `recover` must precede its items'),
     facts: several(pathFactsSchema),
     extents: several(z.object({ path, content })),
-    plainFolders: z.array(path).max(outputFoldersMax).describe('those of `folders` that have no attributes'),
+    plainFolders: z.array(path).max(guessedFoldersMax).describe('those of `folders` that have no attributes'),
   }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({

@@ -5,6 +5,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { Proof } from '../core/proof.js';
 import { createProof } from '../testing/proofs.js';
+import { RecordDraft } from './part-record.js';
 import { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proof-folder.js';
 import { tidyProofs } from '../service/tidy-proofs.js';
 
@@ -78,8 +79,8 @@ describe('a proof', () => {
     const record = proofs
       .getRecords((await store()).id)
       .get({ generation: 1, part: formatPartId('map', 0, 1, 0), attempt: 1 });
-    await record.save(0, Buffer.of());
-    await Promise.all(Array.from({ length: 8 }, () => record.finish('no space')));
+    new RecordDraft(record).append(Buffer.of());
+    await Promise.all(Array.from({ length: 8 }, () => record.markFailed('no space')));
     expect(await record.readOutcome()).toEqual({ failure: 'no space' });
   });
 });

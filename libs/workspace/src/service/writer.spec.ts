@@ -253,7 +253,7 @@ describe('no staged file remains', () => {
 
   it('if a flush fails while a large file arrives', async () => {
     const fail = (_: number, done: fs.NoParamCallback) => done(Object.assign(new Error('lost'), { code: 'EIO' }));
-    jest.spyOn(fs, 'fdatasync').mockImplementation(fail as never);
+    jest.spyOn(fs, 'fdatasync').mockImplementation(fail);
     expect([await send([file('p/a', 'x'.repeat(2 ** 24))]), home.listAll()]).toEqual(['submitterDisk', ['old']]);
   });
 

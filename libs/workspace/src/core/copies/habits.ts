@@ -1,10 +1,11 @@
-import { filePathCharsMax, outputFoldersMax } from '@das/contracts';
+import { filePathCharsMax } from '@das/contracts';
 import { getName } from '../path-names.js';
 
 /** Stands for the stem of an item. No path contains it. */
 const stemMark = '\0';
 const habitsMax = 32;
 const guessesMax = 4_096;
+const outputFoldersMax = 2;
 const fewItems = 16;
 /** A stem begins and ends at one of these characters, or at an end of a name. */
 const boundary = /[._-]/g;
