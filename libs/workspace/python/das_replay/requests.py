@@ -92,7 +92,10 @@ def seal_file(staged: int, change: Json) -> None:
 
 def lock(file: str) -> None:
     if not held:
-        os.makedirs(os.path.dirname(file), 0o700, exist_ok=True)
+        if not os.path.exists(file):
+            os.makedirs(os.path.dirname(file), 0o700, exist_ok=True)
+            # Without this folder, each recorded replay would seem complete.
+            flush_own_names([os.path.dirname(file)])
         # Some cluster file systems have no locks. The steps still check each entry.
         with closing(os.open(file, os.O_RDWR | os.O_CREAT, 0o600)) as handle:
             with suppress_unsupported():

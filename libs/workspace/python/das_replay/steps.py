@@ -25,10 +25,11 @@ from .paths import (
 
 
 def replay_group(plans: list[Json], is_resumed: bool) -> list[Json]:
-    """Returns the outcome of each plan. A replay without its file of progress is complete."""
+    """Returns the outcome of each plan. A resumed replay without its file of progress is complete."""
     group = Group(len(plans))
+    complete = contextlib.suppress(FileNotFoundError) if is_resumed else contextlib.nullcontext()
     for part, plan in enumerate(plans):
-        with group.blame([part]), contextlib.suppress(FileNotFoundError), open(plan['progress'], 'r+b', 0) as progress:
+        with group.blame([part]), complete, open(plan['progress'], 'r+b', 0) as progress:
             group.outcomes[part] = replay(plan['batches'], progress, is_resumed)
             for folder in list_folders(plan['batches'][-1:]):
                 group.add_folder(part, folder)
@@ -36,19 +37,23 @@ def replay_group(plans: list[Json], is_resumed: bool) -> list[Json]:
         if not outcome:
             with group.blame([part]), contextlib.suppress(FileNotFoundError):
                 os.unlink(plans[part]['progress'])
-    # After a power cut, a replay that seems incomplete could undo later changes.
-    flush_own_names(plan['progress'] for plan in plans)
+    # After a power cut, a replay that seems incomplete could undo later changes. But all changes are on the disk, so an
+    # error here must not fail their items.
+    with contextlib.suppress(OSError):
+        flush_own_names(plan['progress'] for plan in plans)
     return group.outcomes
 
 
 def replay(batches: list[list[Json]], progress: BinaryIO, is_resumed: bool) -> Json:
-    """`progress` has one byte for each batch that has begun. The first byte needs no flush, because a resumed replay
-    assumes it. The caller flushes the folders of the last batch. Returns the step that has failed, if any."""
+    """`progress` has one byte for each batch that has begun. The caller flushes the folders of the last batch.
+    Returns the step that has failed, if any."""
     marks, count = len(progress.read()), 0
-    begun = max(marks, int(is_resumed))
+    # The first mark needs no flush if a resumed replay can assume it.
+    assumed = int(bool(batches) and all(map(is_creation, batches[0])))
+    begun = max(marks, assumed if is_resumed else 0)
     for index, batch in enumerate(batches):
         if index >= marks:
-            mark_batch(progress, batches[index - 1 : index] if index > 0 else [])
+            mark_batch(progress, batches, index, index >= assumed)
         for step in batch:
             try:
                 if index >= begun - 1:
@@ -61,11 +66,17 @@ def replay(batches: list[list[Json]], progress: BinaryIO, is_resumed: bool) -> J
     return {}
 
 
-def mark_batch(progress: BinaryIO, previous: list[list[Json]]) -> None:
-    for folder in list_folders(previous):
+def is_creation(step: Json) -> bool:
+    """The new name of such a step shows whether it was made, even if somebody has deleted its staged file."""
+    return step['kind'] == 'folder' or (step['kind'] == 'place' and 'replaced' not in step)
+
+
+def mark_batch(progress: BinaryIO, batches: list[list[Json]], index: int, needs_flush: bool) -> None:
+    for folder in list_folders(batches[index - 1 : index] if index > 0 else []):
         flush_folder(folder)
-    progress.write(b'.')
-    if previous:
+    # Unlike a write, this needs no space on a full disk.
+    progress.truncate(index + 1)
+    if needs_flush:
         os.fsync(progress.fileno())
 
 

@@ -133,3 +133,16 @@ it('resumes a replay whose first mark a power cut has lost', async () => {
   };
   expect([await endTogether(create('a')), readAll()]).toEqual([['done'], { a: '0', old: 'old' }]);
 });
+
+it('does not report an append as made if its staged file was deleted before the replay began', async () => {
+  beforeReplay = async (_, helper) => {
+    await helper.close();
+    for (const name of readdirSync(at('')).filter((one) => one !== 'old')) rmSync(at(name));
+  };
+  expect([await endTogether(append('old')), readAll()]).toEqual([['failed'], { old: 'old' }]);
+});
+
+it('does not take a first replay for complete if its file of progress is lost', async () => {
+  beforeReplay = (plans) => rmSync(plans[0]!.progress);
+  expect(await endTogether(create('a'), create('b'))).toEqual(['failed', 'done']);
+});

@@ -22,3 +22,10 @@ it.each<[string, FileChange, FileChange]>([
 );
 
 it('limits a group', () => expect(divide(Array.from({ length: 65 }, () => folder('/p')))).toEqual([64, 1]));
+
+it('keeps few names of a log with very many folders, and lets it commit alone', () => {
+  const names = listUsedNames(Array.from({ length: 5_000 }, (_, at) => remove(`/p/${at}/a`)));
+  expect([names.shared.size, selectGroup([{ names }, { names: listUsedNames([folder('/q')]) }])[1].length]).toEqual([
+    1, 1,
+  ]);
+});

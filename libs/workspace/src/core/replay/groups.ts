@@ -12,6 +12,9 @@ export interface UsedNames {
 
 /** Limits the time for which a group holds the lock. */
 const partsMax = 64;
+/** A log with more folders commits alone. A hostile one could name millions. */
+const foldersMax = 4_096;
+const allNames: UsedNames = { exclusive: new Set(['/']), shared: new Set(['/']) };
 
 /** Some file systems have several spellings for one name. */
 const unifySpelling = (path: string): string => path.normalize().toUpperCase();
@@ -26,6 +29,7 @@ export function listUsedNames(log: readonly FileChange[]): UsedNames {
       for (let folder = isShared ? path : getParent(path); !shared.has(folder); folder = getParent(folder))
         shared.add(folder);
     }
+    if (shared.size > foldersMax) return allNames;
   }
   return { exclusive, shared };
 }
