@@ -73,7 +73,9 @@ export class JournalFolder {
   async fenceAndRead(name: string): Promise<string | undefined> {
     const path = join(this.path, name + fence);
     await writeFile(path, 'x', { flag: 'r+' }).catch(ignoreMissing);
-    const text = await this.read(name);
+    let text = await this.read(name);
+    // The worker still appends the end of its item. A read at that moment is cut off, which would look like damage.
+    for (let earlier; text !== earlier;) [earlier, text] = [text, await this.read(name)];
     return text === '' ? access(path).then(() => text, ignoreMissing) : text;
   }
 
