@@ -26,6 +26,27 @@ it('parts that start together read their items from any place in a block', async
   expect(pages.map(({ raw }) => decodeText(raw))).toEqual(starts.map((from) => createLines(from, from + 3)));
 });
 
+it.each([1, 64])('%d parts at once need the statements of one', async (count) => {
+  const job = await scenario.createWithItems(createLines(0, 100), 100);
+  const query = jest.spyOn(pg.Client.prototype, 'query');
+  const takeCount = (): number => query.mock.calls.splice(0).length;
+  const parts = await scenario.assign(job, [...Array(count + 1).keys()]);
+  const assign = takeCount();
+  await Promise.all(parts.map((_, from) => store.readItems({ job, generation: 1, from, to: from + 1 })));
+  const read = takeCount();
+  await Promise.all(parts.map((part) => store.findLiveAttempt({ job, generation: 1, part, attempt: 1 })));
+  const check = takeCount();
+  await Promise.all(parts.map((part) => scenario.commit(job, part)));
+  expect({ assign, read, check, commit: takeCount() }).toEqual({ assign: 5, read: 2, check: 2, commit: 6 });
+});
+
+it('a part searches its own block if a concurrent search has not found it', async () => {
+  const job = await scenario.createWithItems(createLines(0, 10), 10);
+  const read = (from: number, to: number) => store.readItems({ job, generation: 1, from, to });
+  const [beyond, inside] = await Promise.all([read(10, 11), read(2, 4)]);
+  expect([decodeText(beyond.raw), decodeText(inside.raw)]).toEqual(['', createLines(2, 4)]);
+});
+
 it('the commits of long parts wait for each other, and the commit of a short part does not wait', async () => {
   const job = await scenario.create();
   const [first, short, second] = await scenario.assign(job, [0, 3, 6, 10]);

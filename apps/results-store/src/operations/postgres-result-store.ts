@@ -6,7 +6,6 @@ import { sleep } from '@das/platform';
 import type { Database } from '../database/database.js';
 import { sql } from '../database/sql.js';
 import * as plans from './save-plan.js';
-import { BlockCache } from '../tables/block-cache.js';
 import * as code from './code.js';
 import { createJob } from './create-job.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
@@ -28,7 +27,7 @@ import * as output from './reads/command-output.js';
 import { changeJob, reserveStarts } from './pace.js';
 import { PolicyTable } from './policy-table.js';
 import { checkClaim } from './reads/claims.js';
-import { findLiveAttempt, findLiveAttempts } from './reads/live-attempts.js';
+import { createLiveAttemptFinder, findLiveAttempts } from './reads/live-attempts.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -63,7 +62,6 @@ const handlers = {
   changeJob,
   createJob,
   deleteJob,
-  findLiveAttempt,
   findLiveAttempts,
   readOutput,
   readTimeline,
@@ -94,10 +92,10 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
     private readonly storage: ObjectStorage | undefined,
     private readonly end: () => Promise<void>,
   ) {
-    const blocks = new BlockCache();
     super(db, {
       ...handlers,
-      readItems: (_, request) => items.readItems(db, blocks, request),
+      findLiveAttempt: createLiveAttemptFinder(db),
+      readItems: items.createItemReader(),
       putObjectPage: (_, request, raw) => objects.putObjectPage(db, requireStorage(storage), request, raw),
       hashObject: async (_, { key }) => ({ digest: await requireStorage(storage).hash?.(key) }),
       sealObject: (_, request) => objects.sealObject(db, requireStorage(storage), request),

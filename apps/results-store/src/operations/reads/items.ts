@@ -4,7 +4,7 @@ import { MoreThan } from 'typeorm';
 import type { Database } from '../../database/database.js';
 import { BlockEntity } from '../../database/entities.js';
 import { inline, sql } from '../../database/sql.js';
-import type { BlockCache } from '../../tables/block-cache.js';
+import { BlockCache } from '../../tables/block-cache.js';
 import { findJob } from '../../tables/job-rows.js';
 import { decompress } from '../../tables/compression.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
@@ -23,14 +23,27 @@ interface HeadRow {
   readonly bytes: number;
 }
 
-export async function readItems(
-  db: Database,
-  cache: BlockCache,
-  request: StoreRequest<'readItems'>,
-): StoreReply<'readItems'> {
+/** Returns a handler for `readItems`, with a cache of its own. */
+export function createItemReader(): StoreOperation<'readItems'> {
+  const [cache, searches] = [new BlockCache(), new Map<string, Promise<HeadRow[]>>()];
+  // Small parts that start together usually lie in one block, so one search finds it for all.
+  const search = async (db: Database, request: StoreRequest<'readItems'>): Promise<HeadRow[]> => {
+    const key = `${request.job} ${request.generation}`;
+    const running = searches.get(key);
+    if (running === undefined) {
+      searches.set(key, findHeads(db, request));
+      return searches.get(key)!.finally(() => searches.delete(key));
+    }
+    const found = (await running.catch(() => [])).find(({ from, to }) => from <= request.from && request.to <= to);
+    return found ? [found] : findHeads(db, request);
+  };
+  return async (db, request) => readPage(db, cache, request, await search(db, request));
+}
+
+function findHeads(db: Database, request: StoreRequest<'readItems'>): Promise<HeadRow[]> {
   const { from, to, generation } = request;
   const ofInput = sql`job_no = input.no and generation = input.generation`;
-  const heads = await db.query<HeadRow>(
+  return db.query<HeadRow>(
     sql`select input.no as "jobNo", input.generation, head.* from jobs j join jobs input on input.no = coalesce(j.input_of, j.no)
      cross join lateral (select no, from_item as "from", to_item as "to", bytes from blocks
        where ${ofInput} and to_item > ${from}
@@ -38,7 +51,15 @@ export async function readItems(
        order by to_item limit ${inline(blocksPerReadMax)}) head
      where j.id = ${request.job} and j.generation = ${generation}::bigint order by head."to"`,
   );
-  if (heads.length === 0) await findJob(db.query, request.job);
+}
+
+async function readPage(
+  db: Database,
+  cache: BlockCache,
+  { job, from, to }: StoreRequest<'readItems'>,
+  heads: readonly HeadRow[],
+): StoreReply<'readItems'> {
+  if (heads.length === 0) await findJob(db.query, job);
   // The first block does not count, because most of its items may come before `from`.
   let bytes = -(heads[0]?.bytes ?? 0);
   const wanted = heads.filter((head) => (bytes += head.bytes) - head.bytes < limits.pageBytesMax);

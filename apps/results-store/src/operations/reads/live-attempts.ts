@@ -1,14 +1,31 @@
+import type { AttemptRef } from '@das/contracts';
+import type { JobId, NodeId } from '@das/kernel';
 import { findLiveNode } from '@das/store';
+import type { Database } from '../../database/database.js';
 import { findFacts } from '../../tables/job-rows.js';
-import { findOpenParts, openPartOfAttempt, toPartKey } from '../../tables/part-rows.js';
-import type { StoreOperation } from '../operation.js';
+import { findOpenParts, toPartKey } from '../../tables/part-rows.js';
+import { GroupCommit } from '../group-commit.js';
+import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
 
-export const findLiveAttempt: StoreOperation<'findLiveAttempt'> = async ({ query }, attempt) => {
-  const job = await findFacts(query, attempt.job);
-  return { node: job && findLiveNode(job, await openPartOfAttempt(query, job.no, attempt), attempt) };
-};
+/** Returns a handler for `findLiveAttempt`. Each part in place asks once, so the questions that arrive during one read share the next. */
+export function createLiveAttemptFinder(db: Database): StoreOperation<'findLiveAttempt'> {
+  const questions = new GroupCommit(async (all: readonly AttemptRef[]) => {
+    const nodes = new Map<AttemptRef, NodeId | undefined>();
+    const findOfJob = async (job: JobId): Promise<void> => {
+      const attempts = all.filter((one) => one.job === job);
+      const found = await findLiveAttempts(db, { job, attempts });
+      attempts.forEach((one, at) => nodes.set(one, found.nodes[at] ?? undefined));
+    };
+    await Promise.all(Array.from(new Set(all.map(({ job }) => job)), findOfJob));
+    return all.map((one) => ({ node: nodes.get(one) }));
+  });
+  return async (_, task) => questions.submit({ task, key: `${task.job} ${task.part}`, alone: false, bytes: 0 });
+}
 
-export const findLiveAttempts: StoreOperation<'findLiveAttempts'> = async ({ query }, { job: id, attempts }) => {
+export async function findLiveAttempts(
+  { query }: Database,
+  { job: id, attempts }: StoreRequest<'findLiveAttempts'>,
+): StoreReply<'findLiveAttempts'> {
   const job = await findFacts(query, id);
   if (job === undefined) return { nodes: attempts.map(() => null) };
   const keys = attempts.flatMap(({ part }) => toPartKey(job.no, job.generation, part) ?? []);
@@ -16,4 +33,4 @@ export const findLiveAttempts: StoreOperation<'findLiveAttempts'> = async ({ que
   const valid = keys.filter(({ f, t, r }) => Number.isSafeInteger(Math.max(f, t)) && r < 2 ** 15);
   const parts = new Map((await findOpenParts(query, valid)).map(({ part }) => [part.part, part]));
   return { nodes: attempts.map((one) => findLiveNode(job, parts.get(one.part), one) ?? null) };
-};
+}
