@@ -13,7 +13,11 @@ import { type FolderUsage, measureFolder, measureReserve } from './measure-folde
 const mib = 2 ** 20;
 
 describe('the watch of the folder of a worker', () => {
-  type Reading = Partial<FolderUsage> & { readonly reserve?: number; readonly deletedBytes?: number };
+  type Reading = Partial<FolderUsage> & {
+    readonly reserve?: number;
+    limits?: { scratchBytes: number; outputFileBytes: number };
+    readonly deletedBytes?: number;
+  };
   let reads = 0;
   /** Shows each reading to the watch for one second. Returns the first reason for which the worker is stopped. */
   async function watch(...readings: readonly Reading[]): Promise<ExceededLimit | undefined> {
@@ -32,7 +36,7 @@ describe('the watch of the folder of a worker', () => {
       measureDeletedFiles: async () => now.deletedBytes ?? 0,
       measureReserve: async () => ((reads += 1), now.reserve ?? 50),
     };
-    new FolderWatch(worker, { scratchBytes: 10, outputFileBytes: 20 }, clock, disk).start();
+    new FolderWatch(worker, readings[0]?.limits ?? { scratchBytes: 10, outputFileBytes: 20 }, clock, disk).start();
     for (now of readings) for (let ms = 0; ms < 1_000; ms += 10) await clock.advanceAsync(10);
     return stops[0];
   }
@@ -48,6 +52,12 @@ describe('the watch of the folder of a worker', () => {
     const full = { scratchBytes: 11 };
     expect(await watch({}, full, full)).toBeUndefined();
     expect(await watch({}, full, full, full, full)).toEqual({ limit: 'scratch' });
+  });
+
+  it('measures a folder far below its limits only after a large change of the free space', async () => {
+    const [first, full] = [{ limits: { scratchBytes: 2 ** 30, outputFileBytes: 2 ** 30 } }, { scratchBytes: 2 ** 31 }];
+    expect(await watch(first, { ...full, reserve: 49.99 })).toBeUndefined();
+    expect(await watch(first, { ...full, reserve: 49.5 })).toEqual({ limit: 'scratch' });
   });
 
   it('stops a worker in the reserve of the disk only if its folder grows', async () => {

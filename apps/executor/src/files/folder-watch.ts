@@ -44,6 +44,8 @@ const ampleMultiple = 10;
  * by this share of the reserve, which is at most 256 KiB.
  */
 const quiet = { pauseMs: 4_000, change: 2 ** -12 };
+/** The same for a folder that is at least `roomBytes` below its limits, on a disk with ample space. A node can have hundreds of them. */
+const spacious = { pauseMs: 60_000, change: 2 ** -3, roomBytes: 2 ** 29 };
 /** A worker whose folder is smaller is not the reason for a full disk (bytes). */
 const harmlessBytes = 2 ** 20;
 
@@ -94,7 +96,10 @@ export class FolderWatch {
     let isWatching = true;
     const check = async (): Promise<void> => {
       await this.#checkReserve();
-      if (isWatching) cancel = this.clock.callAfter(choosePauseMs(this.#reserve), () => void check());
+      const pauseMs = choosePauseMs(this.#reserve);
+      // All watches wake at the same times, so they share the measurement.
+      if (isWatching)
+        cancel = this.clock.callAfter(Math.ceil(pauseMs - (this.clock.monotonic() % pauseMs)), () => void check());
     };
     let cancel = this.clock.callAfter(checkMs, () => void check());
     return () => {
@@ -109,8 +114,10 @@ export class FolderWatch {
   }
 
   #isDue(now: number): boolean {
-    const isQuiet = Math.abs(this.#reserve - this.#measured.reserve) < quiet.change;
-    return now >= this.#dueMs && (!isQuiet || now >= this.#measured.atMs + quiet.pauseMs);
+    const roomBytes = Math.min(this.limits.scratchBytes, this.limits.outputFileBytes) - this.#totalBytes;
+    const { pauseMs, change } = this.#reserve > ampleMultiple && roomBytes >= spacious.roomBytes ? spacious : quiet;
+    const isQuiet = Math.abs(this.#reserve - this.#measured.reserve) < change;
+    return now >= this.#dueMs && (!isQuiet || now >= this.#measured.atMs + pauseMs);
   }
 
   async #checkFolder(): Promise<void> {

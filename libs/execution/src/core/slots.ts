@@ -8,7 +8,9 @@ import { type ExecutorEffect, type ExecutorState, type Step, countInState, toSte
  */
 export function startNext(state: ExecutorState): Step {
   if (state.holdFull || state.draining) return toStep(state);
-  const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
+  const all = [...state.attempts.values()];
+  if (!all.some((attempt) => attempt.state === 'queued')) return toStep(state);
+  const running = all.filter((attempt) => attempt.state === 'running');
   const effects: ExecutorEffect[] = [];
   const attempts = new Map(state.attempts);
   const busy = new Set(running.map(({ slot }) => slot));
