@@ -31,7 +31,7 @@ const loadPerCoreMax = 16;
 const overload: Reason = { code: 'overload', text: 'This machine is overloaded. A lower -j gives das more CPU time.' };
 
 function readLoadPerCore(): number {
-  const runnable = tryOr(() => Number(/(\d+)\//.exec(readFileSync('/proc/loadavg', 'utf8'))![1]), 0);
+  const runnable = tryOr(() => Number(/ (\d+)\//.exec(readFileSync('/proc/loadavg', 'utf8'))![1]), 0);
   // Counting the cores is slow, and seldom necessary.
   return runnable <= loadPerCoreMax ? 0 : runnable / (cpus().length || Infinity);
 }

@@ -3,7 +3,7 @@ import { readFileSync, rename, renameSync, writeFileSync, writeFile as writeWith
 import { mkdir, readFile, readdir, rm, stat, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Clock, succeeds } from '@das/kernel';
+import { succeeds } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 
 /** Begins the key of an extent of software. No other submitter can guess its version, and `owner` separates the users even if one could. */
@@ -39,7 +39,7 @@ export class ExtentCache {
   private constructor(
     private readonly folder: string,
     private readonly bytesMax: number,
-    private readonly clock: Pick<Clock, 'monotonic'>,
+    private readonly clock: { monotonic(): number },
   ) {}
 
   /**
@@ -49,7 +49,7 @@ export class ExtentCache {
   static async open(
     folder: string,
     bytesMax: number,
-    clock: Pick<Clock, 'monotonic'>,
+    clock: { monotonic(): number },
     boot = readBootId(),
   ): Promise<ExtentCache> {
     const mark = join(folder, 'boot');
