@@ -114,6 +114,19 @@ describe('a server that has only sshd', () => {
     expect(await laptop.run('das status')).toContain('hosts   m2: 1 slot, for all jobs');
   });
 
+  it('runs an item again whose second run was cancelled there, and keeps no older result', async () => {
+    const [{ laptop }, held] = [site, new HeldItems([site.getServer('m2')])];
+    const runWith = (text: string) =>
+      laptop.shell(`cd videos; echo ${text} >text; das run -S 0/: '${hold} cat text' ::: 1`);
+    await held.releaseUntil(runWith('old'));
+    const second = runWith('new');
+    await held.waitOn(second, site.getServer('m2'));
+    laptop.signal('SIGTERM', /das\.js run /);
+    await second;
+
+    expect(await held.releaseUntil(laptop.shell('cd videos; das retry last'))).toMatchObject({ stdout: 'new\n' });
+  });
+
   it('runs the calls of a Python executor', async () => {
     const program = `
 import das_node

@@ -24,6 +24,7 @@ const seriesJobSchema = z.strictObject({
     .optional()
     .describe('items that have started, but not ended'),
   uncertain: rangesSchema.optional().describe('items whose journal is incomplete'),
+  hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a copy, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
 

@@ -7,11 +7,12 @@ import { tryOr } from '@das/kernel';
  * - `items`: the items that can name a path outside the project.
  * - `places`: the places that the first file service has found for the job, and then the software that items change.
  * - `granted`: the new names that nodes have used.
+ * - `begun`: a node on which a part has begun.
  * - `reads`: the places outside the software that nodes have read.
  * - `includes`: the paths that nodes have needed, and that the submitter can permit.
  * - `hosts`: the reasons why SSH hosts were not ready when the job ended.
  */
-type GrantFile = 'items' | 'places' | 'granted' | 'reads' | 'includes' | 'hosts';
+type GrantFile = 'items' | 'places' | 'granted' | 'begun' | 'reads' | 'includes' | 'hosts';
 
 /** A line of the file `items`: a word, or the number and the JSON text of a command's item. */
 export type StoredItem = string | readonly [number: number, json: string];

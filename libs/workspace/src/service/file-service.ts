@@ -62,6 +62,7 @@ export class FileService {
   readonly #clock: Clock;
   /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
   #used: UsedPaths = [];
+  #hasBegun = false;
 
   private constructor(
     proof: Proof,
@@ -141,6 +142,9 @@ export class FileService {
 
   /** Needs no check of the attempt, because it only reads, and deletes only what this node has sent. */
   async #begin(node: string, attempt: JobAttempt | undefined, request: Request<'begin'>): Promise<FileReply> {
+    // Otherwise a retry would take this job for one that never started, and keep the results of an older one.
+    if (!this.#hasBegun) this.rules.grants.append('begun', [node], true);
+    this.#hasBegun = true;
     const edition = this.rules.markChanging(request.changing);
     this.#writer.deleteRecords(node, request.committed);
     // A node that has restarted runs an attempt again. The first run must not make a record after this reply.

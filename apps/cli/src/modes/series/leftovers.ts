@@ -86,6 +86,7 @@ export async function sendLeftovers(
     }),
     ...(interrupted.length > 0 && { interrupted: interrupted.slice(0, seriesEntriesMax) }),
     ...(ranges.length > 0 && { uncertain: ranges }),
+    ...(own.proofs.getGrants(id).read('begun').values.length > 0 && { hasBegunOnCopy: true }),
   };
 }
 

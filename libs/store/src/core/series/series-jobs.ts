@@ -22,6 +22,7 @@ export const hasLeftovers = ({ finished, interrupted, uncertain }: EarlierFacts[
 
 /** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
 export function hasBegun({ entry, record: { spec, cut }, counts }: EarlierFacts): boolean {
+  if (entry.hasBegunOnCopy === true) return true;
   const hasJournals = spec.command?.perItem === true && spec.options.secondAttempts !== true;
   return (counts?.committed ?? 0) + (counts?.failed ?? 0) > 0 || hasLeftovers(entry) || (!hasJournals && cut > 0);
 }
