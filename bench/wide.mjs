@@ -1,6 +1,6 @@
 // Measures whether a large server stays busy: `node bench/wide.mjs [--rounds 3] [--cases hostSlots,ownSlots] [--megabytes 1000]`. Items
 // sleep, so two cores stand in for many. With a host, each side has one core. The figures are added to bench/results/wide.json. Exit code 1
-// if an output differs from that of the reference, or if `das` reports a loss. It needs sshd, GNU parallel, access to /dev/fuse, and ten
+// if an output differs from the output of the reference, or if `das` reports a loss. It needs sshd, GNU parallel, access to /dev/fuse, and ten
 // times the given size on the disk. Run it as an ordinary user with a login shell.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -83,7 +83,8 @@ let rounds = 0;
 async function compare(machine, one) {
   rounds += 1;
   const [ours, theirs] = [await measure(machine, rounds, one.das), await measure(machine, rounds, one.reference)];
-  if (ours.files !== theirs.files) throw new Error(`the output of ${one.das} differs from that of ${one.reference}`);
+  if (ours.files !== theirs.files)
+    throw new Error(`the output of ${one.das} differs from the output of ${one.reference}`);
   const referenceSeconds = one.limitSeconds ?? theirs.seconds;
   const [firstCoreSeconds, secondCoreSeconds] = ours.cores;
   const ratio = ours.seconds / referenceSeconds;

@@ -4,7 +4,7 @@ import { type ClusterClient, callAfterSilence } from '@das/api-client';
 import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
 import { parseTime, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { isLoopback } from '../output/cluster/command-lines.js';
+import { isLoopbackUrl } from '../core/cli-errors.js';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
 export const explainAfterMs = 3_000;
@@ -32,7 +32,7 @@ const overload: Reason = { code: 'overload', text: 'This machine is overloaded. 
 
 function readLoadPerCore(): number {
   const runnable = tryOr(() => Number(/ (\d+)\//.exec(readFileSync('/proc/loadavg', 'utf8'))![1]), 0);
-  // Counting the cores is slow, and seldom necessary.
+  // Counting the cores is slow, and rarely necessary.
   return runnable <= loadPerCoreMax ? 0 : runnable / (cpus().length || Infinity);
 }
 
@@ -101,7 +101,7 @@ class WaitNotes {
   #watchLoad(): () => boolean {
     const { client, readLoad = readLoadPerCore } = this.wait;
     const before = readLoad();
-    return () => isLoopback(new URL(client.current).hostname) && Math.max(before, readLoad()) > loadPerCoreMax;
+    return () => isLoopbackUrl(client.current) && Math.max(before, readLoad()) > loadPerCoreMax;
   }
 
   async #findReason(): Promise<Reason | undefined> {

@@ -193,7 +193,7 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     ),
     committed: several(jobAttemptSchema).describe('the attempts whose records are no longer needed'),
     paths: several(path).describe('as for `stat`'),
-    inputs: several(path).describe('those of `paths` whose content is wanted, if it is small'),
+    inputs: several(path).describe('the `paths` whose content is wanted, if it is small'),
     folders: z.array(path).max(guessedFoldersMax).describe('as for `attributes`'),
   }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
@@ -289,7 +289,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     mustRecover: z.boolean().describe('the part can have run before, so `recover` must precede its items'),
     facts: several(pathFactsSchema),
     extents: several(z.object({ path, content })),
-    plainFolders: z.array(path).max(guessedFoldersMax).describe('those of `folders` that have no attributes'),
+    plainFolders: z.array(path).max(guessedFoldersMax).describe('the `folders` that have no attributes'),
   }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({

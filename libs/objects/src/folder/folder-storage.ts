@@ -30,7 +30,7 @@ export class FolderObjectStorage implements ObjectStorage {
   }
 
   /**
-   * Like {@link put}, for a process beside the store. It creates no file, so it continues only an upload that the store has begun in this
+   * Like {@link put}, for a process next to the store. It creates no file, so it continues only an upload that the store has begun in this
    * folder. Returns false after any failure.
    */
   tryPut(key: string, page: number, bytes: Uint8Array): Promise<boolean> {

@@ -67,7 +67,7 @@ def replay(batches: list[list[Json]], progress: BinaryIO, is_resumed: bool) -> J
 
 
 def is_creation(step: Json) -> bool:
-    """The new name of such a step shows whether it was made, even if somebody has deleted its staged file."""
+    """The new name of such a step shows whether it was made, even if the person has deleted its staged file."""
     return step['kind'] == 'folder' or (step['kind'] == 'place' and 'replaced' not in step)
 
 

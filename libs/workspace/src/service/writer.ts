@@ -19,7 +19,7 @@ export const attemptIdleMs = 120_000;
 /** Above this number, the attempt that has been idle longest is forgotten early. */
 const attemptsMax = 10_000;
 
-/** What the steps of an attempt have brought so far. */
+/** The data that the steps of an attempt have brought so far. */
 interface Received {
   readonly staged: StagedPart;
   readonly draft: RecordDraft;

@@ -96,7 +96,7 @@ it('the upload of a killed node lasts exactly as long as its job', async () => {
   expect(await sweep()).not.toContain('killed');
 });
 
-it('a writer beside the store reaches only an unfinished upload', async () => {
+it('a writer next to the store reaches only an unfinished upload', async () => {
   await Promise.all([begin('open'), begin('hashed')]);
   await store.hashObject({ key: 'hashed' });
   const written = ['open', 'hashed', 'new', './open'].map((key) => write(key, 0, Buffer.from('b')));
