@@ -70,7 +70,9 @@ async function measure(machine, round, line) {
   await machine.shell('rm -rf out; mkdir out; sync');
   const [began, busy] = [performance.now(), [0, 1].map(readCoreMs)];
   const das = `das() { '${process.execPath}' '${program}' "$@"; }`;
-  const notes = await machine.shell(`ROUND=${round}; ${das}; { ${line}; } 2> >(tee >(cat >&2))`);
+  const notes = await machine.shell(
+    `ROUND=${round}; ${das}; { ${line}; } 2> ../notes && cat ../notes || ! cat ../notes >&2`,
+  );
   const seconds = (performance.now() - began) / 1_000;
   const cores = busy.map((before, core) => (readCoreMs(core) - before) / 1_000);
   if (/unavailable|no leader|not respond|lost/.test(notes)) throw new Error(`${line} has reported a loss:\n${notes}`);
