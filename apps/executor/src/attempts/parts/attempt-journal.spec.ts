@@ -59,7 +59,7 @@ describe('a later attempt', () => {
     const [read, sizes] = [folder.read.bind(folder), [] as number[]];
     folder.read = (name) => (sizes.push(statSync(fence).size), read(name));
     await runAttempt();
-    expect(sizes).toEqual([1]);
+    expect(sizes).toEqual([1, 1]);
   });
 
   it('asks whether it is live after it has created its journal and read the others', async () => {
