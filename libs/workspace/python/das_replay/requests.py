@@ -97,9 +97,8 @@ def lock(file: str) -> None:
             # Without this folder, each recorded replay would seem complete.
             flush_own_names([os.path.dirname(file)])
         # Some cluster file systems have no locks. The steps still check each entry.
-        with closing(os.open(file, os.O_RDWR | os.O_CREAT, 0o600)) as handle:
-            with suppress_unsupported():
-                fcntl.flock(handle, fcntl.LOCK_EX)
+        with closing(os.open(file, os.O_RDWR | os.O_CREAT, 0o600)) as handle, suppress_unsupported():
+            fcntl.flock(handle, fcntl.LOCK_EX)
             held.append(os.dup(handle))
 
 
@@ -123,7 +122,7 @@ def replay(request: Json) -> list[Json]:
     """Unless this process has had the lock since the check, another one can have begun the replays."""
     is_resumed = not held
     lock(request['lock'])
-    with closing(held.pop()):
+    with closing(held.pop()) if held else contextlib.nullcontext():
         # Other processes already rely on the replay, so an error cannot prevent it.
         with contextlib.suppress(OSError):
             flush_own_names(plan['record'] for plan in request['plans'])

@@ -71,7 +71,9 @@ export class LocalReplay {
     }
   }
 
+  /** The crashing process stands in for the helper, so that one ends too. */
   crash(plan: ReplayPlan, calls: number): boolean {
+    void this.#committer.close();
     return crashReplay([{ ...plan, progress: join(this.proofs.replays, plan.progress) }], calls);
   }
 
