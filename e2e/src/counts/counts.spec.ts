@@ -64,7 +64,7 @@ it.each([
     part: partIdSchema.parse(`map:${at}-${at + 1}`),
     attempt: 1,
   }));
-  // The statements are those of one question of the service.
+  // One question of the service causes these statements.
   const calls = await countCalls(running, async () => {
     for (let count = 0; count < parts; count += 1)
       await running.node(1).text(api.findAttemptNodes, { job: id, attempts });

@@ -13,7 +13,7 @@ F_SETPIPE_SZ = 1031
 
 
 def copy(source: int, target: int) -> None:
-    """Ends the process when one of the two has closed."""
+    """Exits when the source or the target has closed."""
     buffer = memoryview(bytearray(CHUNK_BYTES))
     with contextlib.suppress(OSError):
         while rest := buffer[: os.readv(source, [buffer])]:

@@ -3,7 +3,7 @@ import { Fault, type OutputObject } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 
 /**
- * Passes on the stored output of a command, and compares it with its result. `report` tells the store about damage. Otherwise the store
+ * Passes on the stored output of a command, and compares it with its result. `report` notifies the store of damage. Otherwise the store
  * would keep this copy when the same bytes arrive again.
  * @throws Fault OBJECT_DAMAGED after the last piece.
  */

@@ -16,6 +16,6 @@ export interface ObjectStorage {
   delete(key: string): Promise<void>;
   /** Makes all pages durable. Called once, after the last `put`. Omitted if `put` already does this. */
   seal?(key: string): Promise<void>;
-  /** Ends an upload, and hashes its bytes. Returns undefined if there is none. Only a folder has it. Can be repeated at no cost. */
+  /** Completes an upload, and hashes it. Returns undefined for an unknown key. Only a folder has it. Can be repeated at no cost. */
   hash?(key: string): Promise<ObjectDigest | undefined>;
 }

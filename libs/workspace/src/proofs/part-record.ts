@@ -23,7 +23,7 @@ const fencesMax = 100_000;
 
 const toName = ({ generation, part, attempt }: JobAttempt): string => `${generation}.${part}.${attempt}`;
 
-/** Throws unless the name exists, or its source or its folder is gone. */
+/** Throws unless the name exists, or its source or its folder was deleted. */
 function ignoreLostRace(error: unknown): void {
   if (!['EEXIST', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
 }
@@ -67,7 +67,7 @@ export class PartRecord {
     return true;
   }
 
-  /** Ends a replay of which a step could not be made. */
+  /** Records that a step of the replay has failed. */
   markFailed(failure: string): Promise<void> {
     return replaceContendedFile(this.path + failed, failure, createId());
   }

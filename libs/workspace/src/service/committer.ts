@@ -28,7 +28,7 @@ interface Planned {
 
 /**
  * Checks, records and replays staged parts under a lock that also holds against other processes of the user (ADR 106). The parts that arrive
- * meanwhile form the next group, which shares the lock and the flushes (ADR 125). Each part still has its own record and its own outcome.
+ * during a group form the next, which shares the lock and the flushes (ADR 125). Each part still has its own record and its own outcome.
  */
 export class Committer {
   readonly #helper = new Helper();
@@ -62,7 +62,7 @@ export class Committer {
   async #commitAll(): Promise<void> {
     this.#isBusy = true;
     while (this.#waiting.length > 0) {
-      // The parts that have arrived together join, and those of the last group delete their staged files.
+      // In this pause, further parts join, and the last group deletes its staged files.
       await yieldTurn();
       const [group, rest] = selectGroup(this.#waiting);
       this.#waiting = rest;

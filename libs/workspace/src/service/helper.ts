@@ -21,7 +21,7 @@ export interface PartOutcome {
   readonly path?: string | null;
   /** Another process has this file open. */
   readonly openPath?: string;
-  /** The index of a step among those of all batches. */
+  /** The index of a step counted across all batches. */
   readonly failed?: number;
   readonly reason?: string;
 }

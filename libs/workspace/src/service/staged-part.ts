@@ -97,7 +97,7 @@ export class StagedPart {
     this.#count('awaitedBytes', -piece.length);
   }
 
-  /** Ends the content, and returns what the commit needs. Also throws file system errors. */
+  /** Completes the content, and returns what the commit needs. Also throws file system errors. */
   async seal(): Promise<{ readonly changes: SealedChange[]; readonly names: UsedNames }> {
     const steps = (this.#steps ??= this.#check());
     const origins = new Map(steps.flatMap((step) => (step.kind === 'write' ? [[step.path, step.origin]] : [])));
@@ -122,7 +122,7 @@ export class StagedPart {
     return steps;
   }
 
-  /** Ends the use of this object. `isRecorded`: the staged files now belong to its replay. */
+  /** Releases the resources of the part. `isRecorded`: the staged files now belong to its replay. */
   discard(isRecorded = false): void {
     this.#count('awaitedBytes', -this.#load.awaitedBytes);
     this.#count('listBytes', -this.#load.listBytes);
