@@ -35,7 +35,7 @@ describe('a cluster', () => {
     const script = `das up --detach --nodes 1
       hostname after
       das status
-      das open --credentials | grep -q /das/before
+      das env --for-client | grep -q /das/before
       das cluster backup copy.tar
       das down
       test ! -e das/before/cluster.json`;

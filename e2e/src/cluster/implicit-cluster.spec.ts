@@ -46,6 +46,21 @@ describe('commands without a running cluster', () => {
     expect([stdout, stderr]).toEqual([expect.stringMatching(`${id}.*succeeded`), expect.stringContaining(started)]);
   });
 
+  it('start it again after `das env`, also on another port, and run items in place', async () => {
+    const script = `das() { "$NODE" "$DAS" "$@"; }
+      eval "$(das env)"
+      curl -sSH "Authorization: Bearer $DAS_TOKEN" "$DAS_URL/v1/jobs/last/results"
+      echo "$NATS_URL"
+      das down >&2
+      rm "$RECORD"
+      das run 'cat {}' ::: square.py`;
+    const given = { ...env, NODE: process.execPath, DAS: dasProgram, RECORD: join(home, 'home.json') };
+    const { stdout, stderr } = await startProcess(['sh', '-ec', script], folder, given, '').ended;
+    expect(stdout).toMatch(/^0\nnats:\/\/127\.0\.0\.1:\d+\ndef map/);
+    expect(stderr).toContain(started);
+    expect(stderr).not.toContain('DAS_');
+  });
+
   it('do not make DAS_TOKEN the token of an existing home', async () => {
     await das('down');
     const { ended } = startProcess([process.execPath, dasProgram, 'jobs'], folder, {

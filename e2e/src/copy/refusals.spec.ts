@@ -72,7 +72,7 @@ it('a node deletes a permitted secret with the job, also if its last worker has 
 
 it('a copy gets no variable with the token, also not in a retry', async () => {
   await saveHome(site.terminal, {});
-  const line = `exec 2>&1; export KEY=$(das open --credentials | node -p 'JSON.parse(fs.readFileSync(0)).token')
+  const line = `exec 2>&1; export KEY=$(eval "$(das env)"; echo "$DAS_TOKEN")
 das run --node lab-2 --env KEY 'echo {}=\${KEY-unset}' ::: a; das retry last --all`;
   const { stdout } = await runOnFreshCopy(site.terminal, {}, line);
   expect(stdout).toMatch(/(do not get KEY,[^]*a=unset[^]*){2}/);

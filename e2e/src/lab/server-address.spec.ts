@@ -36,7 +36,7 @@ it(
       await servers.waitUntilComplete();
 
       // The Python and TypeScript clients get their addresses from this command.
-      const { urls } = JSON.parse(await das(client, ['open', '--credentials'])) as { urls: string[] };
+      const { urls } = JSON.parse(await das(client, ['env', '--for-client'])) as { urls: string[] };
       expect(urls[0]).not.toBe(oldUrl);
       expect(urls.join()).toContain(`${address}:`);
 

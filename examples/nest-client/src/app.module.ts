@@ -3,6 +3,7 @@ import { Module } from '@nestjs/common';
 import { ClientsModule, Transport } from '@nestjs/microservices';
 import { NATS, PrimesController } from './primes.controller.js';
 
+// `eval "$(das env)"` sets these variables.
 const { NATS_URL: server = 'nats://127.0.0.1:4222', DAS_TOKEN: token } = process.env;
 
 @Module({

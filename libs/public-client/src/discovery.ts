@@ -2,7 +2,7 @@
 import { NoClusterError } from '@das/api-client';
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
-import { type Credentials, addTrust, askDas, parseUrls, resolveToken } from '@das/supervisor';
+import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/supervisor';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -15,8 +15,9 @@ export async function findCluster(env: Env, note?: (message: string) => void): P
     askDas([], env, note).catch((thrown: unknown) => {
       throw new NoClusterError(`no cluster found: ${getErrorMessage(thrown)}`);
     });
-  if (!env['DAS_URL']) return (await ask()) ?? failWithoutDas();
-  const urls = parseUrls(env['DAS_URL']);
+  const given = findGivenUrl({}, env);
+  if (given === undefined) return (await ask()) ?? failWithoutDas();
+  const urls = parseUrls(given);
   const token = env['DAS_TOKEN'] || env['DAS_TOKEN_FILE'] ? resolveToken('', env) : undefined;
   const needsCa = urls.some((url) => url.startsWith('https:')) && !env['DAS_CA_FILE'] && !splitPin(token ?? '').pin;
   const known = token === undefined || needsCa ? await ask() : undefined;

@@ -114,13 +114,20 @@ export function parseUrls(text: string): string[] {
 }
 
 /**
+ * Returns the addresses that the user has chosen with `--url` or `DAS_URL`. `das env` repeats the address of the home's own cluster in
+ * `DAS_LOCAL_URL`. That address means the home, whose cluster may have stopped or changed its ports since then.
+ */
+export const findGivenUrl = ({ url }: EndpointOptions, env: Surroundings['env']): string | undefined =>
+  (url ?? (env['DAS_URL'] === env['DAS_LOCAL_URL'] ? undefined : env['DAS_URL'])) || undefined;
+
+/**
  * Returns the addresses, the token and the CA of a cluster. The addresses come from `--url` or `DAS_URL`, otherwise from the cluster that
  * runs in the home, otherwise from `das login`. The CA comes from the pin of the token, from `DAS_CA_FILE`, or from the place of the
  * addresses.
  * @throws UsageError, HomeAccessError, PinMismatchError; HomeInUseError if the cluster of the home runs on another machine.
  */
 export async function resolveEndpoint(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
-  const given = options.url ?? io.env['DAS_URL'];
+  const given = findGivenUrl(options, io.env);
   const found = given ? await locateGiven(parseUrls(given), options, io) : await locateDefault(options, io);
   return addTrust(found, io.env);
 }

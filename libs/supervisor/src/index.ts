@@ -20,6 +20,7 @@ export {
   type Home,
   type Homes,
   addTrust,
+  findGivenUrl,
   findUsedLogin,
   parseUrls,
   readHomeCa,

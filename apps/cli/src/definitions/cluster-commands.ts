@@ -51,11 +51,18 @@ export function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('open')
     .description('open the web page of the cluster in the browser, and print its address')
-    .option('--credentials', 'open no page, but print the addresses and the token of the cluster as JSON, for programs')
-    .addOption(
-      new Option('-S, --sshlogin <hosts>', 'with --credentials: connect these hosts').argParser(collect).hideHelp(),
-    )
     .action(bound(async () => (await import('../commands/open.js')).open));
+  program
+    .command('env')
+    .summary('print the address and the token of the cluster, for `eval "$(das env)"`')
+    .description(
+      'Print the variables with which programs reach the cluster, for `eval "$(das env)"`: DAS_URL, DAS_TOKEN, NATS_URL for a cluster on this machine, and DAS_CA_FILE for one with a certificate.',
+    )
+    .addOption(new Option('--for-client', 'print what the Python and TypeScript clients need, as JSON').hideHelp())
+    .addOption(
+      new Option('-S, --sshlogin <hosts>', 'with --for-client: connect these hosts').argParser(collect).hideHelp(),
+    )
+    .action(bound(async () => (await import('../commands/env.js')).printEnv));
   program
     .command('doctor')
     .description('check this machine and the cluster for problems')

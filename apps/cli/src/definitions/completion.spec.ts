@@ -71,7 +71,7 @@ describe.each(['bash', 'zsh', 'fish'] as const)('the completion in %s', (shell) 
     ['das run --format cs', 'das run --format csv'],
     ['das nodes --state succ', 'das nodes --state succ'],
     ['das run --limit cpu', 'das run --limit cpu-time='],
-    ['das completion z', 'das completion zsh'],
+    ['das cluster rotate-keys g', 'das cluster rotate-keys gossip'],
     ['das run dan', 'das run dance.py'],
     ['das run x --output dan', 'das run x --output dance.py'],
     ['das run x --cpus dan', 'das run x --cpus dan'],

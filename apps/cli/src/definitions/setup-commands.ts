@@ -28,10 +28,11 @@ export function addServiceCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/service/service.js')).uninstallService));
 }
 
-/** Defines `das completion`. */
+/** Defines `das completion`. A person needs it once, so it takes no place in the list of commands. */
 export function addCompletionCommand(program: Command, bound: Bind): void {
   program
-    .command('completion')
+    .addHelpText('after', '`das completion --help` shows how your shell completes commands and flags.')
+    .command('completion', { hidden: true })
     .description('print the script with which a shell completes the commands and flags of das')
     .addArgument(new Argument('<shell>').choices(Object.keys(scriptFormats)))
     .addHelpText('after', completionHelp)

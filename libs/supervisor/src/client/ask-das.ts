@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** The output of `das open --credentials`. Clients of other versions read it, so fields may only be added. */
+/** The output of `das env --for-client`. Clients of other versions read it, so fields may only be added. */
 export interface Credentials {
   readonly urls: readonly string[];
   readonly token?: string | undefined;
@@ -18,14 +18,14 @@ export interface Credentials {
 /** The first start in a clone installs packages and builds the project. */
 const startMs = 900_000;
 
-/** Runs `das open --credentials`. Resolves with undefined if there is no `das`. @throws Error with the message of `das`. */
+/** Runs `das env --for-client`. Resolves with undefined if there is no `das`. @throws Error with the message of `das`. */
 export async function askDas(
   flags: readonly string[],
   env: NodeJS.ProcessEnv,
   note?: (message: string) => void,
 ): Promise<Credentials | undefined> {
   try {
-    const run = promisify(execFile)('das', ['open', '--credentials', ...flags], { env, timeout: startMs });
+    const run = promisify(execFile)('das', ['env', '--for-client', ...flags], { env, timeout: startMs });
     run.child.stdin?.end();
     const { stdout, stderr } = await run;
     for (const line of stderr.split('\n').filter(Boolean)) note?.(line.replace(/^note: /, ''));

@@ -46,7 +46,7 @@ class Discovery(ClientTest):
         node = self.start_node()
         for _ in range(2):
             self.assertEqual(find_cluster()[:3], ([NOWHERE], 'secret', self.home))
-        self.assertEqual(self.list_calls(), ['open --credentials '])
+        self.assertEqual(self.list_calls(), ['env --for-client '])
         node.kill()
         node.wait()
         find_cluster()
@@ -59,8 +59,16 @@ class Discovery(ClientTest):
         self.assertEqual(find_cluster(token='given')[:3], (['http://a:1', 'http://b:2'], 'given', None))
         find_cluster()
         find_cluster('https://c', 'given')
-        expected = ['open --credentials --url=http://a:1,http://b:2 ', 'open --credentials --url=https://c given']
+        expected = ['env --for-client --url=http://a:1,http://b:2 ', 'env --for-client --url=https://c given']
         self.assertEqual(self.list_calls(), expected)
+
+    def test_the_address_that_das_env_has_printed_means_the_local_cluster(self):
+        self.install_das()
+        self.start_node()
+        os.environ.update(DAS_URL='http://127.0.0.1:2', DAS_LOCAL_URL='http://127.0.0.1:2', DAS_TOKEN='secret')
+        self.assertEqual(find_cluster()[:3], ([NOWHERE], 'secret', self.home))
+        os.environ['DAS_URL'] = 'http://127.0.0.1:3'
+        self.assertEqual(find_cluster()[:3], (['http://127.0.0.1:3'], 'secret', None))
 
     def test_without_das_the_error_names_both_remedies(self):
         with self.assertRaisesRegex(NotReachable, '(?s)DAS_URL.*`das` on the PATH'):

@@ -17,6 +17,7 @@ import {
   checkHomeIsFree,
   createHome,
   findSupervisor,
+  findGivenUrl,
   findUsedLogin,
   readHomeRecord,
   readServerRecord,
@@ -74,7 +75,7 @@ export async function backUp(
 /** A machine that uses or has joined a cluster elsewhere often has the home of an earlier trial. Its backup would look like the wanted one. */
 async function noteOtherCluster({ options, io, warn }: Context, home: string): Promise<void> {
   const { joined } = await readHomeRecord(resolveHomes(options, io).join);
-  const urls = io.env['DAS_URL'] || ((await findUsedLogin(options, io))?.urls.join() ?? joined?.url);
+  const urls = findGivenUrl(options, io.env) ?? (await findUsedLogin(options, io))?.urls.join() ?? joined?.url;
   if (urls) warn(`this is a backup of ${home}; to back up the cluster at ${urls}, run the command on its machine`);
 }
 

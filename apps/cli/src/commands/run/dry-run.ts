@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/api-client';
 import { type NodeView, api, mayRunOn } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import { findGivenUrl } from '@das/supervisor';
 import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../../context.js';
 import { formatCount, formatNumber } from '../../core/format.js';
@@ -131,7 +132,7 @@ async function readCluster({ io, options }: DryContext) {
     ]);
     return { nodes: nodes.filter(mayWork), sandbox };
   } catch (thrown) {
-    if (thrown instanceof NoClusterError && !(options.url ?? io.env['DAS_URL'])) return undefined;
+    if (thrown instanceof NoClusterError && findGivenUrl(options, io.env) === undefined) return undefined;
     throw thrown;
   }
 }

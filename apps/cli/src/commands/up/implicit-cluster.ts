@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Cancel } from '@das/kernel';
 import {
   type Homes,
+  findGivenUrl,
   findSupervisor,
   findUsedLogin,
   getTokenFile,
@@ -22,7 +23,7 @@ import { findBindWarning, isOwnAddress } from './up-checks.js';
 import { detachedReadyMs, startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
-const submitting = ['run', 'exec', 'open', 'node add'];
+const submitting = ['run', 'exec', 'open', 'env', 'node add'];
 /** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
 const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel', 'node remove'];
 
@@ -36,7 +37,7 @@ export function addImplicitCluster(
 ): { readonly context: Context; readonly release: Cancel } {
   const { options, io, clock } = context;
   const command = path.startsWith('node ') ? path : path.split(' ')[0]!;
-  const isRemote = Boolean(options.url ?? io.env['DAS_URL']);
+  const isRemote = findGivenUrl(options, io.env) !== undefined;
   let stopReports: Cancel | undefined;
   const release = (): void => stopReports?.();
   if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command))

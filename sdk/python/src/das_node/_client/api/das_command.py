@@ -30,7 +30,7 @@ class Credentials(TypedDict, total=False):
 
 
 def ask_das(flags: list[str], token: str | None) -> Credentials | None:
-    """Runs `das open --credentials`, which starts the local cluster if necessary.
+    """Runs `das env --for-client`, which starts the local cluster if necessary.
 
     Returns None if there is no `das`. Raises `NotReachable` with the error of `das`.
     """
@@ -38,7 +38,7 @@ def ask_das(flags: list[str], token: str | None) -> Credentials | None:
     if program is None:
         return None
     try:
-        answer = _run([program, 'open', '--credentials', *flags], _create_env(token))
+        answer = _run([program, 'env', '--for-client', *flags], _create_env(token))
     except (OSError, subprocess.TimeoutExpired) as error:
         raise NotReachable(f'no cluster found: {error}', hint='start one with `das up`') from None
     try:

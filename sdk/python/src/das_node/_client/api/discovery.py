@@ -75,7 +75,7 @@ _latest: dict[object, Endpoint] = {}
 
 def find_cluster(url: str | Sequence[str] | None = None, token: str | None = None) -> Endpoint:
     """Returns the given cluster, the one of `DAS_URL`, or the one that `das` uses. Raises `NotReachable`."""
-    given, token = url or os.environ.get('DAS_URL'), _check_token(token or _read_token())
+    given, token = url or _read_url(), _check_token(token or _read_token())
     if not given:
         return _find_default(token)
     urls = parse_urls(given)
@@ -176,6 +176,12 @@ def _check_token(token: str | None) -> str | None:
     if token and not re.fullmatch(r'[ -~]+', token := token.strip()):
         raise ValueError('the token must be one line of ASCII characters')
     return token
+
+
+def _read_url() -> str | None:
+    """`das env` repeats the address of the local cluster in `DAS_LOCAL_URL`. `das` finds that cluster, and can start it."""
+    url = os.environ.get('DAS_URL')
+    return None if url == os.environ.get('DAS_LOCAL_URL') else url
 
 
 def _read_token() -> str | None:

@@ -1,0 +1,68 @@
+import type { Hosts } from '@das/contracts';
+import { formatShellWords } from '@das/kernel';
+import { computePin } from '@das/platform/basics';
+import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/supervisor';
+import type { CliClient } from '../client/cli-client.js';
+import { listOwnNodes } from '../client/own-cluster.js';
+import type { Context } from '../context.js';
+import { createClusterUnknownError } from '../errors.js';
+import { type HostOptions, namesHosts } from './hosts/host-options.js';
+import { openJobHosts } from './hosts/open-hosts.js';
+
+/**
+ * `das env`: prints the variables with which programs reach the cluster, as commands of a POSIX shell.
+ * @throws NoClusterError if no cluster runs and none may be started.
+ */
+export async function printEnv(context: Context<HostOptions & { readonly forClient?: boolean }>): Promise<void> {
+  const client = (await context.createClient()) as CliClient;
+  if (client.endpoint.urls.length === 0) throw createClusterUnknownError(client.endpoint.home);
+  // Unlike `--json`, this leaves notes and errors as text, which the clients pass on.
+  if (context.options.forClient)
+    return context.io.out(`${JSON.stringify(await describeCredentials(context, client))}\n`);
+  const variables = await listVariables(context, client);
+  const lines = Object.entries(variables).flatMap(([name, value]) =>
+    value === undefined ? [] : `export ${name}=${formatShellWords([value])}`,
+  );
+  await context.print(variables, lines.join('\n'));
+}
+
+async function listVariables({ options, io }: Context, { endpoint }: CliClient) {
+  const { urls, token, ca, home } = endpoint;
+  const state = home && (await readState(resolveHome(options, io)));
+  return {
+    // One address, so that `curl` can use it. Our clients learn the others from that node.
+    DAS_URL: urls[0],
+    DAS_LOCAL_URL: home && urls[0],
+    DAS_HOME: home?.named ? home.path : undefined,
+    DAS_TOKEN: token,
+    // CURL_CA_BUNDLE would make `curl` reject every other server.
+    DAS_CA_FILE: ca && (await writePrivateFile(io.env, `ca-${computePin(ca)}.crt`, ca)),
+    // The tools of NATS read this name. DAS_NATS_URL would tell the next cluster to start no server of its own.
+    NATS_URL: state?.nats?.url,
+  };
+}
+
+/** Returns what the Python and TypeScript clients need to know. */
+async function describeCredentials(
+  context: Context<HostOptions>,
+  client: CliClient,
+): Promise<Credentials & { readonly hosts?: Hosts }> {
+  const { options, io } = context;
+  const { endpoint } = client;
+  const { urls, token, ca, home } = endpoint;
+  const local = home && { home: home.path, processes: await listRunningProcesses(resolveHome(options, io)) };
+  const ownNodes = await listOwnNodes(endpoint, options, io);
+  return { urls, token, ca, ownNodes, ...local, ...(await connectHosts(context, client)) };
+}
+
+/** A program cannot show prompts or notes later. So it waits for the hosts that it names, but not for the saved ones. */
+async function connectHosts(context: Context<HostOptions>, client: CliClient): Promise<{ readonly hosts?: Hosts }> {
+  const link = await openJobHosts(context, client, { mayAsk: namesHosts(context.options) });
+  try {
+    await link?.waitForTargets();
+    const hosts = await link?.toOption();
+    return hosts ? { hosts } : {};
+  } finally {
+    await link?.close();
+  }
+}
