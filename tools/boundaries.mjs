@@ -222,7 +222,7 @@ export const folders = {
   'libs/slurm': { core: [] },
   'libs/programs': { core: [] },
   'libs/ssh': { core: [], host: ['core'], supervisor: ['core'] },
-  'libs/store': { core: [], ports: ['core'], database: [], backup: ['database'] },
+  'libs/store': { core: [], ports: ['core'], database: [], maintenance: ['database'] },
   'libs/memberlist': {
     core: [],
     ports: ['core'],

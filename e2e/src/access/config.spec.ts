@@ -1,5 +1,5 @@
 // @tier release
-import { useDatabase } from '@das/store/backup';
+import { useDatabase } from '@das/store/maintenance';
 import { runDas, runDasWith } from '../support/command-line.js';
 import { clusterForTests, script } from '../support/harness.js';
 

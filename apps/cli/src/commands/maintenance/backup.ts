@@ -11,7 +11,7 @@ import {
   restoreBackup,
   useDatabase,
   writeBackup,
-} from '@das/store/backup';
+} from '@das/store/maintenance';
 import {
   type SavedStart,
   checkHomeIsFree,

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { formatList } from '@das/contracts';
 import { SecretBox, deriveVariablesKey } from '@das/platform/basics';
-import { type Reseal, checkClusterIsStopped, listAccess, replaceStoredSecrets, useDatabase } from '@das/store/backup';
+import { type Reseal, checkClusterIsStopped, listAccess, replaceStoredSecrets, useDatabase } from '@das/store/maintenance';
 import { findSupervisor, getTokenFile, readHomeRecord, readServerRecord, replaceHomeSecrets } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';

@@ -106,7 +106,7 @@ export async function adaptToPostgres(context: Context, home: string): Promise<v
   if (readSecretSetting(io.env, 'DAS_DATABASE_URL') !== undefined) return;
   const conversion = await planPostgresConversion(home, io.env);
   if (conversion === undefined) return;
-  const { copyDatabase, useDatabase } = await import('@das/store/backup');
+  const { copyDatabase, useDatabase } = await import('@das/store/maintenance');
   const abort = new AbortController();
   const stopListening = io.onInterrupt(() => abort.abort());
   const copy = (fromUrl: string, toUrl: string) =>

@@ -62,7 +62,7 @@ export async function convertHome(context: Context<StartOptions>, home: string):
   const { options, io, clock } = context;
   const address = checkServerOptions(context, options.bind);
   const copyObjects = async (url: string, folder: string): Promise<void> => {
-    const { copyObjectsIntoDatabase, useDatabase } = await import('@das/store/backup');
+    const { copyObjectsIntoDatabase, useDatabase } = await import('@das/store/maintenance');
     const copied = await useDatabase(url, (db) => copyObjectsIntoDatabase(db, folder));
     context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
   };
