@@ -23,7 +23,7 @@ const postgres = (major) => ({
   conda: `postgresql=${major}`,
   main: 'bin/postgres',
   keep: [
-    ...['postgres', 'initdb', 'psql'].map((name) => `bin/${name}`),
+    ...['postgres', 'initdb', 'psql', 'pg_dump', 'pg_restore'].map((name) => `bin/${name}`),
     // Patroni calls these.
     ...['ctl', 'controldata', 'basebackup', 'rewind', 'waldump', 'isready'].map((name) => `bin/pg_${name}`),
     ...['plpgsql', 'dict_snowball', 'libpqwalreceiver'].map((name) => `lib/${name}.so`),
