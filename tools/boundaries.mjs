@@ -49,7 +49,7 @@ export const projects = {
     node: true,
   },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
-  'libs/store': { das: ['kernel', 'contracts', 'durable'], npm: ['pg', 'pg-copy-streams', 'tar', 'zod'], node: true },
+  'libs/store': { das: ['kernel', 'contracts', 'durable'], npm: ['pg', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
   'libs/memberlist': { das: [], npm: [], node: true },
   'libs/election': { das: ['kernel', 'contracts', 'durable'], npm: [], node: true },

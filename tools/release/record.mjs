@@ -38,7 +38,7 @@ function record(work, output) {
   das('up', '--detach');
   try {
     writeJson('commands.json', runJobs(das));
-    das('cluster', 'backup', join(output, 'backup.tar.gz'), '--objects', '--no-secrets');
+    das('cluster', 'backup', join(output, 'backup.tar.gz'), '--no-secrets');
   } finally {
     das('down');
   }

@@ -86,7 +86,7 @@ it('backs up a stopped cluster, and overwrites neither a file nor a home', async
 it('refuses a changed file before it creates the home', async () => {
   const changed = gunzipSync(readFileSync(join(folder, 'running.tar.gz')))
     .toString('latin1')
-    .replace('PGCOPY', 'PGCOPX');
+    .replace('PGDMP', 'PGDMX');
   writeFileSync(join(folder, 'changed.tar.gz'), gzipSync(Buffer.from(changed, 'latin1')));
   expect((await tryDas('new', 'cluster', 'restore', '../changed.tar.gz')).stderr).toContain('its SHA-256 differs');
   expect(existsSync(join(folder, 'new'))).toBe(false);

@@ -32,13 +32,13 @@ it('backs up a running and a stopped home of an older version, and does not migr
   await current.run(['down']);
 });
 
-it('migrates an older backup during the restore, so that the older version refuses a backup of the result', async () => {
+it('migrates an older backup at the first start, so that the older version refuses a backup of the result', async () => {
   const [next, back] = [use('next', newFolder), use('current', createTestFolder())];
   await next.run(['cluster', 'restore', join(files, 'running.tar.gz')]);
+  await next.run(['up', '--detach']);
   await next.run(['cluster', 'backup', join(files, 'next.tar.gz')]);
   const { code, stderr } = await back.attempt(['cluster', 'restore', join(files, 'next.tar.gz')]);
   expect([code, existsSync(back.home)]).toEqual([1, false]);
   expect(stderr).toContain(`nothing was restored; install version ${versions.next}`);
-  await next.run(['up', '--detach']);
   expect(await next.run(['results', job])).toBe('0\n2\n4');
 });

@@ -89,12 +89,22 @@ it('converts the home after a killed conversion, and completes its unfinished jo
   await expectResults();
 });
 
-it('converts the home to the older version that DAS_PG_BIN names, and keeps that version while it is installed', async () => {
+it('refuses the older version that DAS_PG_BIN names, and keeps the data', async () => {
   await run(['down']);
-  const { stderr } = await attempt(['up', '--detach'], { DAS_PG_BIN: oldBin });
-  expect(stderr).toContain(`delete the old data in ${join(home, 'postgres/data.old')}`);
-  await run(['down']);
-  await run(upWithoutOld, { PATH: `${process.env['PATH']}:${oldBin}` });
-  expect(readVersion()).toBe(oldVersion);
+  const { code, stderr } = await attempt(['up', '--detach'], { DAS_PG_BIN: oldBin });
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`cannot move to the older ${oldVersion}`)]);
+  await run(upWithoutOld);
   await expectResults();
+});
+
+it('restores the backup of the downloaded older version on the newer one, but not the reverse', async () => {
+  const restored = createHomeRunner(createTestFolder());
+  await run(['cluster', 'backup', 'new.tar.gz']);
+  const { stderr } = await restored.attempt(['cluster', 'restore', join(folder, 'new.tar.gz')], { DAS_PG_BIN: oldBin });
+  expect(stderr).toContain(`or newer, and this is ${oldVersion}`);
+  await run(['down']);
+  await restored.run(['cluster', 'restore', join(folder, 'old.tar.gz')]);
+  await restored.run(['up', '--detach']);
+  const results = await restored.run(['results', jobs[0]!]).finally(() => restored.run(['down']));
+  expect(parseLines(results)).toEqual([0, 3]);
 });

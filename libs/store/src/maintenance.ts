@@ -1,7 +1,9 @@
-/** Backups of a cluster. They have their own entry point, because they load the driver of Postgres and `tar`. */
-export { writeBackup } from './maintenance/write-backup.js';
-export { checkBackup, raiseFences, restoreBackup } from './maintenance/restore-backup.js';
+/** Backups, and other work on the database outside of the nodes. This entry point loads the driver of Postgres and `tar`. */
+export { copyObjectsIntoDatabase } from './maintenance/copy-objects.js';
+export type { Reach } from './maintenance/manifest.js';
+export { copyDatabase } from './maintenance/postgres-tools.js';
 export { type Reseal, replaceStoredSecrets } from './maintenance/replace-secrets.js';
-export { checkClusterIsStopped, keepExpiredJobs, listAccess } from './maintenance/stopped-cluster.js';
-export { copyDatabase, copyObjectsIntoDatabase } from './maintenance/copy.js';
+export { checkBackup, raiseFences, restoreBackup } from './maintenance/restore-backup.js';
 export { countStoredJobs, useDatabase } from './maintenance/session.js';
+export { checkClusterIsStopped, keepExpiredJobs, listAccess } from './maintenance/stopped-cluster.js';
+export { writeBackup } from './maintenance/write-backup.js';

@@ -55,7 +55,7 @@ export { type NatsServer, findNatsServer, startNatsServer } from './nats/nats.js
 export { findStablePort, freePort, isPortFree, readNatsInfo } from './nats/probe.js';
 export { type NodeHandle } from './node-process.js';
 export { convertPostgres, findHomePostgres, planPostgresConversion } from './postgres-conversion.js';
-export { PostgresMissingError, findPostgres } from './postgres/binaries.js';
+export { PostgresMissingError, createToolFinder, findPostgres } from './postgres/binaries.js';
 export { hasPostgresData, hasStaleLock } from './postgres/data-folder.js';
 export { type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { openLog, readLastLine } from './processes/log-file.js';

@@ -12,7 +12,7 @@ interface Installation {
   readonly bin: string;
 }
 
-/** A move of the data of a home to another major version of Postgres. */
+/** A move of the data of a home to a newer major version of Postgres. */
 export interface PostgresConversion {
   readonly from: Installation;
   readonly to: Installation;
@@ -27,8 +27,8 @@ export async function findHomePostgres(home: string | undefined, env: Env): Prom
 }
 
 /**
- * Returns the conversion that the data of a home needs, if any. It needs one if DAS_PG_BIN has another major version.
- * @throws StartError with a command that installs the programs that can read the data.
+ * Returns the conversion that the data of a home needs, if any. It needs one if DAS_PG_BIN has a newer major version.
+ * @throws StartError if DAS_PG_BIN has an older version, or with a command that installs the programs that can read the data.
  */
 export async function planPostgresConversion(home: string, env: Env): Promise<PostgresConversion | undefined> {
   const version = await readDataVersion(join(home, 'postgres'));
@@ -37,14 +37,18 @@ export async function planPostgresConversion(home: string, env: Env): Promise<Po
   const bin = await findPostgres(search);
   const to = { bin, version: await readProgramVersion(bin) };
   if (to.version === version) return undefined;
+  if (to.version < version)
+    throw new StartError(`the database has Postgres ${version}, and cannot move to the older ${to.version} in ${bin}`, {
+      hint: 'nothing was changed; unset DAS_PG_BIN, and add --reset if the last start has saved it',
+    });
   return { from: { version, bin: await findPostgresOfVersion(version, search) }, to };
 }
 
 interface Options extends PostgresConversion {
   readonly home: string;
   readonly clock: Clock;
-  /** Fills the empty database at the second URL from the one at the first. */
-  readonly copy: (fromUrl: string, toUrl: string) => Promise<void>;
+  /** Fills the empty database at the second URL from the one at the first. It may create `file`, which is deleted afterwards. */
+  readonly copy: (fromUrl: string, toUrl: string, file: string) => Promise<void>;
 }
 
 /**
@@ -58,12 +62,14 @@ export function convertPostgres({ home, clock, from, to, copy }: Options): Promi
   return holdHome(home, clock, async () => {
     try {
       await usePostgres({ dir, bin: from.bin }, (fromUrl) =>
-        usePostgres({ dir: converting, bin: to.bin }, (toUrl) => copy(fromUrl, toUrl)),
+        usePostgres({ dir: converting, bin: to.bin }, (toUrl) =>
+          copy(fromUrl, toUrl, join(converting, 'database.dump')),
+        ),
       );
     } catch (thrown) {
       await settleConversion(dir);
       throw new StartError(`the conversion has failed, and the data is unchanged: ${getErrorMessage(thrown)}`, {
-        hint: `the disk needs space for a second copy of the data; to keep Postgres ${from.version}, set DAS_PG_BIN=${from.bin}`,
+        hint: `the disk needs space for two more copies of the data; to keep Postgres ${from.version}, set DAS_PG_BIN=${from.bin}`,
       });
     }
     await switchToConverted(dir);

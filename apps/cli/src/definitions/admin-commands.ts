@@ -75,8 +75,7 @@ export function addMaintenanceCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/maintenance/restart.js')).restartNodes));
   cluster
     .command('backup <file>')
-    .description('write the jobs, results and keys of the cluster to a new .tar.gz file; jobs can keep running')
-    .option('--objects', 'also include the code and the files of ended jobs (default: only of unfinished jobs)')
+    .description('write the jobs, results, files and keys of the cluster to a new .tar.gz file; jobs can keep running')
     .option('--no-secrets', 'omit the token, the authority and the gossip keys')
     .action(bound(async () => (await import('../commands/maintenance/backup.js')).backUp));
   cluster

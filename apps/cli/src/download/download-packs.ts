@@ -93,7 +93,7 @@ export function explainMissing(error: unknown, path: string): unknown {
   return new ProblemError({
     ...error.problem,
     detail: `the cluster no longer has the content of ${path}`,
-    hint: 'run the job again; a restored cluster has the files of ended jobs only from a backup with --objects',
+    hint: 'run the job again',
   });
 }
 

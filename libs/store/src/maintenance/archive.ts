@@ -1,108 +1,130 @@
+/* A backup is a .tar.gz file. Its first file, the manifest, has the name, the size and the SHA-256 of each other file. */
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { pipeline } from 'node:stream';
+import { appendFileSync, createReadStream, createWriteStream, mkdirSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import { DasError, getErrorMessage } from '@das/kernel';
-import { Header } from 'tar';
+import { softwareVersion } from '@das/contracts';
+import { getErrorMessage, tryOr } from '@das/kernel';
+import { Parser, type ReadEntry, create } from 'tar';
+import { migrations } from '../database/migrations.js';
+import { type Manifest, manifestName, manifestSchema, originSchema } from './manifest.js';
+import { MaintenanceError } from './session.js';
 
-/** A backup or a restore was refused, or has failed. */
-export class BackupError extends DasError {
-  readonly code = 'BACKUP_FAILED';
-  readonly retryable = false;
-}
+/** The manifest is read into memory. This is enough for 2 million objects. */
+const manifestBytesMax = 256 * 2 ** 20;
+/** The headers and the padding of one file need at most this size, and so does the end of the archive. */
+const framingBytesMax = 16 * 1024;
 
-/** A file in the archive. Tables and objects consist of many entries, because tar needs each size in advance. */
-export interface Entry {
-  readonly name: string;
-  readonly data: Buffer;
-}
-
-/** Maximum size of an entry. It limits the memory of a backup and of a restore. */
-const entryBytesMax = 4 * 1024 * 1024;
-const blockBytes = 512;
-/** The last entry. It contains the SHA-256 of the names, sizes and contents of all other entries. */
-const checksumName = 'sha256';
-
-const countPadding = (bytes: number): number => (blockBytes - (bytes % blockBytes)) % blockBytes;
-
-/** Divides a stream into the entries `<name>/0`, `<name>/1` and so on. An empty stream has one entry. */
-export async function* splitStream(name: string, source: AsyncIterable<Buffer>): AsyncGenerator<Entry> {
-  let [data, filled, number] = [Buffer.allocUnsafe(entryBytesMax), 0, 0];
-  for await (const chunk of source)
-    for (let offset = 0; offset < chunk.length;) {
-      if (filled === entryBytesMax) {
-        yield { name: `${name}/${number++}`, data };
-        [data, filled] = [Buffer.allocUnsafe(entryBytesMax), 0];
-      }
-      const copied = chunk.copy(data, filled, offset);
-      [filled, offset] = [filled + copied, offset + copied];
-    }
-  yield { name: `${name}/${number}`, data: Buffer.from(data.subarray(0, filled)) };
-}
-
-/** Returns the bytes of a tar archive with the entries and their checksum. */
-export async function* packEntries(entries: AsyncIterable<Entry> | Iterable<Entry>): AsyncGenerator<Buffer> {
-  const hash = createHash('sha256');
-  for await (const entry of entries) {
-    hash.update(`${entry.name} ${entry.data.length}\n`).update(entry.data);
-    yield packEntry(entry);
+/** Packs the named files of a folder into a new private file, behind their manifest. */
+export async function packArchive(
+  file: string,
+  { folder, names, signal }: { folder: string; names: readonly string[]; signal?: AbortSignal | undefined },
+  facts: Omit<Manifest, 'files'>,
+): Promise<void> {
+  const files: Manifest['files'] = [];
+  for (const name of names) {
+    const [hash, source] = [createHash('sha256'), createReadStream(join(folder, name), { signal })];
+    for await (const chunk of source) hash.update(chunk);
+    files.push({ name, bytes: source.bytesRead, sha256: hash.digest('hex') });
   }
-  yield packEntry({ name: checksumName, data: Buffer.from(hash.digest('hex')) });
-  yield Buffer.alloc(2 * blockBytes);
+  await writeFile(join(folder, manifestName), JSON.stringify({ ...facts, files }), { mode: 0o600 });
+  // Most data is compressed already, so a higher level gains little.
+  const pack = create({ cwd: folder, gzip: { level: 1 }, portable: true, strict: true }, [manifestName, ...names]);
+  await pipeline(pack, createWriteStream(file, { flags: 'wx', mode: 0o600 }), { signal });
 }
 
-function packEntry({ name, data }: Entry): Buffer {
-  const header = Buffer.alloc(blockBytes);
-  new Header({ path: name, size: data.length, mode: 0o600, type: 'File' }).encode(header);
-  return Buffer.concat([header, data, Buffer.alloc(countPadding(data.length))]);
-}
-
-/** Returns the entries of a backup. They are proven only after the last one. @throws BackupError if the file is damaged. */
-export async function* readEntries(file: string): AsyncGenerator<Entry> {
-  const [hash, stream] = [createHash('sha256'), pipeline(createReadStream(file), createGunzip(), () => undefined)];
-  const read = createReader(stream);
+/**
+ * Reads a whole backup, and returns its manifest. With `folder`, it also writes the files there, which are valid only after a success.
+ * @throws MaintenanceError if the file is damaged or foreign, or comes from a newer version.
+ */
+export async function readArchive(file: string, folder?: string, signal?: AbortSignal): Promise<Manifest> {
+  const reader = new ArchiveReader(file, folder);
+  const chunks = createGunzip({ chunkSize: 64 * 1024 });
+  // The loop reports the errors of both streams.
+  pipeline(createReadStream(file), chunks, { signal }).catch(() => undefined);
   try {
-    for (;;) {
-      const { cksumValid, type, path: name = '', size = -1 } = new Header(await read(blockBytes));
-      if (!cksumValid || type !== 'File' || size < 0 || size > entryBytesMax)
-        throw new Error('it has an invalid entry');
-      const data = (await read(size + countPadding(size))).subarray(0, size);
-      if (name === checksumName) {
-        if (data.toString() !== hash.digest('hex')) throw new Error('its SHA-256 differs');
-        // The checksum of gzip is at the end of the file.
-        if ((await read(3 * blockBytes, true)).length !== 2 * blockBytes) throw new Error('it has an invalid end');
-        return;
-      }
-      hash.update(`${name} ${size}\n`).update(data);
-      yield { name, data };
-    }
+    for await (const chunk of chunks) reader.write(chunk);
+    return reader.end();
   } catch (thrown) {
-    throw createDamageError(file, getErrorMessage(thrown));
-  } finally {
-    stream.destroy();
+    signal?.throwIfAborted();
+    // A full disk or a missing permission is no damage of the file.
+    if (thrown instanceof MaintenanceError || (thrown as NodeJS.ErrnoException).syscall) throw thrown;
+    throw new MaintenanceError(`${file} is not an intact backup: ${getErrorMessage(thrown)}`, {
+      hint: 'nothing was restored; use an unchanged file of `das cluster backup`',
+    });
   }
 }
 
-/** Creates the error for a file that cannot be restored. */
-export const createDamageError = (file: string, reason: string): BackupError =>
-  new BackupError(`${file} is not an intact backup: ${reason}`, {
-    hint: 'nothing was restored; use an unchanged file of `das cluster backup`',
-  });
+/** Accepts only the regular files that the manifest lists. The parser calls its listeners at once, so `write` throws their errors. */
+class ArchiveReader {
+  readonly #parser = new Parser({ strict: true });
+  #manifest: Manifest | undefined;
+  #filesRead = 0;
+  /** Limits the bytes outside of files, which the parser would skip or keep without an end. */
+  #bytesLeft = 64 * framingBytesMax;
 
-function createReader(stream: AsyncIterable<Buffer>): (bytes: number, mayEnd?: boolean) => Promise<Buffer> {
-  const chunks = stream[Symbol.asyncIterator]();
-  let rest: Buffer = Buffer.alloc(0);
-  return async (bytes, mayEnd = false) => {
-    const parts = [rest];
-    for (let length = rest.length; length < bytes;) {
-      const next = await chunks.next();
-      if (next.done === true && mayEnd) break;
-      if (next.done === true) throw new Error('it is incomplete');
-      parts.push(next.value);
-      length += next.value.length;
-    }
-    const all = Buffer.concat(parts);
-    rest = all.subarray(bytes);
-    return all.subarray(0, bytes);
-  };
+  constructor(
+    private readonly file: string,
+    private readonly folder: string | undefined,
+  ) {
+    const onEntry = (entry: ReadEntry): void => {
+      if (entry.type !== 'File') throw new Error(`${JSON.stringify(entry.path)} is no regular file`);
+      this.#bytesLeft += entry.size + framingBytesMax;
+      if (this.#manifest) this.#readFile(entry, this.#manifest.files[this.#filesRead]);
+      else this.#readManifest(entry);
+    };
+    this.#parser.on('entry', onEntry).on('ignoredEntry', onEntry);
+    this.#parser.on('error', (error: Error) => {
+      throw error;
+    });
+  }
+
+  write(chunk: Buffer): void {
+    this.#parser.write(chunk);
+    if ((this.#bytesLeft -= chunk.length) < 0) throw new Error('it has data outside of its files');
+  }
+
+  end(): Manifest {
+    this.#parser.end();
+    if (this.#manifest?.files.length !== this.#filesRead) throw new Error('it is incomplete');
+    return this.#manifest;
+  }
+
+  #readManifest(entry: ReadEntry): void {
+    if (entry.path !== manifestName || entry.size > manifestBytesMax) throw new Error('it has no manifest');
+    const chunks: Buffer[] = [];
+    entry.on('end', () => (this.#manifest = parseManifest(this.file, Buffer.concat(chunks).toString())));
+    entry.on('data', (chunk) => chunks.push(chunk));
+  }
+
+  #readFile(entry: ReadEntry, listed: Manifest['files'][number] | undefined): void {
+    if (entry.path !== listed?.name || entry.size !== listed.bytes)
+      throw new Error(`${JSON.stringify(entry.path)} differs from the manifest`);
+    const [hash, path] = [createHash('sha256'), this.folder && join(this.folder, listed.name)];
+    if (path) mkdirSync(dirname(path), { recursive: true });
+    if (path) appendFileSync(path, '', { flag: 'ax', mode: 0o600 });
+    entry.on('end', () => {
+      if (hash.digest('hex') !== listed.sha256) throw new Error(`its SHA-256 differs for ${listed.name}`);
+      this.#filesRead += 1;
+    });
+    entry.on('data', (chunk) => {
+      hash.update(chunk);
+      if (path) appendFileSync(path, chunk);
+    });
+  }
+}
+
+function parseManifest(file: string, text: string): Manifest {
+  const json = tryOr((): unknown => JSON.parse(text), undefined);
+  // A newer version may write other fields and files. They are no damage, so the version is checked first.
+  const origin = originSchema.safeParse(json).data;
+  if (origin?.migrations.some((name, index) => migrations[index]?.name !== name))
+    throw new MaintenanceError(`${file} has tables that DAS Node ${softwareVersion} does not know`, {
+      hint: `nothing was restored; install version ${origin.version}, which wrote it, or a newer one`,
+    });
+  const manifest = manifestSchema.safeParse(json).data;
+  if (manifest === undefined) throw new Error('its manifest is not valid');
+  return manifest;
 }

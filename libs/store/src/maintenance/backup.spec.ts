@@ -1,21 +1,23 @@
 // @tier ci
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { createToolFinder } from '@das/supervisor';
 import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
-import { needs } from '@das/testing/run';
 import { createTestFolder } from '@das/testing/folder';
-import { type Migration, migrations } from '../database/migrations.js';
-import { type Entry, packEntries, readEntries } from './archive.js';
-import { copyDatabase } from './copy.js';
+import { needs } from '@das/testing/run';
+import type pg from 'pg';
+import { migrations } from '../database/migrations.js';
+import { packArchive, readArchive } from './archive.js';
+import type { Manifest } from './manifest.js';
+import { copyDatabase } from './postgres-tools.js';
 import { replaceStoredSecrets } from './replace-secrets.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
-import { createTables } from './schema.js';
 import { listTables, useDatabase } from './session.js';
 import { checkClusterIsStopped, keepExpiredJobs, listAccess } from './stopped-cluster.js';
-import { writeBackup } from './write-backup.js';
+import { type BackupOptions, writeBackup } from './write-backup.js';
 
+const findTool = createToolFinder(process.env);
 const large = randomBytes(5_000_000);
 const createKey = (letter: string): string => 'U'.padEnd(56, letter);
 const rows = `
@@ -38,30 +40,48 @@ beforeAll(async () => {
 });
 afterAll(() => postgres?.close());
 
-async function backUp(allObjects = false, url = source) {
+type Places = Record<'file' | 'home' | 'storage', string>;
+
+/** `prepare` can change the connection and the folder of the objects, and returns other options. */
+async function backUp(url = source, prepare?: (db: pg.Client, storage: string) => Partial<BackupOptions> | void) {
   const folder = createTestFolder();
-  const [file, storage] = [join(folder, 'backup.tar.gz'), join(folder, 'old')];
-  mkdirSync(storage);
+  const [file, storage, home] = [join(folder, 'backup.tar.gz'), join(folder, 'old'), join(folder, 'home')];
+  for (const path of [storage, home]) mkdirSync(path);
   for (const key of ['code', 'input', 'old']) writeFileSync(join(storage, key), key === 'input' ? large : key);
   const secrets = new Map([['gossip/node-1.keyring', Buffer.from('key')]]);
-  const counts = await useDatabase(url, (db) => writeBackup(db, { file, storage, allObjects, secrets }));
-  return { file, counts, home: join(folder, 'home'), storage: join(folder, 'home/objects') };
+  const counts = await useDatabase(url, (db) =>
+    writeBackup(db, url, { file, storage, secrets, findTool, ...prepare?.(db, storage) }),
+  );
+  return { file, counts, home, storage: join(home, 'objects') };
 }
-async function restore(url: string, places: { file: string; home: string; storage: string }, known = migrations) {
-  const manifest = await checkBackup(places.file, known);
-  return useDatabase(url, (db) => restoreBackup(db, { ...places, manifest }, known));
+const restore = (url: string, places: Places) =>
+  useDatabase(url, (db) => restoreBackup(db, url, { ...places, findTool }));
+async function copySource(): Promise<string> {
+  const { url } = await postgres.freshDatabase();
+  await copyDatabase(source, url, join(createTestFolder(), 'dump'), { findTool });
+  return url;
 }
-async function rewrite(file: string, change: (entries: Entry[]) => Entry[]): Promise<void> {
-  const [entries, chunks]: [Entry[], Buffer[]] = [[], []];
-  for await (const entry of readEntries(file)) entries.push(entry);
-  for await (const chunk of packEntries(change(entries))) chunks.push(chunk);
-  writeFileSync(file, gzipSync(Buffer.concat(chunks), { level: 0 }));
+/** Packs a backup again with valid checksums. `change` can write its files, and returns other facts. */
+async function rewrite(file: string, change: (folder: string) => Partial<Manifest> | void): Promise<void> {
+  const folder = createTestFolder();
+  const manifest = await readArchive(file, folder);
+  rmSync(file);
+  await packArchive(
+    file,
+    { folder, names: manifest.files.map(({ name }) => name) },
+    { ...manifest, ...change(folder) },
+  );
+}
+async function expectRefusal(backup: Places, reason: string): Promise<void> {
+  const { url } = await postgres.freshDatabase();
+  await expect(restore(url, backup)).rejects.toThrow(reason);
+  expect([await useDatabase(url, listTables), readdirSync(backup.home)]).toEqual([[], []]);
 }
 
 it('restores equal tables, sequences, objects and keys, and raises the fences', async () => {
-  const [backup, { url }] = [await backUp(true), await postgres.freshDatabase()];
-  expect(await restore(url, backup)).toEqual({ lost: 0, needed: 0 });
-  for (const { name } of await useDatabase(source, listTables)) {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  expect(await restore(url, backup)).toEqual({ lost: 0 });
+  for (const name of await useDatabase(source, listTables)) {
     const digests = `select '${name}', md5(t::text) from ${name} t order by 2`;
     if (!/fence|locks/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
   }
@@ -71,11 +91,60 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
   expect(readFileSync(join(backup.home, 'gossip/node-1.keyring'), 'utf8')).toBe('key');
 });
 
-it('always includes the objects of unfinished jobs, and forgets the omitted ones', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
-  expect(backup.counts).toEqual({ included: 2, omitted: 1, missing: 0 });
-  expect(await restore(url, backup)).toEqual({ lost: 1, needed: 0 });
+it('writes a private file, leaves nothing next to it, and overwrites no file that appears meanwhile', async () => {
+  const { file } = await backUp();
+  expect([statSync(file).mode & 0o777, ...readdirSync(dirname(file))]).toEqual([0o600, 'backup.tar.gz', 'home', 'old']);
+  rmSync(file);
+  const racing = backUp(source, () => ({
+    file,
+    findTool: (name, version) => (writeFileSync(file, 'other'), findTool(name, version)),
+  }));
+  await expect(racing).rejects.toThrow('exists already');
+  expect(readFileSync(file, 'utf8')).toBe('other');
+});
+
+it('keeps the rows and the bytes of objects that are collected during the dump', async () => {
+  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  const backup = await backUp(from, (_, storage) => ({
+    async findTool(name, version) {
+      await queryOnce(from, 'delete from objects');
+      rmSync(storage, { recursive: true });
+      return findTool(name, version);
+    },
+  }));
+  await restore(url, backup);
+  expect([(await queryOnce(url, 'select from objects')).length, readdirSync(backup.storage).length]).toEqual([3, 3]);
+});
+
+it('takes a new snapshot if an object is collected before it is copied', async () => {
+  const from = await copySource();
+  const backup = await backUp(from, (db, storage) => {
+    const query = db.query.bind(db);
+    const collectAfterListing = async (text: string, values?: unknown[]) => {
+      const result = await query(text, values);
+      if (!text.includes('from objects')) return result;
+      await queryOnce(from, `delete from objects where key = 'old'`);
+      rmSync(join(storage, 'old'), { force: true });
+      return result;
+    };
+    Object.assign(db, { query: collectAfterListing });
+  });
+  expect(backup.counts).toEqual({ included: 2, missing: 0 });
+  expect(await restore((await postgres.freshDatabase()).url, backup)).toEqual({ lost: 0 });
+});
+
+it('counts an object that the storage has lost, and forgets it in the restore', async () => {
+  const backup = await backUp(source, (_, storage) => rmSync(join(storage, 'old')));
+  const { url } = await postgres.freshDatabase();
+  expect([backup.counts, await restore(url, backup)]).toEqual([{ included: 2, missing: 1 }, { lost: 1 }]);
   expect(await queryOnce(url, 'select key from objects order by 1')).toEqual([{ key: 'code' }, { key: 'input' }]);
+});
+
+it('passes the password in a variable, and not on the command line', async () => {
+  const path = join(createTestFolder(), 'pg_dump');
+  writeFileSync(path, '#!/bin/sh\necho "$* password=$PGPASSWORD" >&2; exit 1', { mode: 0o755 });
+  const message = await backUp(source, () => ({ findTool: async () => ({ path, env: {} }) })).catch(String);
+  expect(String(message).split(new URL(source).password)).toEqual([expect.stringMatching(/ password=$/), '']);
 });
 
 it('revokes the NATS keys of removed nodes and revoked tokens again', async () => {
@@ -133,92 +202,40 @@ it('lists the users and the joined nodes that still have access', async () => {
 it('refuses a used database before it writes a file', async () => {
   const backup = await backUp();
   await expect(restore(source, backup)).rejects.toThrow('the database is in use');
-  expect(existsSync(backup.home)).toBe(false);
+  expect(readdirSync(backup.home)).toEqual([]);
 });
 
-it('leaves no table and no file if the database rejects rows', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
-  await rewrite(backup.file, (entries) => [...entries, { name: 'tables/jobs/0', data: Buffer.from('wrong') }]);
-  mkdirSync(backup.home);
-  await expect(restore(url, backup)).rejects.toThrow('COPY');
-  expect([await useDatabase(url, listTables), readdirSync(backup.home)]).toEqual([[], []]);
+it('leaves no table and no file if pg_restore fails', async () => {
+  const backup = await backUp();
+  await rewrite(backup.file, (folder) => truncateSync(join(folder, 'database.dump'), 3_000_000));
+  await expectRefusal(backup, 'pg_restore has failed');
 });
 
-it('refuses truncated and changed files, and hostile names', async () => {
-  const { file } = await backUp();
-  await expect(checkBackup(`${file}.typo`)).rejects.toThrow('there is no file');
-  await rewrite(file, (entries) => entries.slice(0, 3));
-  const good = readFileSync(file);
-  const changed = gzipSync(Buffer.from(gunzipSync(good).toString('latin1').replace('PGCOPY', 'PGCOPX'), 'latin1'));
-  for (const bad of [good.subarray(0, -1), good.subarray(0, 900), Buffer.alloc(0), changed]) {
-    writeFileSync(file, bad);
-    await expect(checkBackup(file)).rejects.toThrow('is not an intact backup');
-  }
-  for (const name of ['../token', '/etc/passwd', 'objects/../0', 'home/home.json', 'home/gossip/../x.keyring']) {
-    writeFileSync(file, good);
-    await rewrite(file, (entries) => [...entries, { name, data: Buffer.from('x') }]);
-    await expect(checkBackup(file)).rejects.toThrow(`it contains "${name}"`);
-  }
+it('leaves no table and no file if a step after pg_restore fails', async () => {
+  const from = await copySource();
+  await queryOnce(from, 'drop table fence_floor');
+  await expectRefusal(await backUp(from), 'fence_floor');
 });
 
-describe('other versions', () => {
-  const addMigration = (...statements: string[]): Migration[] => [
-    ...migrations,
-    { name: 'Next_9000000000000', statements },
-  ];
-  const next = addMigration('alter table jobs add column title text', 'update jobs set title = upper(id)');
-
-  it('migrates the rows of an older backup, and records the migration', async () => {
-    const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
-    await restore(url, backup, next);
-    expect(await queryOnce(url, 'select title from jobs order by no')).toEqual([{ title: 'A' }, { title: 'B' }]);
-    const recorded = await queryOnce(url, 'select name, "timestamp" from das_migrations order by id');
-    expect(recorded.slice(migrations.length)).toEqual([{ name: 'Next_9000000000000', timestamp: '9000000000000' }]);
-    await expect(checkBackup((await backUp(false, url)).file)).rejects.toThrow('does not know');
-  });
-
-  it('leaves no table and no file if a migration fails', async () => {
-    const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
-    await expect(restore(url, backup, addMigration('select 1 / 0'))).rejects.toThrow('division by zero');
-    expect([await useDatabase(url, listTables), existsSync(backup.home)]).toEqual([[], false]);
-  });
-
-  it.each([{ format: 2, tables: 'other' }, { migrations: ['Other'] }])(
-    'names the version that wrote %j',
-    async (other) => {
-      const { file } = await backUp();
-      await rewrite(file, ([first]) => {
-        const manifest = { ...JSON.parse(String(first?.data)), ...other, version: '9.0.0' };
-        return ['manifest.json', 'new-entry'].map((name) => ({ name, data: Buffer.from(JSON.stringify(manifest)) }));
-      });
-      await expect(checkBackup(file)).rejects.toMatchObject({ hint: expect.stringContaining('install version 9.0.0') });
-    },
-  );
-
-  it.each(migrations.map(({ name }, index) => [name, index + 1] as const))(
-    'backs up the tables of %s',
-    async (_, count) => {
-      const [{ url }, applied] = [await postgres.freshDatabase(), migrations.slice(0, count)];
-      await useDatabase(url, (db) => createTables(db, applied));
-      for (const { name } of applied) await queryOnce(url, `insert into das_migrations values (default, 1, '${name}')`);
-      await checkBackup((await backUp(true, url)).file, applied);
-    },
-  );
+it.each([
+  [{ postgres: 99 }, 'needs Postgres 99 or newer'],
+  [{ schema: 'other' }, 'needs the schema "other"'],
+])('refuses a backup with %j', async (facts, reason) => {
+  const backup = await backUp();
+  await rewrite(backup.file, () => facts);
+  await expectRefusal(backup, reason);
 });
 
-it('copies every row and sequence unchanged, and refuses unknown tables', async () => {
-  const [{ url }, empty] = [await postgres.freshDatabase(), await postgres.freshDatabase()];
-  const copy = (fromUrl: string, toUrl: string) =>
-    useDatabase(fromUrl, (from) => useDatabase(toUrl, (to) => copyDatabase(from, to)));
-  await copy(empty.url, url);
-  await copy(source, url);
-  const tables = (await useDatabase(source, listTables)).map(({ name }) => name);
+it('says that a file does not exist', () => expect(checkBackup('/no/file')).rejects.toThrow('there is no file'));
+
+it('copies every row and sequence unchanged, and accepts a database without tables', async () => {
+  const [url, empty] = [await copySource(), await postgres.freshDatabase()];
+  await copyDatabase(empty.url, url, join(createTestFolder(), 'dump'), { findTool });
+  const tables = await useDatabase(source, listTables);
   for (const name of [...tables, '(select sequencename, last_value from pg_sequences)']) {
     const digests = `select md5(t::text) from ${name} t order by 1`;
     expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
   }
-  await queryOnce(url, `insert into das_migrations values (default, 1, 'Next')`);
-  await expect(copy(url, empty.url)).rejects.toThrow('does not know');
 });
 
 it('replaces the secrets although a job is damaged', async () => {

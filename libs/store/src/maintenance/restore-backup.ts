@@ -1,125 +1,101 @@
-import { existsSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { natsKeySchema, softwareVersion } from '@das/contracts';
+import { createReadStream, existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { natsKeySchema } from '@das/contracts';
 import { replaceFile } from '@das/durable';
 import type pg from 'pg';
-import copyStreams from 'pg-copy-streams';
-import type { z } from 'zod';
-import { migrations } from '../database/migrations.js';
-import { BackupError, type Entry, createDamageError, readEntries } from './archive.js';
-import {
-  type Manifest,
-  backupFormat,
-  entryNames,
-  formatTable,
-  manifestName,
-  manifestSchema,
-  originSchema,
-} from './manifest.js';
-import { areKnown, createTables, migrate, setSequences } from './schema.js';
-import { listOuterObjects, recordBackup } from './session.js';
+import { readArchive } from './archive.js';
+import { type Manifest, dumpName } from './manifest.js';
+import { type ToolOptions, restoreDatabase } from './postgres-tools.js';
+import { MaintenanceError, describeServer, listOuterObjects, listTables, recordBackup } from './session.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;
 /** NATS keeps the revocations of this many temporary nodes. */
 const temporaryKeysMax = 5_000;
 
-/** Reads a whole backup, and writes nothing. @throws BackupError if the file is damaged, or if this version cannot restore it. */
-export async function checkBackup(file: string, known = migrations): Promise<Manifest> {
-  if (!existsSync(file))
-    throw new BackupError(`there is no file ${file}`, { hint: 'nothing was restored; check the path' });
-  let first: Entry | undefined;
-  let stranger: string | undefined;
-  for await (const entry of readEntries(file))
-    if (first === undefined) first = entry;
-    else if (!Object.values(entryNames).some((pattern) => pattern.test(entry.name))) stranger ??= entry.name;
-  // A newer version may write other fields and entries. They are no damage, so the version is checked first.
-  const origin = parseManifest(file, first, originSchema);
-  if (origin.format !== backupFormat || !areKnown(origin.migrations, known))
-    throw new BackupError(`${file} has a format or tables that DAS Node ${softwareVersion} does not know`, {
-      hint: `nothing was restored; install version ${origin.version}, which wrote it, or a newer one`,
-    });
-  if (stranger !== undefined) throw createDamageError(file, `it contains ${JSON.stringify(stranger)}`);
-  return parseManifest(file, first, manifestSchema);
+/** Reads a whole backup, and writes nothing. @throws MaintenanceError if the file is damaged, or if this version cannot restore it. */
+export async function checkBackup(file: string): Promise<Manifest> {
+  if (existsSync(file)) return readArchive(file);
+  throw new MaintenanceError(`there is no file ${file}`, { hint: 'nothing was restored; check the path' });
 }
 
-function parseManifest<T>(file: string, entry: Entry | undefined, schema: z.ZodType<T>): T {
-  try {
-    return schema.parse(entry?.name === manifestName && JSON.parse(entry.data.toString()));
-  } catch {
-    throw createDamageError(file, 'it has no valid manifest');
-  }
-}
-
-export interface RestoreOptions {
+export interface RestoreOptions extends ToolOptions {
   readonly file: string;
-  /** The result of {@link checkBackup}. */
-  readonly manifest: Manifest;
+  /** An existing folder. */
   readonly home: string;
   /** DAS_OBJECTS of the new cluster. */
   readonly storage: string;
-  readonly signal?: AbortSignal;
 }
 
 /**
- * Restores a backup and runs the newer ones of the `known` migrations, in one transaction. Returns the numbers of objects that are
- * neither in the backup nor in the storage: all of them, and those that unfinished jobs need.
- * @throws BackupError if the database has tables. After any error, the database is unchanged and the new files are removed.
+ * Restores a backup, and returns the number of objects that are neither in it nor in the storage. The next start runs newer migrations,
+ * so every statement here must work on the tables of all releases.
+ * @throws MaintenanceError. After any error, the database has no new tables, and the new files are removed.
  */
-export async function restoreBackup(
-  db: pg.Client,
-  options: RestoreOptions,
-  known = migrations,
-): Promise<{ lost: number; needed: number }> {
-  const { manifest, storage } = options;
-  await db.query('begin');
-  await createTables(db, known.slice(0, manifest.migrations.length));
-  const created = new Set<string>();
+export async function restoreBackup(db: pg.Client, url: string, options: RestoreOptions): Promise<{ lost: number }> {
+  const folder = await mkdtemp(join(options.home, 'restore-'));
   try {
-    await loadEntries(db, options, created);
-    await setSequences(db, manifest);
-    // The later steps are written for the current tables.
-    await migrate(db, known.slice(manifest.migrations.length));
+    const manifest = await readArchive(options.file, folder, options.signal);
+    await checkTarget(db, manifest);
+    return await loadFiles(db, url, { ...options, folder, manifest });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+async function checkTarget(db: pg.Client, source: Manifest): Promise<void> {
+  const [[used], { postgres, schema }] = [await listTables(db), await describeServer(db)];
+  if (used !== undefined)
+    throw new MaintenanceError(`the database is in use: it has the table ${used}`, {
+      hint: 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started',
+    });
+  if (postgres < source.postgres)
+    throw new MaintenanceError(`the backup needs Postgres ${source.postgres} or newer, and this is ${postgres}`, {
+      hint: 'nothing was restored; set DAS_PG_BIN to the programs of such a version, or DAS_DATABASE_URL to its server',
+    });
+  if (schema !== source.schema)
+    throw new MaintenanceError(`the backup needs the schema ${JSON.stringify(source.schema)}, and not ${schema}`, {
+      hint: 'nothing was restored; create that schema, and make it the search_path of the database user',
+    });
+}
+
+type Unpacked = RestoreOptions & { readonly folder: string; readonly manifest: Manifest };
+
+async function loadFiles(db: pg.Client, url: string, unpacked: Unpacked): Promise<{ lost: number }> {
+  const { folder, manifest, home, storage } = unpacked;
+  const created = new Set<string>();
+  await restoreDatabase(db, url, join(folder, dumpName), unpacked);
+  try {
+    await placeFiles(unpacked, created);
     await raiseFences(db);
-    await restoreRevocations(db, options.home, created);
+    await restoreRevocations(db, home, created);
     await recordBackup(db, manifest.createdAt);
-    const counts = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : { lost: 0, needed: 0 };
-    await db.query('commit');
-    return counts;
+    return { lost: manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : 0 };
   } catch (thrown) {
     for (const path of created) await rm(path, { recursive: true, force: true });
+    // pg_restore has committed. The database had no table before it.
+    for (const table of await listTables(db)) await db.query(`drop table if exists ${table} cascade`);
     throw thrown;
   }
 }
 
-async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<string>): Promise<void> {
-  const entries = readEntries(options.file);
-  let next = await entries.next();
-  /** Returns the data of the entry `<name>/0` and of its successors. */
-  async function* readGroup(name: string): AsyncGenerator<Buffer> {
-    do {
-      options.signal?.throwIfAborted();
-      yield (next.value as Entry).data;
-      next = await entries.next();
-    } while (!next.done && next.value.name.startsWith(`${name}/`));
+async function placeFiles({ folder, manifest, home, storage, signal }: Unpacked, created: Set<string>): Promise<void> {
+  for (const { name } of manifest.files) {
+    signal?.throwIfAborted();
+    const [from, object] = [join(folder, name), join(storage, basename(name))];
+    if (name.startsWith('home/'))
+      await restoreFile(join(home, name.slice('home/'.length)), readLazily(from), 0o600, created);
+    // A key names one content forever, so a file that exists is the same object.
+    if (name.startsWith('objects/') && storage.startsWith('/') && !existsSync(object))
+      await restoreFile(object, readLazily(from), 0o444, created);
+    await rm(from);
   }
-  for (next = await entries.next(); !next.done;) {
-    const { name } = next.value;
-    const table = options.manifest.tables.find((known) => known.name === entryNames.table.exec(name)?.[1]);
-    const [key, secret] = [entryNames.object.exec(name)?.[1], entryNames.secret.exec(name)?.[1]];
-    if (table) {
-      const rows = db.query(copyStreams.from(`copy ${formatTable(table)} from stdin (format binary)`));
-      await pipeline(readGroup(dirname(name)), rows);
-    } else if (key !== undefined && options.storage.startsWith('/')) {
-      const [path, data] = [join(options.storage, key), readGroup(dirname(name))];
-      // A key names one content forever, so a file that exists is the same object.
-      if (existsSync(path)) while (!(await data.next()).done);
-      else await restoreFile(path, data, 0o444, created);
-    } else if (secret === undefined) throw createDamageError(options.file, `it contains ${JSON.stringify(name)}`);
-    else await restoreFile(join(options.home, secret), readGroup(name), 0o600, created);
-  }
+}
+
+/** A stream that is opened and never read would keep its descriptor. */
+async function* readLazily(path: string): AsyncGenerator<Buffer> {
+  yield* createReadStream(path);
 }
 
 /**
@@ -138,21 +114,16 @@ async function restoreRevocations(db: pg.Client, home: string, created: Set<stri
 }
 
 async function restoreFile(path: string, data: AsyncIterable<Buffer> | string, mode: number, created: Set<string>) {
-  if (existsSync(path)) throw new BackupError(`${path} exists already`, { hint: 'choose another --home' });
+  if (existsSync(path)) throw new MaintenanceError(`${path} exists already`, { hint: 'choose another --home' });
   created.add((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) ?? path);
   await replaceFile(path, data, mode);
 }
 
 /** Deletes the rows of objects without bytes. Otherwise clients would never upload these objects again. */
-async function forgetLostObjects(db: pg.Client, folder: string): Promise<{ lost: number; needed: number }> {
-  const counts = { lost: 0, needed: 0 };
-  for await (const { key, sealed, isNeeded } of listOuterObjects(db)) {
-    if (existsSync(join(folder, key))) continue;
-    await db.query('delete from objects where key = $1', [key]);
-    if (sealed) counts.lost += 1;
-    if (sealed && isNeeded) counts.needed += 1;
-  }
-  return counts;
+async function forgetLostObjects(db: pg.Client, folder: string): Promise<number> {
+  const lost = (await listOuterObjects(db)).filter(({ key }) => !existsSync(join(folder, key)));
+  await db.query('delete from objects where key = any($1)', [lost.map(({ key }) => key)]);
+  return lost.filter(({ sealed }) => sealed).length;
 }
 
 /** Raises the fences of all locks above those that the cluster can have given after the backup. */

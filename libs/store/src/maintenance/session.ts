@@ -1,15 +1,23 @@
-import { getErrorMessage } from '@das/kernel';
+import { DasError, getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
 import { DatabaseClient } from '../database/database-client.js';
 import { parseHosts } from '../database/database-hosts.js';
-import { BackupError } from './archive.js';
+import { migrationsTable } from '../database/migrations.js';
 
 const connectMs = 10_000;
-/** Number of objects that are in memory at the same time. */
-const objectsPerFetch = 1_000;
 
-/** Runs `work` with a connection to the primary among the servers of a URL. An open transaction is rolled back. @throws BackupError. */
-export async function useDatabase<T>(url: string, work: (db: pg.Client) => Promise<T>): Promise<T> {
+/** A backup, a restore or other work on the database was refused, or has failed. */
+export class MaintenanceError extends DasError {
+  readonly code = 'MAINTENANCE_FAILED';
+  readonly retryable = false;
+}
+
+/**
+ * Runs `work` with a connection to the primary among the servers of a URL, and with the URL of only that server. An open transaction is
+ * rolled back.
+ * @throws MaintenanceError.
+ */
+export async function useDatabase<T>(url: string, work: (db: pg.Client, url: string) => Promise<T>): Promise<T> {
   const reasons: string[] = [];
   for (const host of parseHosts(url)) {
     const db = new DatabaseClient({ connectionString: host.url, connectionTimeoutMillis: connectMs });
@@ -17,13 +25,13 @@ export async function useDatabase<T>(url: string, work: (db: pg.Client) => Promi
     db.on('error', () => undefined);
     try {
       const reason = await connectToPrimary(db).catch(getErrorMessage);
-      if (reason === undefined) return await work(db);
+      if (reason === undefined) return await work(db, host.url);
       reasons.push(`${host.where} (${reason})`);
     } finally {
       await db.end();
     }
   }
-  throw new BackupError(`cannot connect to Postgres at ${reasons.join(', ')}`, {
+  throw new MaintenanceError(`cannot connect to Postgres at ${reasons.join(', ')}`, {
     hint: 'start Postgres there, or set DAS_DATABASE_URL to its address',
   });
 }
@@ -33,33 +41,30 @@ async function connectToPrimary(db: pg.Client): Promise<string | undefined> {
   return (await db.query('select where pg_is_in_recovery()')).rowCount === 0 ? undefined : 'it is a standby';
 }
 
-/** Returns the tables of the database in the order of their creation. */
-export async function listTables(db: pg.Client): Promise<{ name: string; columns: string[] }[]> {
-  const { rows } = await db.query<{ name: string; columns: string[] }>(
-    `select relname as name, array(select attname::text from pg_attribute
-       where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = '' order by attnum) as columns
-     from pg_class c where relnamespace = current_schema()::regnamespace and relkind = 'r' order by c.oid`,
-  );
-  return rows;
+/** Returns the major version of the server, and the schema in which the connection finds and creates tables. */
+export async function describeServer(db: pg.Client): Promise<{ postgres: number; schema: string }> {
+  const version = `current_setting('server_version_num')::int / 10000`;
+  return (await db.query(`select ${version} as postgres, current_schema() as schema`)).rows[0];
 }
 
-/**
- * Returns the copies of objects whose bytes are outside of the database. `isNeeded`: an unfinished job refers to the object, or continues a
- * job that does. Needs a transaction, and can be called once in it.
- */
-export async function* listOuterObjects(
-  db: pg.Client,
-): AsyncGenerator<{ key: string; sealed: boolean; isNeeded: boolean }> {
-  await db.query(`declare copies cursor for
-    with unfinished as (select code, array[no, input_of] || results_of as sources from jobs where finished_at is null),
-    needed as (select code as sha256 from unfinished union select sha256 from unfinished join job_objects on job_no = any(sources))
-    select key, sealed, needed.sha256 is not null as "isNeeded" from objects left join needed using (sha256)
-    where not exists (select from blobs where digest = key)`);
-  for (;;) {
-    const { rows } = await db.query(`fetch ${objectsPerFetch} from copies`);
-    if (rows.length === 0) return;
-    yield* rows;
-  }
+/** Returns the names of the tables, quoted for SQL where that is necessary. */
+export async function listTables(db: pg.Client): Promise<string[]> {
+  const { rows } = await db.query<{ name: string }>(
+    'select quote_ident(tablename) as name from pg_tables where schemaname = current_schema() order by 1',
+  );
+  return rows.map(({ name }) => name);
+}
+
+/** @throws MaintenanceError unless the database belongs to a cluster. */
+export async function checkHasCluster(db: pg.Client): Promise<void> {
+  if (!(await listTables(db)).includes(migrationsTable))
+    throw new MaintenanceError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
+}
+
+/** Returns the copies of objects whose bytes are outside of the database. */
+export async function listOuterObjects(db: pg.Client): Promise<{ key: string; sealed: boolean }[]> {
+  return (await db.query('select key, sealed from objects where not exists (select from blobs where digest = key)'))
+    .rows;
 }
 
 /** Returns the number of jobs in the database, including ended ones. */

@@ -1,8 +1,7 @@
 import { clusterToken, parsePolicy } from '@das/contracts';
 import type pg from 'pg';
-import { migrationsTable, now } from '../database/migrations.js';
-import { BackupError } from './archive.js';
-import { listTables } from './session.js';
+import { now } from '../database/migrations.js';
+import { MaintenanceError, checkHasCluster } from './session.js';
 
 const dayMs = 86_400_000;
 /** Time for which a restored cluster keeps jobs that had expired, so that the operator can fetch their results. */
@@ -12,15 +11,14 @@ const retentionDaysMax = 3_650;
 
 type Access = Record<'users' | 'nodes', string[]>;
 
-/** @throws BackupError unless the database belongs to a cluster, and no node of any machine uses it. */
+/** @throws MaintenanceError unless the database belongs to a cluster, and no node of any machine uses it. */
 export async function checkClusterIsStopped(db: pg.Client): Promise<void> {
-  if (!(await listTables(db)).some(({ name }) => name === migrationsTable))
-    throw new BackupError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
+  await checkHasCluster(db);
   const { rowCount } = await db.query(
     `select from pg_stat_activity where datname = current_database() and application_name = 'das-results-store'`,
   );
   if (rowCount !== 0)
-    throw new BackupError('running nodes use this database, so nothing was changed', {
+    throw new MaintenanceError('running nodes use this database, so nothing was changed', {
       hint: 'stop the nodes on every machine that has its DAS_DATABASE_URL, and repeat the command',
     });
 }

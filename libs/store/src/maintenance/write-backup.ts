@@ -1,81 +1,92 @@
-import { createWriteStream, existsSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { copyFile, link, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
-import { softwareVersion } from '@das/contracts';
+import { softwareVersion, storageKeySchema } from '@das/contracts';
 import { moveIntoPlace } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
 import type pg from 'pg';
-import copyStreams from 'pg-copy-streams';
-import { BackupError, type Entry, packEntries, splitStream } from './archive.js';
-import { type Manifest, backupFormat, formatTable, manifestName } from './manifest.js';
-import { readContents } from './schema.js';
-import { listOuterObjects, recordBackup } from './session.js';
+import { migrationsTable, now } from '../database/migrations.js';
+import { packArchive } from './archive.js';
+import { type Manifest, dumpName } from './manifest.js';
+import { type ToolOptions, dumpDatabase } from './postgres-tools.js';
+import { MaintenanceError, checkHasCluster, describeServer, listOuterObjects, recordBackup } from './session.js';
 
-export interface BackupOptions {
+/** An object that is missing for this number of snapshots was not collected, but is lost. */
+const snapshotsMax = 3;
+
+export interface BackupOptions extends ToolOptions {
   readonly file: string;
   /** DAS_OBJECTS of the cluster. Objects are copied only from a folder. */
   readonly storage: string;
-  /** Whether the objects of ended jobs are included too. */
-  readonly allObjects: boolean;
   /** The contents of secret files, by their path in the home. */
   readonly secrets: ReadonlyMap<string, Buffer>;
   /** Joined machines and logins find a restored cluster only at this address. */
   readonly address?: Pick<Manifest, 'natsPort' | 'restPorts' | 'reach'>;
-  readonly signal?: AbortSignal;
 }
-
-/** The numbers of objects that a backup has included, has omitted as requested, and has not found. */
-export type ObjectCounts = Record<'included' | 'omitted' | 'missing', number>;
 
 /**
- * Writes one snapshot of all tables to a new file (0600). The file gets its name only when it is complete.
- * The tables may come from any earlier release, so every statement here must work on all of them.
- * @throws BackupError; errors of the database and of the file system.
+ * Writes one snapshot of the tables and their objects to a new file (0600), which gets its name only when it is complete. Returns the
+ * numbers of objects. The tables may come from any earlier release, so every statement here must work on all of them.
+ * @throws MaintenanceError; errors of the database and of the file system.
  */
-export async function writeBackup(db: pg.Client, options: BackupOptions): Promise<ObjectCounts> {
-  const { file, storage, address, signal } = options;
-  if (existsSync(file)) throw new BackupError(`${file} exists already`, { hint: 'choose another name' });
-  if (!existsSync(dirname(file)))
-    throw new BackupError(`the folder ${dirname(file)} does not exist`, { hint: 'create it, or choose another path' });
-  await db.query('begin isolation level repeatable read read only');
-  const origin = { format: backupFormat, version: softwareVersion };
-  const manifest = { ...origin, ...(await readContents(db)), storage, ...address };
-  const counts = { included: 0, omitted: 0, missing: 0 };
-  const partial = `${file}.${process.pid}.partial`;
+export async function writeBackup(db: pg.Client, url: string, options: BackupOptions) {
+  const { file, storage, secrets, address, signal } = options;
+  checkIsNew(file);
+  await checkHasCluster(db);
+  const folder = await mkdtemp(`${file}.partial-`);
   try {
-    const output = createWriteStream(partial, { flags: 'wx', mode: 0o600 });
-    // Most data is compressed already, so a higher level gains little.
-    const gzip = createGzip({ level: 1 });
-    await pipeline(packEntries(listEntries(db, manifest, options, counts)), gzip, output, { signal });
+    for (const name of ['objects', 'home/gossip']) await mkdir(join(folder, name), { recursive: true });
+    for (const [name, data] of secrets) await writeFile(join(folder, 'home', name), data, { mode: 0o600 });
+    const { kept, missing } = await beginSnapshot(db, folder, options);
+    const facts = { version: softwareVersion, ...(await describeSnapshot(db)), storage, ...address };
+    await dumpDatabase(db, url, join(folder, dumpName), options);
     await db.query('commit');
-    await moveIntoPlace(partial, file);
+    const names = [dumpName, ...[...secrets.keys()].map((name) => `home/${name}`), ...kept];
+    await packArchive(join(folder, 'archive'), { folder, names, signal }, facts);
+    // Another program may have created the file meanwhile.
+    checkIsNew(file);
+    await moveIntoPlace(join(folder, 'archive'), file);
+    await recordBackup(db, facts.createdAt);
+    return { included: kept.length, missing };
   } finally {
-    await rm(partial, { force: true });
+    await rm(folder, { recursive: true, force: true });
   }
-  await recordBackup(db, manifest.createdAt);
-  return counts;
 }
 
-async function* listEntries(
-  db: pg.Client,
-  manifest: Manifest,
-  { storage, allObjects, secrets }: BackupOptions,
-  counts: ObjectCounts,
-): AsyncGenerator<Entry> {
-  yield { name: manifestName, data: Buffer.from(JSON.stringify(manifest, undefined, 2)) };
-  for (const [path, data] of secrets) yield { name: `home/${path}`, data };
-  for (const table of manifest.tables) {
-    const rows = db.query(copyStreams.to(`copy ${formatTable(table)} to stdout (format binary)`));
-    yield* splitStream(`tables/${table.name}`, rows);
+function checkIsNew(file: string): void {
+  if (existsSync(file)) throw new MaintenanceError(`${file} exists already`, { hint: 'choose another name' });
+  if (!existsSync(dirname(file)))
+    throw new MaintenanceError(`the folder ${dirname(file)} does not exist`, {
+      hint: 'create it, or choose another path',
+    });
+}
+
+/**
+ * Begins a transaction, and puts the objects that it sees into `folder`, where the cluster cannot collect them. If the cluster was faster,
+ * it begins again: the row of an object is deleted before its bytes, so the next snapshot does not need that object.
+ */
+async function beginSnapshot(db: pg.Client, folder: string, { storage, signal }: BackupOptions) {
+  for (let snapshots = 1; ; snapshots += 1) {
+    await db.query('begin isolation level repeatable read read only');
+    const objects = storage.startsWith('/') ? (await listOuterObjects(db)).filter(({ sealed }) => sealed) : [];
+    const kept: string[] = [];
+    for (const { key } of objects) {
+      signal?.throwIfAborted();
+      const name = `objects/${storageKeySchema.parse(key)}`;
+      const [from, to] = [join(storage, key), join(folder, name)];
+      // A sealed object never changes, so a link is as good as a copy.
+      if (!existsSync(to)) await link(from, to).catch(() => copyFile(from, to).catch(ignoreMissing));
+      if (existsSync(to)) kept.push(name);
+    }
+    if (kept.length === objects.length || snapshots === snapshotsMax)
+      return { kept, missing: objects.length - kept.length };
+    await db.query('rollback');
   }
-  if (!storage.startsWith('/')) return;
-  for await (const { key, sealed, isNeeded } of listOuterObjects(db)) {
-    if (!sealed) continue;
-    const isWanted = allObjects || isNeeded;
-    const handle = isWanted ? await open(join(storage, key)).catch(ignoreMissing) : undefined;
-    if (handle) yield* splitStream(`objects/${key}`, handle.createReadStream());
-    counts[handle ? 'included' : isWanted ? 'missing' : 'omitted'] += 1;
-  }
+}
+
+async function describeSnapshot(db: pg.Client) {
+  const { rows } = await db.query<Pick<Manifest, 'createdAt' | 'migrations'>>(
+    `select ${now}::float8 as "createdAt", array(select name::text from ${migrationsTable} order by id) as migrations`,
+  );
+  return { ...rows[0]!, ...(await describeServer(db)) };
 }

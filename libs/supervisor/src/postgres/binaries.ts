@@ -3,6 +3,7 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Env, StartError, installCommand, listProgramFolders } from '@das/platform/basics';
+import { createServerEnvironment } from '../processes/server-environment.js';
 
 /** No suitable Postgres is installed. `version` is the major version that existing data needs. */
 export class PostgresMissingError extends StartError {
@@ -59,19 +60,42 @@ export async function findPostgresOfVersion(version: number, search: PostgresSea
 }
 
 async function* listInstallations(search: PostgresSearch): AsyncGenerator<string> {
-  const { bin, path, installed = debianFolder, further = listProgramFolders() } = search;
+  const { bin } = search;
   if (bin && !(await hasPrograms(bin)))
     throw new StartError(`initdb or postgres is missing in ${bin}`, {
       hint: 'set DAS_PG_BIN to a folder that contains both programs; or unset it, and add --reset if the last start has saved it',
     });
   if (bin) yield bin;
-  const versions = (await readdir(installed).catch(() => [])).sort((a, b) => Number(b) - Number(a));
-  const folders = versions.map((name) => join(installed, name, 'bin'));
-  for (const folder of [...folders, ...(path ?? '').split(delimiter).filter(Boolean), ...further]) {
+  for (const folder of await listFolders(search)) {
     const real = await findRealFolder(folder);
     if (real !== undefined && (await hasPrograms(real))) yield real;
   }
 }
+
+async function listFolders(search: PostgresSearch): Promise<string[]> {
+  const { path = '', installed = debianFolder, further = listProgramFolders() } = search;
+  const versions = (await readdir(installed).catch(() => [])).sort((a, b) => Number(b) - Number(a));
+  return [
+    ...versions.map((name) => join(installed, name, 'bin')),
+    ...path.split(delimiter).filter(Boolean),
+    ...further,
+  ];
+}
+
+/**
+ * Returns a function that finds a client program of one major version, with the variables for its run. The server of that version need
+ * not be installed. The function throws a StartError if the program is missing.
+ */
+export const createToolFinder = (env: Env) => async (name: string, version: number) => {
+  const search = createPostgresSearch(env);
+  for (const folder of [search.bin || [], await listFolders(search)].flat())
+    for (const bin of new Set([folder, (await findRealFolder(folder)) ?? folder]))
+      if ((await readProgramVersion(bin, name).catch(() => undefined)) === version)
+        return { path: join(bin, name), env: createServerEnvironment() };
+  throw new StartError(`${name} of Postgres ${version} is not installed`, {
+    hint: `install it (on Debian: postgresql-client-${version}), or set DAS_PG_BIN to its folder`,
+  });
+};
 
 /** Follows a link such as /usr/local/bin/postgres, because `initdb` may exist only in the folder of the real file. */
 const findRealFolder = (folder: string): Promise<string | undefined> =>
@@ -86,8 +110,8 @@ async function hasPrograms(folder: string): Promise<boolean> {
 let lastRead: { readonly stamp: string; readonly version: number } | undefined;
 
 /** Returns the major version of the programs in a folder. */
-export async function readProgramVersion(bin: string): Promise<number> {
-  const program = join(bin, 'postgres');
+export async function readProgramVersion(bin: string, name = 'postgres'): Promise<number> {
+  const program = join(bin, name);
   const { ino, ctimeMs } = await stat(program);
   const stamp = `${program} ${ino} ${ctimeMs}`;
   if (lastRead?.stamp === stamp) return lastRead.version;

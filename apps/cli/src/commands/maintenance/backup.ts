@@ -3,6 +3,7 @@ import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { formatBytes, formatShellWords, toIsoString } from '@das/kernel';
 import {
+  type Reach,
   checkBackup,
   checkClusterIsStopped,
   countStoredJobs,
@@ -16,6 +17,7 @@ import {
   type SavedStart,
   checkHomeIsFree,
   createHome,
+  createToolFinder,
   findSupervisor,
   findGivenUrl,
   findUsedLogin,
@@ -35,11 +37,7 @@ import { isOwnAddress } from '../up/up-checks.js';
 import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 
 /** `das cluster backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
-export async function backUp(
-  given: Context<GlobalOptions & { objects?: boolean; secrets?: boolean }>,
-  path: string,
-): Promise<void> {
-  const { objects: allObjects = false, secrets: hasSecrets = true } = given.options;
+export async function backUp(given: Context<GlobalOptions & { secrets?: boolean }>, path: string): Promise<void> {
   const context = await withSavedSettings(given);
   const { home, storage: ofOneMachine, url } = locateData(context);
   const servers = await readServerRecord(home);
@@ -48,22 +46,18 @@ export async function backUp(
   else if ((await findSupervisor(home)) === undefined)
     throw new UsageError('this server machine is stopped', { hint: 'run `das up`, or use another server machine' });
   await noteOtherCluster(context, home);
-  if (storage !== 'postgres' && !storage.startsWith('/')) {
-    const says = `a backup cannot include the objects in DAS_OBJECTS=${storage}`;
-    if (allObjects) throw new UsageError(says, { field: '--objects', hint: 'back up that storage separately' });
-    context.note(`${says}; jobs need them after a restore, so back up that storage separately`);
-  }
+  if (storage !== 'postgres' && !storage.startsWith('/'))
+    context.note(`a backup lacks the objects in DAS_OBJECTS=${storage}; jobs need them, so back them up separately`);
   const file = resolve(context.io.cwd, path);
-  const secrets = hasSecrets ? await readSecrets(home, context) : new Map<string, Buffer>();
+  const secrets = given.options.secrets === false ? new Map<string, Buffer>() : await readSecrets(home, context);
   const { natsPort, restPorts, up } = await readHomeRecord(home);
-  const wanted = { file, storage, allObjects, secrets, address: { natsPort, restPorts, reach: up && selectReach(up) } };
-  const [objects, jobs] = await runOnDatabase(context, (url, signal) =>
-    useDatabase(url, async (db) => [await writeBackup(db, { ...wanted, signal }), await countStoredJobs(db)] as const),
+  const wanted = { file, storage, secrets, address: { natsPort, restPorts, reach: up && selectReach(up) } };
+  const [objects, jobs] = await runOnDatabase(context, (urls, signal) =>
+    useDatabase(urls, async (db, url) => {
+      const counts = await writeBackup(db, url, { ...wanted, findTool: createToolFinder(context.io.env), signal });
+      return [counts, await countStoredJobs(db)] as const;
+    }),
   );
-  if (objects.omitted > 0)
-    context.note(
-      `the backup omits the output files, input files and code of ended jobs (${formatCount(objects.omitted, 'object')}); --objects includes them`,
-    );
   if (objects.missing > 0) context.note(`objects that are missing in ${storage} and in the backup: ${objects.missing}`);
   const { size: bytes } = await stat(file);
   await context.print(
@@ -90,9 +84,10 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   const manifest = await checkBackup(file);
   checkStorage(manifest.storage, storage);
   createHome(home);
-  const [objects, jobs] = await runOnDatabase(context, (url, signal) =>
-    useDatabase(url, async (db) => {
-      const counts = await restoreBackup(db, { file, manifest, home, storage, signal });
+  const [objects, jobs] = await runOnDatabase(context, (urls, signal) =>
+    useDatabase(urls, async (db, url) => {
+      const findTool = createToolFinder(context.io.env);
+      const counts = await restoreBackup(db, url, { file, home, storage, findTool, signal });
       noteKeptJobs(context, await keepExpiredJobs(db));
       return [counts, await countStoredJobs(db)] as const;
     }),
@@ -107,8 +102,7 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   const places = Object.entries(withNodeSettings(context).io.env).filter(([name]) => placeSettings.test(name));
   const settings = selectSettings({ ...reach?.settings, ...Object.fromEntries(places) });
   await updateHomeRecord(home, { natsPort, restPorts, up: { options: reach?.options ?? {}, settings } });
-  if (objects.lost > 0)
-    context.note(`objects that the backup lacks: ${objects.lost}; unfinished jobs need ${objects.needed} of them`);
+  if (objects.lost > 0) context.note(`objects that the backup lacks: ${objects.lost}`);
   if (!existsSync(join(home, 'token')))
     context.note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
   context.note(
@@ -161,8 +155,6 @@ function checkStorage(old: string, storage: string): void {
     expected: old.startsWith('/') ? 'a folder' : old,
   });
 }
-
-type Reach = NonNullable<Awaited<ReturnType<typeof checkBackup>>['reach']>;
 
 /** The settings that a restore takes from its own environment, because they belong to the new machine. */
 const placeSettings = /^DAS_(DATABASE_URL|DATABASE_URL_FILE|OBJECTS|PG_BIN)$/;

@@ -11,6 +11,7 @@ import {
   type Homes,
   PostgresMissingError,
   convertPostgres,
+  createToolFinder,
   findHomePostgres,
   planPostgresConversion,
 } from '@das/supervisor';
@@ -106,11 +107,11 @@ export async function adaptToPostgres(context: Context, home: string): Promise<v
   if (readSecretSetting(io.env, 'DAS_DATABASE_URL') !== undefined) return;
   const conversion = await planPostgresConversion(home, io.env);
   if (conversion === undefined) return;
-  const { copyDatabase, useDatabase } = await import('@das/store/maintenance');
+  const { copyDatabase } = await import('@das/store/maintenance');
   const abort = new AbortController();
   const stopListening = io.onInterrupt(() => abort.abort());
-  const copy = (fromUrl: string, toUrl: string) =>
-    useDatabase(fromUrl, (from) => useDatabase(toUrl, (to) => copyDatabase(from, to, abort.signal)));
+  const copy = (fromUrl: string, toUrl: string, file: string) =>
+    copyDatabase(fromUrl, toUrl, file, { findTool: createToolFinder(io.env), signal: abort.signal });
   context.note(`converting the database from Postgres ${conversion.from.version} to ${conversion.to.version} …`);
   try {
     const old = await convertPostgres({ ...conversion, home, clock, copy });
