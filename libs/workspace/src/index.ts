@@ -1,7 +1,7 @@
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { toStamp, toTypedPath } from './core/paths.js';
 export { measureClockOffset } from './core/copies/clock-offset.js';
-export { Habits } from './core/copies/habits.js';
+export { PathPatterns } from './core/copies/path-patterns.js';
 export { LinkMeter } from './core/copies/link-meter.js';
 export {
   type KnownFile,

@@ -6,8 +6,10 @@ import type { ExtentCache } from './extent-cache.js';
 import { ExtentFetcher } from './extent-fetcher.js';
 import { FactBatcher } from './fact-batcher.js';
 import type { FileLink } from './file-link.js';
-import { Profile, type Profiles } from './profiles.js';
-import { SoftwareGuesses } from './software-guesses.js';
+import { LibraryPrefetcher } from './prefetch/libraries.js';
+import type { Prefetcher, SoftwareSource } from './prefetch/prefetcher.js';
+import { Profile, ProfilePrefetcher, type Profiles } from './prefetch/profiles.js';
+import { PythonPrefetcher } from './prefetch/python-packages.js';
 import { SoftwareIndex } from './software-index.js';
 
 export interface CopyJobContext {
@@ -19,9 +21,8 @@ export interface CopyJobContext {
 }
 
 /** The knowledge of a node about the software of a job. A change of the software replaces it as a whole. */
-export interface Software {
-  readonly index: SoftwareIndex;
-  readonly guesses: SoftwareGuesses;
+export interface Software extends SoftwareSource {
+  readonly prefetchers: readonly Prefetcher[];
 }
 
 /** The state that the parts of one job share on this node. */
@@ -40,13 +41,13 @@ export class CopyJob {
   /** The workers of an earlier edition have outdated answers, so they get no further part. */
   edition = 0;
   profile = new Profile();
+  readonly history = new ProfilePrefetcher(this);
   hasBegun = false;
   /** The monotonic time since which the job has had no part and no worker here (ms). */
   idleSince: number | undefined;
   #settings: CopySettings | undefined;
   #describing: Promise<FileReply> | undefined;
   #software: Software | undefined;
-  #hasShared = false;
 
   constructor(private readonly context: CopyJobContext) {
     const { link, cache, owner } = context;
@@ -63,9 +64,7 @@ export class CopyJob {
   }
 
   get software(): Software {
-    if (this.#software !== undefined) return this.#software;
-    const index = new SoftwareIndex(this.link, this.batcher);
-    return (this.#software = { index, guesses: new SoftwareGuesses(this.link, index, this.extents, this.profile) });
+    return (this.#software ??= this.#createSoftware());
   }
 
   /** Asks for the settings. The parts that start together share the request. */
@@ -84,7 +83,7 @@ export class CopyJob {
   adoptEdition(edition: number): void {
     if (edition > this.edition) this.forgetSoftware();
     this.edition = Math.max(edition, this.edition);
-    if (!this.hasBegun) this.#recall().catch(() => undefined);
+    if (!this.hasBegun) this.history.recall(this.software).catch(() => undefined);
     this.hasBegun = true;
   }
 
@@ -93,23 +92,22 @@ export class CopyJob {
     this.#software = undefined;
   }
 
-  /** Call it after each part. So only the first nodes of a job discover its files one by one. */
-  shareProfile(): void {
-    if (!this.#hasShared) this.link.ask({ ask: 'profile', used: this.profile.list() }).catch(() => undefined);
-    this.#hasShared = true;
-  }
-
   /** Closes the stream, and deletes the files other than software. Never rejects. */
   close(): Promise<void> {
     this.link.close();
     return this.extents.close();
   }
 
-  async #recall(): Promise<void> {
-    const [{ guesses }, own] = [this.software, this.profile.list()];
-    if (own.length > 0) return guesses.recall(own);
-    const reply = await this.link.ask({ ask: 'profile' });
-    this.#hasShared = reply.answer === 'profile' && reply.used.length > 0;
-    if (reply.answer === 'profile') await guesses.recall(reply.used);
+  #createSoftware(): Software {
+    const source: SoftwareSource = {
+      link: this.link,
+      index: new SoftwareIndex(this.link, this.batcher),
+      prefetch: (extents, isUrgent) => {
+        // A view reads cached extents without a question, so this is the only place that sees them.
+        for (const { path, extent } of extents) this.profile.addExtent(path, extent);
+        this.extents.prefetch(extents, { isSoftware: true, isUrgent });
+      },
+    };
+    return { ...source, prefetchers: [this.history, new LibraryPrefetcher(source), new PythonPrefetcher(source)] };
   }
 }

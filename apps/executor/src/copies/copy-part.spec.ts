@@ -13,8 +13,8 @@ import { ExtentCache } from './extent-cache.js';
 import { CopyJob } from './copy-job.js';
 import { CopyPart } from './copy-part.js';
 import { FileLink } from './file-link.js';
-import { prefetchInputs } from './part-guesses.js';
-import { Profiles } from './profiles.js';
+import { prefetchInputs } from './prefetch/inputs.js';
+import { Profiles } from './prefetch/profiles.js';
 
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
 const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
@@ -326,6 +326,16 @@ it('needs two requests for a later part, and no guess about a private item count
   ]);
 });
 
+it('asks for many items only if items have named files', async () => {
+  const machines = await createMachines();
+  const [job, asked] = [createJob(machines), [] as boolean[]];
+  const names = Array.from({ length: 100 }, (_, at) => `${at}.txt`);
+  machines.before = async (request) => void (request.ask === 'begin' && asked.push(request.paths.length > 100));
+  await (await startPart(machines, job, names)).part.source.stat(join(machines.folder, '7.txt'));
+  await startPart(machines, job, names);
+  expect(asked).toEqual([false, true]);
+});
+
 it('gets an input only once if several parts name it', async () => {
   const machines = await createMachines();
   const [job, wanted] = [createJob(machines), [] as number[]];
@@ -367,6 +377,7 @@ it('sends no guess while the node has no part of the job', async () => {
   const { entry } = await part.source.stat(path);
   part.discard();
   job.extents.prefetch([{ path, entry: entry!, extent: 0 }], { isSoftware: true });
+  await flushPromises();
   expect(job.extents.has({ path, entry: entry!, extent: 0 }, true)).toBe(false);
   await startPart(machines, job);
   expect(job.extents.has({ path, entry: entry!, extent: 0 }, true)).toBe(true);

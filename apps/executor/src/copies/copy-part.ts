@@ -53,7 +53,7 @@ export class CopyPart {
   #worker: WorkerSource | undefined;
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
-  #hasForeseen = false;
+  #hasPrefetched = false;
   #hasReturned = false;
   #doubt: string | undefined;
   #view: View | undefined;
@@ -120,7 +120,7 @@ export class CopyPart {
   /** Returns the edition for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
   async renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
     const page = firstItems && (await this.#line.guard(firstItems.catch(() => undefined)));
-    this.#hasForeseen = page !== undefined;
+    this.#hasPrefetched = page !== undefined;
     const { edition, mustRecover } = await this.source.begin(page && this.#listPaths(page));
     if (!mustRecover) this.#recovering = Promise.resolve(undefined);
     return edition;
@@ -153,9 +153,9 @@ export class CopyPart {
   }
 
   /** Begins to fetch the files that the first page of items names. Further calls do nothing. */
-  #foresee(page: Uint8Array): void {
-    if (!this.#hasForeseen) this.source.foresee(this.#listPaths(page));
-    this.#hasForeseen = true;
+  #prefetch(page: Uint8Array): void {
+    if (!this.#hasPrefetched) this.source.prefetch(this.#listPaths(page));
+    this.#hasPrefetched = true;
   }
 
   /** Learns which files the items name. */
@@ -164,7 +164,7 @@ export class CopyPart {
       const page = await pages();
       if (page === undefined || (this.#itemBytes += page.raw.length) > itemBytesMax) return page;
       this.#items.push(page.raw);
-      this.#foresee(page.raw);
+      this.#prefetch(page.raw);
       return page;
     };
   }
@@ -219,7 +219,7 @@ export class CopyPart {
     if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
-    this.context.job.shareProfile();
+    this.context.job.history.share();
     await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;

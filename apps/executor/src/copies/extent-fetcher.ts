@@ -16,19 +16,18 @@ interface Wish extends WantedExtent {
   readonly isWanted?: (() => boolean) | undefined;
 }
 
-/** How guessed extents travel. */
-export interface Guess {
+interface PrefetchOptions {
   readonly isSoftware: boolean;
-  /** A program is about to read them, so they pass the other guesses. */
+  /** A program is about to read them, so they pass the other extents in the queue. */
   readonly isUrgent?: boolean;
   /** When it returns false, the extents that still wait are dropped. */
   readonly isWanted?: () => boolean;
 }
 
-/** Further guesses are dropped. */
+/** Further extents are not prefetched. */
 const queuedMax = 16_384;
 
-/** Fetches the extents of one job into the cache. Guesses wait in a queue, so an extent that a program needs is behind one window at most. */
+/** Fetches the extents of one job into the cache. Prefetched ones wait in a queue, so an extent that a program needs is behind one window at most. */
 export class ExtentFetcher {
   /** The start of the file name of each extent. Only software stays in the cache after the job. */
   readonly prefixes: readonly [software: string, others: string];
@@ -61,7 +60,7 @@ export class ExtentFetcher {
   /** Sends the request before it returns. @throws the errors of the link. */
   async fetch(extent: WantedExtent, isSoftware: boolean): Promise<Extent | { readonly refusal: CopyRefusal }> {
     const wish = this.#toWish(extent, isSoftware);
-    // A guess can have failed for a reason of its own, and the cache can have lost the file.
+    // A prefetch can have failed for a reason of its own, and the cache can have lost the file.
     if (!this.#lacks(wish)) await this.#pending.get(wish.key);
     const known = this.cache.has(wish.key) ? await this.cache.find(wish.key) : undefined;
     if (known !== undefined) return { file: known };
@@ -70,12 +69,12 @@ export class ExtentFetcher {
     return error === undefined ? { file: this.cache.locate(wish.key) } : { error };
   }
 
-  /** A guess that fails has no effect. */
-  prefetch(extents: readonly WantedExtent[], { isSoftware, isUrgent = false, isWanted }: Guess): void {
+  /** A failure has no effect. The requests leave after the caller's own, because a program waits for that one. */
+  prefetch(extents: readonly WantedExtent[], { isSoftware, isUrgent = false, isWanted }: PrefetchOptions): void {
     const queue = this.#queues[isUrgent ? 0 : 1];
     for (const wish of extents.map((extent) => this.#toWish(extent, isSoftware, isWanted)))
       if (queue.size < queuedMax && measureExtent(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
-    this.sendGuesses();
+    queueMicrotask(() => this.sendQueued());
   }
 
   /** Stores an input that has arrived with another reply. A failure has no effect. */
@@ -108,8 +107,8 @@ export class ExtentFetcher {
     return !this.#pending.has(key) && !this.cache.has(key);
   }
 
-  /** Guesses rest while the node has no part of the job, because each costs the submitter. */
-  sendGuesses(): void {
+  /** The queue rests while the node has no part of the job, because each request costs the submitter. */
+  sendQueued(): void {
     const { windowBytes } = this.link.meter;
     for (const queue of this.#queues)
       while (queue.size > 0 && this.#flyingBytes < windowBytes && !this.#isClosed && !this.link.isIdle) {
@@ -136,7 +135,7 @@ export class ExtentFetcher {
     const reading = this.#read(batch).finally(() => {
       for (const { key } of batch) if (this.#pending.get(key) === settled) this.#pending.delete(key);
       this.#flyingBytes -= bytes;
-      this.sendGuesses();
+      this.sendQueued();
     });
     const settled = reading.catch(() => undefined);
     for (const { key } of batch) this.#pending.set(key, settled);

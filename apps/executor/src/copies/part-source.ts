@@ -1,16 +1,21 @@
-import { join } from 'node:path';
-import { type CopyRefusal, type FileAttribute, type FileEntry, type PathFacts, fileMessagePaths } from '@das/contracts';
+import { join, resolve } from 'node:path';
 import {
-  type Extent,
-  type Listing,
-  type ViewSource,
-  type WantedExtent,
-  listNextExtents,
-  measureClockOffset,
-} from '@das/workspace';
+  type CopyRefusal,
+  type CopySettings,
+  type FileAttribute,
+  type FileEntry,
+  type PathFacts,
+  fileMessagePaths,
+  filePathCharsMax,
+} from '@das/contracts';
+import { type Extent, type Listing, type ViewSource, listAncestors, measureClockOffset } from '@das/workspace';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
-import { type Begun, type Guesses, PartGuesses, noGuesses } from './part-guesses.js';
+import { DerivedPathPrefetcher } from './prefetch/derived-paths.js';
+import { type Begun, EarlyAnswers, noQuestions } from './prefetch/early-answers.js';
+import { InputPrefetcher } from './prefetch/inputs.js';
+import type { Access, Prefetcher, Questions } from './prefetch/prefetcher.js';
+import { ReadAhead } from './prefetch/read-ahead.js';
 import type { ServiceLine } from './service-line.js';
 import { holdsForJob } from './software-index.js';
 
@@ -24,17 +29,21 @@ const listingBytesMax = 128 * 1024 * 1024;
 export class PartSource implements ViewSource {
   clockOffsetMs = 0;
   readonly #own = new KnownPaths();
-  readonly #guesses: PartGuesses;
+  readonly #early: EarlyAnswers;
+  readonly #prefetchers: readonly Prefetcher[];
   #chosen: Software | undefined;
 
   constructor(
     private readonly job: CopyJob,
     private readonly line: ServiceLine,
   ) {
-    this.#guesses = new PartGuesses(job, {
-      find: (path) => this.#find(path),
-      isOpen: () => line.isOpen,
-    });
+    const isOpen = (): boolean => line.isOpen;
+    this.#early = new EarlyAnswers(job, (path) => this.#find(path));
+    this.#prefetchers = [
+      new InputPrefetcher(job, this.#early, isOpen),
+      new DerivedPathPrefetcher(job),
+      new ReadAhead(job.extents, () => this.#software, isOpen),
+    ];
   }
 
   get extentPrefixes(): readonly string[] {
@@ -43,24 +52,23 @@ export class PartSource implements ViewSource {
 
   /** Must resolve before all questions. `items` are the paths that the first items name, if these are known. */
   async begin(items?: readonly string[]): Promise<Begun> {
-    const isFirst = !this.job.hasBegun;
-    const begun = await this.#guesses.askWithBegin(items, (guesses) => this.#askEdition(guesses));
+    const [isFirst, questions] = [!this.job.hasBegun, items && this.#predict(items)];
+    const begun = await this.#early.askWithBegin(questions ?? noQuestions, (first) => this.#sendBegin(first));
     this.#chosen = this.job.software;
-    this.job.extents.sendGuesses();
-    if (isFirst) this.#guesses.foreseeStart();
-    if (items !== undefined) this.foresee(items);
+    this.job.extents.sendQueued();
+    if (isFirst) this.#early.ask({ paths: listStartFolders(this.job.settings) });
+    if (questions !== undefined) this.#start(questions);
     return begun;
   }
 
-  /** Asks ahead for the work of the items that name these paths. */
-  foresee(items: readonly string[]): void {
-    this.#guesses.foreseeItems(items);
+  /** Asks ahead for the work of the items that name these paths, if {@link begin} did not know them. */
+  prefetch(items: readonly string[]): void {
+    this.#start(this.#predict(items));
   }
 
   async stat(path: string): Promise<PathFacts> {
     const facts = this.#find(path) ?? (await this.line.guard(this.#learn(path)));
-    if (this.#software.index.isSoftware(path)) this.job.profile.addPath(path);
-    else if (!holdsForJob(facts.zone) && facts.zone !== 'hidden') this.#guesses.notePath(path);
+    this.#report({ kind: 'stat', path, facts, isSoftware: this.#software.index.isSoftware(path) });
     return facts;
   }
 
@@ -73,19 +81,26 @@ export class PartSource implements ViewSource {
       (await this.line.guard(index.open(path, true)))?.listing ??
       (await this.#askNames(path));
     known.addListing(path, listing);
-    // Python lists a folder, and then reads the bytecode of a module.
-    if ('names' in listing && listing.names.has('__pycache__')) void index.open(join(path, '__pycache__'), true);
+    this.#report({ kind: 'list', path, listing });
     return listing;
   }
 
   async readAttributes(path: string): Promise<readonly FileAttribute[]> {
-    const guessed = await this.line.guard(this.#guesses.findAttributes(path));
-    if (guessed?.answer === 'attributes') return guessed.attributes;
+    this.#report({ kind: 'attributes', path, facts: this.#find(path) });
+    const early = await this.line.guard(this.#early.findAttributes(path));
+    if (early?.answer === 'attributes') return early.attributes;
     return (await this.line.ask({ ask: 'attributes', path }, 'attributes')).attributes;
   }
 
   async fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
-    const answer = await this.line.guard(this.#fetchWithGuesses({ path, entry, extent }));
+    const [{ extents }, wanted, isSoftware] = [
+      this.job,
+      { path, entry, extent },
+      this.#software.index.isSoftware(path),
+    ];
+    const isInSequence = extent > 0 && extents.has({ ...wanted, extent: extent - 1 }, isSoftware);
+    this.#report({ kind: 'read', wanted, isSoftware, isInSequence });
+    const answer = await this.line.guard(extents.fetch(wanted, isSoftware));
     if (!('refusal' in answer)) return answer;
     // Items in place rewrite these files at any time, and programs do without them.
     if (answer.refusal.kind === 'changed' && this.#find(path)?.zone === 'cache') return { error: 'ESTALE' };
@@ -100,14 +115,30 @@ export class PartSource implements ViewSource {
     return (this.#chosen ??= this.job.software);
   }
 
-  async #askEdition(guesses: Guesses): Promise<Begun> {
+  #predict(items: readonly string[]): Questions {
+    const predictions = this.#prefetchers.map((one) => one.predict?.(items));
+    const collect = (kind: keyof Questions): string[] => predictions.flatMap((one) => one?.[kind] ?? []);
+    const paths = new Set([...listAncestors(this.job.settings?.folder ?? '/'), ...collect('paths')]);
+    return { paths: [...paths], inputs: collect('inputs'), folders: collect('folders') };
+  }
+
+  #start(questions: Questions): void {
+    this.#early.ask(questions);
+    this.#report({ kind: 'start' });
+  }
+
+  #report(access: Access): void {
+    for (const prefetcher of [...this.#prefetchers, ...this.#software.prefetchers]) prefetcher.observe(access);
+  }
+
+  async #sendBegin(questions: Questions): Promise<Begun> {
     const { job } = this;
     const [changing, committed] = [
       [...job.changing].slice(0, fileMessagePaths),
       job.committed.splice(0, fileMessagePaths),
     ];
     const asked = job.clock.now();
-    const begun = await this.line.ask({ ask: 'begin', changing, committed, ...guesses }, 'begin');
+    const begun = await this.line.ask({ ask: 'begin', changing, committed, ...questions }, 'begin');
     this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
     for (const path of changing) job.changing.delete(path);
     job.adoptEdition(begun.edition);
@@ -122,7 +153,7 @@ export class PartSource implements ViewSource {
     if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
       this.job.changing.add(path);
       // Other nodes learn it at once. The next part repeats the request, and gets the new edition.
-      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noGuesses }).catch(() => undefined);
+      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noQuestions }).catch(() => undefined);
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
     const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
@@ -138,8 +169,8 @@ export class PartSource implements ViewSource {
   }
 
   async #learn(path: string): Promise<PathFacts> {
-    const guessed = await (this.#guesses.takeFacts(path) ?? this.#software.index.search(path));
-    return this.#find(path) ?? this.#remember(path, guessed ?? (await this.job.batcher.ask(path)));
+    const early = await (this.#early.takeFacts(path) ?? this.#software.index.search(path));
+    return this.#find(path) ?? this.#remember(path, early ?? (await this.job.batcher.ask(path)));
   }
 
   async #askNames(path: string): Promise<Listing> {
@@ -155,18 +186,12 @@ export class PartSource implements ViewSource {
     }
     throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
+}
 
-  /** The needed extent goes first. */
-  #fetchWithGuesses(wanted: WantedExtent): ReturnType<CopyJob['extents']['fetch']> {
-    const [{ extents }, { index, guesses }, { path, extent }] = [this.job, this.#software, wanted];
-    const isSoftware = index.isSoftware(path);
-    const isInSequence = extent > 0 && extents.has({ ...wanted, extent: extent - 1 }, isSoftware);
-    const ahead = listNextExtents(wanted, isSoftware, isInSequence);
-    if (isSoftware && extent === 0) guesses.expectLibraries(wanted);
-    const fetching = extents.fetch(wanted, isSoftware);
-    if (isSoftware) guesses.follow(wanted, ahead);
-    else extents.prefetch(ahead, { isSoftware, isUrgent: true, isWanted: () => this.line.isOpen });
-    this.#guesses.noteExtent(wanted, isInSequence);
-    return fetching;
-  }
+/** Returns the folders that the start of a worker resolves name by name. */
+function listStartFolders({ folder = '/', variables = {} }: Partial<CopySettings> = {}): string[] {
+  const folders = [folder, ...(variables['PATH'] ?? '').split(':', fileMessagePaths)].map((one) =>
+    resolve(folder, one),
+  );
+  return folders.filter((one) => one.length <= filePathCharsMax).flatMap(listAncestors);
 }

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { type PathFacts, type Zone, fileMessagePaths, filePathCharsMax } from '@das/contracts';
-import { type KnownFile, type Listing, hasOwnZone } from '@das/workspace';
+import { type KnownFile, type Listing, type WantedExtent, hasOwnZone } from '@das/workspace';
 import { LRUCache } from 'lru-cache';
 import type { FactBatcher } from './fact-batcher.js';
 import type { FileLink } from './file-link.js';
@@ -56,13 +56,19 @@ export class SoftwareIndex {
     return entry?.kind === 'file' && this.isSoftware(path) ? { path, entry } : undefined;
   }
 
+  /** Returns these extents of a known file of software, or none. */
+  listKnown(path: string, extents: readonly number[]): WantedExtent[] {
+    const file = this.findFile(path);
+    return file === undefined ? [] : extents.map((extent) => ({ ...file, extent }));
+  }
+
   /** Returns the names of a folder that was opened before. */
   findNames(path: string): ReadonlySet<string> | undefined {
     return this.#folders.get(path)?.names;
   }
 
   /** Asks for a path that is probably software. Never rejects. */
-  guess(path: string): Promise<unknown> {
+  prefetchFacts(path: string): Promise<unknown> {
     if (path.length > filePathCharsMax) return Promise.resolve();
     return this.#once(
       `stat ${path}`,
@@ -72,14 +78,14 @@ export class SoftwareIndex {
 
   /** Returns the facts of a path in a folder of software. Returns undefined if the caller must ask itself. Never rejects. */
   async search(path: string): Promise<PathFacts | undefined> {
-    const guessed = this.#pending.get(`stat ${path}`);
+    const pending = this.#pending.get(`stat ${path}`);
     const [parent, name] = [dirname(path), basename(path)];
-    const folder = guessed === undefined ? await this.open(parent, false) : undefined;
+    const folder = pending === undefined ? await this.open(parent, false) : undefined;
     const isUnknown = folder !== undefined && this.known.findFacts(path) === undefined;
     if (isUnknown && folder.missing !== undefined && !folder.names.has(name) && !hasOwnZone(path))
       this.learn(path, { zone: folder.missing, error: 'ENOENT' });
     else if (isUnknown && (folder.uses += 1) === oftenUses) await this.open(parent, true);
-    else await (isUnknown ? this.guess(path) : guessed);
+    else await (isUnknown ? this.prefetchFacts(path) : pending);
     return this.known.findFacts(path);
   }
 

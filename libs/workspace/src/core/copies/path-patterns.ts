@@ -3,10 +3,8 @@ import { getName } from '../path-names.js';
 
 /** Stands for the stem of an item. No path contains it. */
 const stemMark = '\0';
-const habitsMax = 32;
-const guessesMax = 4_096;
-const outputFoldersMax = 2;
-const fewItems = 16;
+const patternsMax = 32;
+const predictionsMax = 2_048;
 /** A stem begins and ends at one of these characters, or at an end of a name. */
 const boundary = /[._-]/g;
 const boundariesMax = 8;
@@ -15,38 +13,26 @@ const isValid = (path: string): boolean => path.length <= filePathCharsMax && !/
 const getStem = (path: string): string => getName(path).replace(/(?<=.)\.[^.]*$/, '');
 
 /** The paths of work that earlier parts have used. Their items derive names from their stems, so `7.jpg` leads to `out/7.png`. */
-export class Habits {
-  /** Whether items have read the files that they name. */
-  readsItems = false;
-  /** The latest folders whose access control list an item has needed, which it does to create a file. */
-  outputFolders: readonly string[] = [];
-  /** Items can be any texts, and asking for thousands of them would cost the submitter more than it saves. */
-  #namesFiles = false;
+export class PathPatterns {
   readonly #patterns = new Set<string>();
 
   /** Returns a function that learns from each path that the part with these items uses. */
   watch(items: readonly string[]): (path: string) => void {
     const [named, stems] = [new Set(items), new Set(items.map(getStem))];
     return (path) => {
-      if (named.has(path)) return void (this.#namesFiles = true);
+      if (named.has(path)) return;
       const pattern = toPattern(path, stems);
       this.#patterns.delete(pattern);
       // Temporary files have new names each time, and must not keep the others out.
-      if (this.#patterns.add(pattern).size > habitsMax) this.#patterns.delete(this.#patterns.values().next().value!);
+      if (this.#patterns.add(pattern).size > patternsMax) this.#patterns.delete(this.#patterns.values().next().value!);
     };
   }
 
-  addOutputFolder(path: string): void {
-    this.outputFolders = [...new Set([path, ...this.outputFolders])].slice(0, outputFoldersMax);
-  }
-
-  /** Returns the paths that a part with these items will probably use, in the order of its items. */
-  foresee(items: readonly string[]): string[] {
+  /** Returns the paths that these items will probably derive, in the order of the items. */
+  predict(items: readonly string[]): string[] {
     const patterns = [...this.#patterns];
     const derive = (item: string): string[] => patterns.map((one) => one.replaceAll(stemMark, () => getStem(item)));
-    const areFiles = this.#namesFiles || items.length <= fewItems;
-    const paths = items.slice(0, guessesMax).flatMap((item) => [...(areFiles ? [item] : []), ...derive(item)]);
-    return [...new Set(paths)].filter(isValid).slice(0, guessesMax);
+    return [...new Set(items.slice(0, predictionsMax).flatMap(derive))].filter(isValid).slice(0, predictionsMax);
   }
 }
 
