@@ -9,6 +9,7 @@ import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { updateHabits } from './reference/habits.mjs';
 import { formatOptions } from './reference/options.mjs';
+import { formatPaths } from './reference/paths.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
@@ -24,6 +25,7 @@ for (const [path, generate] of [
   ['docs/reference/settings.md', () => addNotice(formatSettings())],
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
+  ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateHabits(readFileSync(join(root, parallelPage), 'utf8'))],

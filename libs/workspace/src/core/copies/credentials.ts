@@ -1,4 +1,4 @@
-/* The one list and the one test for credentials. Copies and uploads to a sandbox share them (ADR 105). */
+/* The one list and the one test for credentials. Copies and uploads to a sandbox share them (ADR 122). */
 import { containsToken, isSecretSetting } from '@das/kernel';
 import { getName } from '../path-names.js';
 import { parsePlaces } from './home-places.js';
