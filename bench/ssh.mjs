@@ -1,19 +1,19 @@
-// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,eight]`. The figures are added to
-// bench/results/ssh.json. It needs what second-machine.mjs needs, and sshd. Run it as an ordinary user with a login shell: each host is an
+// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,parallel,eight]`. The figures are added to
+// bench/results/ssh.json. It needs what second-machine.mjs needs, sshd, GNU parallel and rsync. Run it as an ordinary user with a login shell: each host is an
 // sshd of that user, with a home of its own, behind a link with a round trip of 1 ms.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { withFolder } from './lib/cluster.mjs';
-import { prepare, repeat, runDas, runXargs } from './lib/compare-jobs.mjs';
+import { prepare, repeat, runDas, runParallel, runXargs } from './lib/compare-jobs.mjs';
 import { ordinaryJobs } from './lib/ordinary-jobs.mjs';
 import { createMachine } from './lib/pinned-machine.mjs';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { findFreePort, openSlowLink } from './lib/slow-link.mjs';
 import { createSite, withHost } from './lib/ssh-site.mjs';
 
-const options = readOptions({ rounds: 3, seconds: 30, programs: 'gzip,ffmpeg', cases: 'start,speed,eight' });
+const options = readOptions({ rounds: 3, seconds: 30, programs: 'gzip,ffmpeg', cases: 'start,speed,parallel,eight' });
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
 const settleMs = 2_000;
 
@@ -62,6 +62,18 @@ async function measureSpeed(site, job, expected) {
   }
 }
 
+/** The first job of `das` starts the node, and meets an empty cache. GNU parallel needs the program on the host, and the names of the files. */
+const measureNextToParallel = (site, job, expected) =>
+  withHost(site, {}, async (login, name) => {
+    writeFileSync(join(site.folder, name, '.bashrc'), 'cd; mkdir -p out/in\n');
+    const first = await runDas(site, job, expected, '-S', `1/${login}`);
+    await site.laptop.shell('touch in/*');
+    const second = await runDas(site, job, expected, '-S', `1/${login}`);
+    const gnu = await runParallel(site, job, expected, `-S '1/:,1/${login}' --controlmaster`);
+    const [firstSeconds, secondSeconds, parallelSeconds] = [first, second, gnu].map(({ seconds }) => seconds);
+    return { oneCoreSeconds: expected.seconds, firstSeconds, secondSeconds, parallelSeconds };
+  });
+
 /** On slow links, the logins and the uploads take most of the time. Hosts that waited for each other would need eight times as long. */
 async function measureEight(site) {
   const add = (count, logins = []) =>
@@ -84,13 +96,18 @@ await withFolder(async (folder, signal) => {
     if (cases.includes('eight')) figures.eight = await repeat('eight', options.rounds, () => measureEight(site));
     await site.laptop.stop();
     await site.laptop.das('up', '--bind', '127.0.0.1', '--relay-port', String(site.relayPort), '--detach');
-    for (const name of cases.includes('speed') ? options.programs.split(',') : []) {
+    for (const name of cases.includes('speed') || cases.includes('parallel') ? options.programs.split(',') : []) {
       const job = ordinaryJobs[name];
       await prepare(site, job, job.sample);
       const { seconds } = await runXargs(site, job, [0]);
       await prepare(site, job, Math.round((job.sample * options.seconds) / seconds));
       const expected = await runXargs(site, job, [0]);
-      figures[name] = await repeat(name, options.rounds, () => measureSpeed(site, job, expected));
+      for (const [one, measure] of Object.entries({ speed: measureSpeed, parallel: measureNextToParallel }))
+        if (cases.includes(one))
+          figures[name] = {
+            ...figures[name],
+            ...(await repeat(name, options.rounds, () => measure(site, job, expected))),
+          };
     }
   } finally {
     await site.laptop.stop();

@@ -36,6 +36,15 @@ export async function runDas(site, { command }, expected, ...flags) {
   return { ...run, fetchedBytes };
 }
 
+/** Sends each input to its host, and fetches its output. @throws Error if the outputs differ from `expected`. */
+export async function runParallel(site, { command }, expected, flags) {
+  const [output] = /out\/\S+/.exec(command) ?? [];
+  const line = `parallel -k ${flags} --transferfile {} --return ${output} '${command}' ::: ${listInputs(site).join(' ')}`;
+  const run = await measure(site, () => site.laptop.shell(line));
+  if (run.outputs !== expected.outputs) throw new Error(`the outputs of ${line} differ from the outputs of xargs`);
+  return run;
+}
+
 export const prepare = ({ laptop }, job, count) =>
   laptop.shell(`rm -rf in; mkdir in; COUNT=${count} END=${job.end}; ${job.prepare}`);
 

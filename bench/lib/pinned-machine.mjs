@@ -30,6 +30,7 @@ export function createMachine(home, core, signal, slots = 1) {
     run(['taskset', '-c', String(cores), ...words], { cwd, env, signal: until });
   return {
     cwd,
+    env,
     shell: (text, cores = core) => runOn(cores, ['bash', '-c', text]),
     das: (...words) => runOn(core, [process.execPath, program, ...words]),
     /** Also works after Ctrl-C. */

@@ -11,8 +11,8 @@ const basics =
   'sh uname id mkdir chmod find cat grep sed head tail mv rm rmdir seq sleep mktemp sha256sum tar gzip sync getconf flock';
 
 /** Starts an sshd on the second core, calls `use` with its login, and removes the host. Without latency, nothing slows the link. */
-export async function withHost(site, { isBare = false, latencyMs = 1, megabits = Infinity }, use) {
-  const name = `h${(site.hosts += 1)}`;
+export async function withHost(site, options, use) {
+  const { name = `h${(site.hosts += 1)}`, isBare = false, latencyMs = 1, megabits = Infinity } = options;
   const home = join(site.folder, name);
   mkdirSync(home);
   const [port, stop] = [await findFreePort(), new AbortController()];
