@@ -22,7 +22,7 @@ const listAskedJobs = (): string[] => [
 describe('last', () => {
   it.each([
     ...['results', 'files', 'logs', 'failures', 'cancel', 'retry', 'job'].map((command) => `${command} last`),
-    ...['events', 'stack', 'pause', 'resume', 'delete'].map((command) => `job ${command} last`),
+    ...['events', 'pause', 'resume', 'delete'].map((command) => `job ${command} last`),
     'job set last priority=1',
   ])('is the newest job of the current folder in das %s', async (line) => {
     setJobs({ id: 'j-2', folder: '/other' }, { id: 'j-1', folder: stub.cwd });

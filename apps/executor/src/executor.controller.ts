@@ -11,7 +11,6 @@ import {
   inspectScript,
   listNodeItems,
   rollCall,
-  takeStack,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import { Controller } from '@nestjs/common';
@@ -61,11 +60,6 @@ export class ExecutorController {
   @HandlesRequest(listNodeItems)
   listItems(request: RequestOf<typeof listNodeItems>): Promise<ReplyOf<typeof listNodeItems>> {
     return this.executor.running.list(request);
-  }
-
-  @HandlesRequest(takeStack)
-  async takeStack(request: RequestOf<typeof takeStack>): Promise<ReplyOf<typeof takeStack>> {
-    return { found: await this.executor.running.takeStack(request) };
   }
 
   @HandlesAnnouncement(rollCall)

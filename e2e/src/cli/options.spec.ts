@@ -194,7 +194,6 @@ const others = [
   '--follow',
   '--unordered',
   '--quiet',
-  '--watch',
   // These need a host, so the tests in ssh/ have them.
   '--sshlogin',
   '--sshloginfile',

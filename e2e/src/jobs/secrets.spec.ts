@@ -125,27 +125,16 @@ describe('the value of a variable', () => {
     expect(await node.results(clone.id)).toBe(`"${reversed}"\n`);
   });
 
-  it('is hidden in the stack of a running item', async () => {
+  it('is not in the list of running items', async () => {
     const id = (await run('das run slow.py --range 7:8 --env API_KEY --node node-1 --detach')).stdout.trim();
-    const stack = await until('the item sleeps', async () => {
-      const { stdout } = await run(`das job stack ${id} 1`);
-      return stdout.includes('true ***') && stdout;
-    });
-    const table = await until('the item has its memory', async () => {
+    const stdout = await until('the item has its memory', async () => {
       const { stdout } = await run(`das job ${id}`);
       return /node-1 .*iB\n/.test(stdout) && stdout;
     });
-    const stdout = stack + table;
-    const other = await running
-      .node(1)
-      .call(api.getStack, { job: id, item: 5 })
-      .catch((error: unknown) => error);
     await running.node(1).call(api.cancelJob, { job: id });
     await until('the item has ended', async () => listProcessesWithSecret().length === 0);
-    expect(stdout).toMatch(/^item 1 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
     expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n1 +7 +node-1 .*iB\n/);
     expect(stdout).not.toContain(secret);
-    expect(other).toMatchObject({ problem: { code: 'ITEM_NOT_RUNNING' } });
   });
 
   it('must be equal for the reuse of results', async () => {

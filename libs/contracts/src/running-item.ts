@@ -34,28 +34,12 @@ export const runningListSchema = runningPageSchema.extend({
 });
 export type RunningList = z.infer<typeof runningListSchema>;
 
-export const itemStackSchema = runningDetailSchema.extend({
-  stack: z.string().optional().describe('the calls of the script, in the format of its language'),
-  processes: z.string().optional().describe('the child processes of the worker, as an indented tree'),
-  note: z.string().optional().describe('why the stack is missing or incomplete'),
-});
-export type ItemStack = z.infer<typeof itemStackSchema>;
-
 /** Lists the oldest running items of a node, without their input. */
 export const listNodeItems = defineNodeOperation(
   'execution',
   'running',
   z.object({ job: jobIdSchema.optional(), limit: z.int().min(1).max(runningItemsMax) }),
   runningPageSchema,
-  { to: 'worker' },
-);
-
-/** Returns the stack of the oldest running item that matches. The reply is empty if none matches. */
-export const takeStack = defineNodeOperation(
-  'execution',
-  'stack',
-  z.object({ job: jobIdSchema, item: z.int().optional(), part: partIdSchema.optional() }),
-  z.object({ found: itemStackSchema.optional() }),
   { to: 'worker' },
 );
 

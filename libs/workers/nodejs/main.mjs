@@ -9,10 +9,10 @@ import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
 import { mapAtOnce } from './overlap-items.mjs';
 import { replacePrints } from './prints.mjs';
+import { serveQuestions } from './questions.mjs';
 import { Missing, Script } from './script.mjs';
 import { Sources } from './sources.mjs';
 import { Differs, split } from './splitting.mjs';
-import { serveStacks } from './stacks.mjs';
 import { State } from './state.mjs';
 import { gather, mainStep, reduceBucket, stepFailure } from './steps.mjs';
 
@@ -50,7 +50,7 @@ class NodeWorker {
     this.channel = channel;
     this.state = state;
     this.linking = linking;
-    this.#watchQuestions = serveStacks(state, this.#sources);
+    this.#watchQuestions = serveQuestions(state);
   }
 
   async serve() {

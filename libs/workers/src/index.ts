@@ -50,5 +50,4 @@ export { type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules, precompileWorkerModules } from './python/worker-files.js';
 export { GpuAllocator } from './pool/gpu-allocator.js';
-export { type ProcessTable, readProcessTable } from './pool/process-table.js';
-export { measureMemory, takeWorkerStack } from './pool/worker-stack.js';
+export { type ProcessTable, measureMemory, readProcessTable } from './pool/process-table.js';

@@ -16,7 +16,7 @@ import { isSubmittedHere, listAllCauses } from '../output/account.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
 import { formatJob, hasItems, shortenDigest } from '../output/job.js';
-import { formatReport, formatRunningItems, formatStack } from '../output/job-details.js';
+import { formatReport, formatRunningItems } from '../output/job-details.js';
 import { type ConfirmOptions, confirmLoss } from './confirm-loss.js';
 
 export interface JobsOptions extends GlobalOptions {
@@ -103,7 +103,7 @@ export async function printJob(
       submission,
       await isSubmittedHere(context, client, view),
     );
-    await context.print(value, running ? `${text}\n\n${formatRunningItems(view.id, running)}` : text);
+    await context.print(value, running ? `${text}\n\n${formatRunningItems(running)}` : text);
   };
   await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
@@ -117,13 +117,6 @@ async function readLocalFacts(job: JobView, { env }: Context['io']) {
     ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
     ...(interrupted.length > 0 && { interrupted }),
   };
-}
-
-/** `das job stack ID [ITEM]`: prints where a running item is now. */
-export async function printStack(context: Context, id: string, [, given]: readonly string[]): Promise<void> {
-  const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 1) - 1;
-  const found = await (await context.createClient()).call(api.getStack, { job: id, item });
-  await context.print(found, formatStack(found));
 }
 
 /** `das job set ID NAME=VALUE…`: changes options of a job, and prints the options that the job has now. */

@@ -30,7 +30,7 @@ describe('the commands', () => {
     ['authority rotate', 'cluster rotate-keys all'],
     ['whoami', 'status'],
     ['members --wide', 'nodes --wide'],
-    ['sync folder', 'run --watch'],
+    ['sample', 'run --sample'],
   ])('answer das %s with das %s', async (line, meant) =>
     expect(await das(line)).toMatchObject({ code: 2, err: expect.stringContaining(`did you mean das ${meant}?`) }),
   );
@@ -51,11 +51,9 @@ describe('the commands', () => {
     expect([(await das(`job ${word} j-1`)).code, sent]).toEqual([0, { concurrency }]);
   });
 
-  it.each([
-    ['job set 7 paused=true', '`das job pause 7`'],
-    ['run --watch --command true', '--watch needs a script or a folder'],
-    ['run --watch --detach job.py', '--detach cannot be used with --watch'],
-  ])('refuse das %s', async (line, message) =>
-    expect(await das(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) }),
-  );
+  it('refuse das job set 7 paused=true', async () =>
+    expect(await das('job set 7 paused=true')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('`das job pause 7`'),
+    }));
 });

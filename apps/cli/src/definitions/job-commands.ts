@@ -87,10 +87,6 @@ function addJobGroup(program: Command, bound: Bind): void {
     .option('-f, --follow', 'continue until the job ends')
     .action(bound(async () => (await load()).printEvents));
   job
-    .command('stack <id> [item]')
-    .description('show where a running item is now; by default the oldest')
-    .action(bound(async () => (await load()).printStack));
-  job
     .command('set <id> <name=value...>')
     .description('change options of a running job')
     .addHelpText('after', changesHelp)

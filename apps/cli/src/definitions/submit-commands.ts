@@ -13,13 +13,6 @@ const execCodesHelp = `
 Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.
 Ctrl-C stops the command.`;
 
-const watchFlags = {
-  code: {
-    '--watch':
-      'keep the job in sync with its script or folder: each change cancels the job and runs it again, until Ctrl-C; .dasignore must list files that the job writes there',
-  },
-};
-
 const detachFlags = { results: { '--detach': 'submit the job, print its ID and exit' } };
 
 /** Defines the commands that submit a job. */
@@ -37,7 +30,6 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     inputFlags,
     { common, input },
     scriptFlags,
-    watchFlags,
     detachFlags,
   ])
     .usage('[options] COMMAND… [::: ITEM…]…  |  SCRIPT [options] [::: ITEM…]…')
@@ -47,10 +39,8 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
         'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
         'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
-    .addHelpText('after', exitCodesHelp);
-  const loadWatch = async () => (await import('../commands/run/watch.js')).watch;
-  const loadRun = async () => (await import('../commands/run/run.js')).run;
-  run.action(bound(() => (run.getOptionValue('watch') === true ? loadWatch() : loadRun())));
+    .addHelpText('after', exitCodesHelp)
+    .action(bound(async () => (await import('../commands/run/run.js')).run));
   addShortHelp(run);
   addRetryCommand(program, bound);
   addExecCommand(program, bound);

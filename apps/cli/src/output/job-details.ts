@@ -1,7 +1,6 @@
-import type { ItemStack, Report, RunningList, ShareKind } from '@das/contracts';
+import type { Report, RunningList, ShareKind } from '@das/contracts';
 import { formatBytes, formatDuration } from '@das/kernel';
 import { formatCount, formatNumber, formatTable } from '../core/format.js';
-import { describeRunningItem } from './stall-watch.js';
 
 const shareNames: Readonly<Record<ShareKind, string>> = {
   code: 'your code',
@@ -49,8 +48,8 @@ export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, mo
 
 const inputChars = 40;
 
-/** Returns the running items of a job as a table, with the command that shows a stack. */
-export function formatRunningItems(job: string, { items, more, silent }: RunningList): string {
+/** Returns the running items of a job as a table. */
+export function formatRunningItems({ items, more, silent }: RunningList): string {
   const rows = items.map(({ item, step, part, input = '', node, ms, memoryBytes }, at) => [
     // The list begins with the oldest item, so an earlier row with the same item is its first attempt.
     `${item === undefined ? step : item + 1}${items.findIndex((one) => one.part === part && one.item === item) < at ? ' (second attempt)' : ''}`,
@@ -60,22 +59,8 @@ export function formatRunningItems(job: string, { items, more, silent }: Running
     memoryBytes === undefined ? '' : formatBytes(memoryBytes),
   ]);
   return [
-    `${more ? `the ${items.length} oldest running items` : 'running items'} (das job stack ${job} [ITEM] shows where one is):`,
+    `${more ? `the ${items.length} oldest running items` : 'running items'}:`,
     formatTable(['ITEM', 'INPUT', 'NODE', 'AGE', 'MEMORY'], rows),
     ...(silent.length === 0 ? [] : [`no reply from ${silent.join(', ')}; these rows come from the last heartbeat`]),
   ].join('\n');
-}
-
-/** Returns where an item is, with its input and its child processes. */
-export function formatStack(found: ItemStack): string {
-  const { input, memoryBytes, note, stack, processes } = found;
-  return [
-    `${describeRunningItem(found)}${memoryBytes === undefined ? '' : `, in a worker with ${formatBytes(memoryBytes)}`}`,
-    input && `input: ${input}`,
-    note,
-    stack,
-    processes && `processes:\n${processes.replace(/^/gm, '  ')}`,
-  ]
-    .filter(Boolean)
-    .join('\n');
 }

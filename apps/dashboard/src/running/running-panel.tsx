@@ -7,15 +7,13 @@ import { formatShortTime } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './running.module.css';
-import { StackDialog, formatName } from './stack-dialog.js';
 
 const pollMs = 2_000;
 const limits = { short: 10, long: 100 };
 
-/** Lists the running items of a job or of a node, oldest first. Each has a button that shows its stack. */
+/** Lists the running items of a job or of a node, oldest first. */
 export function RunningPanel({ job, node }: { readonly job?: string; readonly node?: string }) {
   const [limit, setLimit] = useState(limits.short);
-  const [opened, setOpened] = useState<RunningDetail>();
   const { data, error, refetch } = useQuery({
     queryKey: ['running', job, node, limit],
     queryFn: () => client.call('GET /v1/running', { job, node, limit }),
@@ -39,15 +37,9 @@ export function RunningPanel({ job, node }: { readonly job?: string; readonly no
       {data?.items.length === 0 && <p className={ui.message}>No item is running at the moment.</p>}
       <ul className={styles.list}>
         {data?.items.map((one) => (
-          <Row
-            key={`${one.job} ${one.node} ${one.part} ${one.item}`}
-            running={one}
-            showsJob={job === undefined}
-            onOpen={() => setOpened(one)}
-          />
+          <Row key={`${one.job} ${one.node} ${one.part} ${one.item}`} running={one} showsJob={job === undefined} />
         ))}
       </ul>
-      {opened !== undefined && <StackDialog running={opened} onClose={() => setOpened(undefined)} />}
     </Panel>
   );
 }
@@ -56,14 +48,13 @@ interface RowProps {
   readonly running: RunningDetail;
   /** Shows the job instead of the node. */
   readonly showsJob: boolean;
-  readonly onOpen: () => void;
 }
 
-function Row({ running, showsJob, onOpen }: RowProps) {
-  const { job, node, input, ms, memoryBytes } = running;
+function Row({ running, showsJob }: RowProps) {
+  const { job, node, item, step, input, ms, memoryBytes } = running;
   return (
     <li>
-      <b>{formatName(running)}</b>
+      <b>{item === undefined ? step : `item ${item + 1}`}</b>
       <code title={input}>{input}</code>
       <p>
         <span>{showsJob ? <a href={`#/jobs/${job}`}>{job}</a> : node}</span>
@@ -72,9 +63,6 @@ function Row({ running, showsJob, onOpen }: RowProps) {
           {memoryBytes === undefined ? '' : formatBytes(memoryBytes)}
         </span>
       </p>
-      <Button small aria-label={`Stack of ${formatName(running)}`} onClick={onOpen}>
-        Stack
-      </Button>
     </li>
   );
 }

@@ -101,9 +101,9 @@ export class AttemptRun {
 
   /** Returns undefined while the attempt has no worker. */
   get working(): WorkingAttempt | undefined {
-    const { spec, assignment, worker, environment } = this.#scope;
+    const { spec, assignment, worker } = this.#scope;
     const { itemMs = 0 } = this.getProgress();
-    return worker && { spec, assignment, worker, mask: environment.mask, itemMs };
+    return worker && { spec, assignment, worker, itemMs };
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */

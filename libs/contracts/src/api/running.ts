@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { itemStackSchema, runningItemsMax, runningListSchema } from '../running-item.js';
-import { nodeIdSchema, partIdSchema } from '../values/ids.js';
+import { runningItemsMax, runningListSchema } from '../running-item.js';
+import { nodeIdSchema } from '../values/ids.js';
 import { defineApiOperation } from './define.js';
-import { limit, ofJob, wholeNumber } from './fields.js';
+import { limit, ofJob } from './fields.js';
 
 const node = nodeIdSchema.optional().describe('only items on the node with this name');
 
@@ -12,16 +12,4 @@ export const listRunning = defineApiOperation('jobs.running', {
   scope: 'read',
   request: z.strictObject({ job: ofJob.shape.job.optional(), node, limit: limit(20, runningItemsMax) }),
   reply: runningListSchema,
-});
-
-export const getStack = defineApiOperation('jobs.stack', {
-  summary: 'Get where a running item is now. The item continues to run.',
-  http: 'GET /v1/jobs/{id}/stack',
-  scope: 'read',
-  request: ofJob.extend({
-    item: wholeNumber.optional().describe('number of the item; by default, the oldest running item or step'),
-    part: partIdSchema.optional().describe('only this part, to select a step such as `reduce`'),
-    node,
-  }),
-  reply: itemStackSchema,
 });

@@ -30,9 +30,9 @@ from .output_folder import LeftFiles, OutputFolder
 from .reporting import Full
 from .script import Script
 from .splitting import Differs, split
-from .stacks import Stacks
 from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
+from .watcher import Watcher
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ class Worker:
         self.cpu_ms = None
         self.channel = channel
         self.state = state
-        self.stacks = Stacks(state)
+        self.watcher = Watcher(state)
         self.script = None
         self.left_files = None
         self.left = None
@@ -88,7 +88,7 @@ class Worker:
             os.environ.update(head['env'])
             time.tzset()
         if head.get('language') != 'command':
-            self.stacks.start(is_script=True)
+            self.watcher.start()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
         self.left = self.left_files.find()
@@ -127,7 +127,7 @@ class Worker:
             # Imported late, because asyncio would delay the start of all other workers.
             from .overlap_items import map_at_once
 
-            self.stacks.start(is_script=False)
+            self.watcher.start()
             return map_at_once(self.channel, script, self.state, head)
         return self.command(script, head) if isinstance(script, Command) else self.function(script, head)
 

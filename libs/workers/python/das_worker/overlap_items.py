@@ -10,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from contextvars import copy_context
 from functools import cache, partial
-from threading import get_ident
 
 from das_sandbox.limits import allow_cpu
 
@@ -142,8 +141,6 @@ class ScriptItems(Mapper):
         return run_in_thread(self.loop, self._threads, partial(self._call, item))
 
     def _call(self, item: object) -> Outcome:
-        if started := current.get():
-            started.thread = get_ident()
         try:
             value = self._function(item, *self._extra)
             return self._succeed(list(value) if type(value) is GENERATOR else value)

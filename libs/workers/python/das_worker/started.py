@@ -18,10 +18,9 @@ class Outcome(NamedTuple):
 
 
 class Started:
-    """An item that has started. `ran_s`, `idle_s`: the time since its start and since its last progress. `thread`: the
-    thread that runs it."""
+    """An item that has started. `ran_s`, `idle_s`: the time since its start and since its last progress."""
 
     def __init__(self, number: int) -> None:
-        self.number, self.since, self.thread = number, monotonic(), 0
+        self.number, self.since = number, monotonic()
         self.ran_s = self.idle_s = 0.0
         self.outcome: Outcome | None = None

@@ -46,7 +46,7 @@ class State:
         self.call_in_main: Callable[[Callable[[], str]], str] | None = None
         # The items that run at once, oldest first.
         self.running: dict[Started, Future[Outcome]] = {}
-        # Sends the finished results. The thread of `stacks` calls it, so that they do not wait for a long item.
+        # Sends the finished results. The thread of `watcher` calls it, so that they do not wait for a long item.
         self.send_finished: Callable[[], None] = lambda: None
         self.locks = locks
         # The folder for files that the script writes, if the job returns them.

@@ -30,7 +30,7 @@ const modules = [
   'sources',
   'splitting',
   'spill',
-  'stacks',
+  'questions',
   'state',
   'steps',
   'typescript',

@@ -1,8 +1,7 @@
-import { type ProcessNode, listDescendants, sumMemory } from './process-table.js';
+import { type ProcessNode, measureMemory } from './process-table.js';
 
-it('measures and lists the longest chain of processes that a node can permit', async () => {
-  let root: ProcessNode = { pid: 0, state: 'sleeping', residentBytes: 1, children: [] };
+it('measures the longest chain of processes that a node can permit', () => {
+  let root: ProcessNode = { pid: 0, residentBytes: 1, children: [] };
   for (let count = 1; count < 32_768; count += 1) root = { ...root, children: [root] };
-  expect(sumMemory(root)).toBe(32_768);
-  expect((await listDescendants(root)).map(({ depth }) => depth)).toEqual([...Array(60).keys()]);
+  expect(measureMemory({ pid: 0 } as never, new Map([[0, root]]))).toBe(32_768);
 });

@@ -23,13 +23,13 @@ describe('a script that writes into the mailbox', () => {
     ['invalid replies', '{"id":1,\n', 1],
   ])('cannot keep the executor busy with %s', async (_, line, parsed) => {
     const parse = jest.spyOn(JSON, 'parse');
-    expect(await createQuestions(line.repeat(100)).askStack(undefined, () => undefined)).toBeUndefined();
+    expect(await createQuestions(line.repeat(100)).askItems()).toBeUndefined();
     expect(parse.mock.calls.length).toBe(parsed);
   });
 
   it('cannot list an item twice, or as older than its worker', async () => {
     const reply = await createQuestions('\n{"id":1,"items":[[3,1e308],[3,1e308],[4,7]]}\n').askItems();
-    expect(reply?.items).toEqual([
+    expect(reply).toEqual([
       [3, 40],
       [4, 7],
     ]);
@@ -37,6 +37,6 @@ describe('a script that writes into the mailbox', () => {
 });
 
 it('skips a late reply to another question', async () => {
-  const questions = createQuestions('\n{"id": 10, "stack": "old"}\n\n{"id": 1, "stack": "a\u2028b"}\n');
-  expect(await questions.askStack(undefined, () => undefined)).toMatchObject({ stack: 'a\u2028b' });
+  const questions = createQuestions('\n{"id": 10, "items": [[1, 1]]}\n\n{"id": 1, "items": [[2, 1]]}\n');
+  expect(await questions.askItems()).toEqual([[2, 1]]);
 });

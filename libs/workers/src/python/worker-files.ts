@@ -56,7 +56,7 @@ const modules = [
   'batches',
   'overlap',
   'overlap_items',
-  'stacks',
+  'watcher',
   'main',
 ];
 

@@ -47,7 +47,6 @@ export interface RunOptions
   readonly venv?: string;
   readonly detach?: boolean;
   readonly unordered?: boolean;
-  readonly watch?: boolean;
 }
 
 type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly habits?: OutputHabits | undefined };
@@ -253,8 +252,7 @@ async function finish(
   // Without the flags of the closing note, a retry would fail again.
   if (job.state === 'failed' && !suggestsRetry(job, readLocalCauses(context.io, job).includes))
     context.report(undefined, ...formatNextSteps(job, options.outputDir));
-  // --watch cancels a job only in order to start a newer one.
-  if (job.state === 'cancelled' && options.watch !== true) await keepFinishedWork(context, job);
+  if (job.state === 'cancelled') await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 

@@ -1,7 +1,7 @@
-import type { ItemStack, RunningDetail } from '@das/contracts';
+import type { RunningDetail } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { KnownHeartbeat } from '../../shared/heartbeats.js';
-import { collectRunning, findStack } from './node-items.js';
+import { collectRunning } from './node-items.js';
 
 const job = parseJobId('j-1');
 /** The node `n<i>` runs the items from 10 i on. A higher number has the older item. */
@@ -31,17 +31,4 @@ describe('collectRunning', () => {
     const list = await collectRunning(known, { node: parseNodeId('n3'), limit: 9 }, ask);
     expect(list).toEqual({ items: [describeOn('n3')], more: false, silent: [] });
   });
-});
-
-describe('findStack', () => {
-  const ask = async (node: string): Promise<ItemStack | undefined> => (node === 'n499' ? undefined : describeOn(node));
-
-  it('asks the node whose part contains the item, or else the nodes with the oldest items', async () => {
-    expect((await findStack(known, { job, item: 39 }, ask))?.node).toBe('n3');
-    expect((await findStack(known, { job }, ask))?.node).toBe('n498');
-    expect(await findStack(known, { job, item: 5_000 }, ask)).toBeUndefined();
-  });
-
-  it('does not claim that the item has ended if its node is silent', () =>
-    expect(findStack(known, { job, item: 1 }, () => Promise.reject(new Error('silent')))).rejects.toThrow('silent'));
 });

@@ -1,16 +1,4 @@
-import {
-  Fault,
-  type ItemStack,
-  type RequestOf,
-  type RunningDetail,
-  type RunningList,
-  api,
-  describePart,
-  isJobEnded,
-  listNodeItems,
-  takeStack,
-  nameItem,
-} from '@das/contracts';
+import { type RequestOf, type RunningDetail, type RunningList, api, listNodeItems } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -19,16 +7,14 @@ import { Controller, Inject } from '@nestjs/common';
 import { type Call, Serves } from '../../operations/serves.js';
 import { Heartbeats } from '../../shared/heartbeats.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
-import { collectRunning, findStack } from './node-items.js';
+import { collectRunning } from './node-items.js';
 import { Owners } from '../../shared/owners.js';
 
 /** Time after which a list is sent without the reply of a node, or without the inputs (ms). */
 const listMs = 1_500;
-/** A node waits up to 3 s for a worker. */
-const stackMs = 6_000;
 const inputChars = 200;
 
-/** The running items and their stacks. The nodes are asked on request, so nothing is measured while nobody looks. */
+/** The running items. The nodes are asked on request, so nothing is measured while nobody looks. */
 @Controller()
 export class RunningController {
   constructor(
@@ -50,24 +36,8 @@ export class RunningController {
     return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
   }
 
-  @Serves(api.getStack)
-  async getStack({ job: id, ...query }: RequestOf<typeof api.getStack>): Promise<ItemStack> {
-    const { spec, state } = (await this.store.readJob(id)).record;
-    const { job } = spec;
-    if (isJobEnded(state)) throw new Fault('JOB_ENDED', `job ${job} has ended (${state}), so no item is running`);
-    const { nodes } = await this.heartbeats.read({ ...query, job });
-    const found = await findStack(nodes, { ...query, job }, async (node, request) => {
-      return (await this.bus.request(takeStack, request, { node, timeoutMs: stackMs })).body.found;
-    });
-    const [shown] = await this.#addInputs(found === undefined ? [] : [found]);
-    if (shown !== undefined) return shown;
-    const what = query.item === undefined ? query.part && describePart(query.part) : nameItem(query.item);
-    const message = what === undefined ? `no item of job ${job} is running` : `${what} of job ${job} is not running`;
-    throw new Fault('ITEM_NOT_RUNNING', `${message} at the moment`, { hint: `das job ${job} lists the running items` });
-  }
-
   /** The items are useful without their inputs, so a slow or unavailable store is not an error. */
-  async #addInputs<T extends RunningDetail>(items: readonly T[]): Promise<T[]> {
+  async #addInputs(items: readonly RunningDetail[]): Promise<RunningDetail[]> {
     const jobs = [...new Set(items.map(({ job }) => job))];
     const inputs = new Map<string, string>();
     const reads = jobs.map((job) => this.#readInputs(job, items, inputs));
