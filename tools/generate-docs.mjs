@@ -7,7 +7,7 @@ import { formatRest, updateNats } from './reference/api.mjs';
 import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
-import { updateHabits } from './reference/habits.mjs';
+import { updateGnuOptions } from './reference/gnu-options.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
@@ -28,7 +28,7 @@ for (const [path, generate] of [
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
-  [parallelPage, () => updateHabits(readFileSync(join(root, parallelPage), 'utf8'))],
+  [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
   ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { listLines, prepareComparison } from './against-parallel.js';
 
-/** The habits about items and placeholders. `gnu-parallel/expansions.spec.ts` compares more of their combinations, without a cluster. */
+/** The GNU options about items and placeholders. `gnu-parallel/expansions.spec.ts` compares more of their combinations, without a cluster. */
 const lines = String.raw`
 RUN 'echo {1..{}} {{}..4}' ::: 3 02 x 'a b'
 RUN "echo '{}' '<{.}>' \$'{#}\t.'; awk 'BEGIN {print \${}}' < /dev/null" ::: 1.0 0

@@ -9,7 +9,14 @@ import { UsageError } from '../core/parse.js';
 import { hasCode } from '../errors.js';
 import { isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm-packages.js';
-import { createOrigin, describeChanges, isOwn, readSubmission, recallHabits, recallOutputs } from '../input/origin.js';
+import {
+  createOrigin,
+  describeChanges,
+  isOwn,
+  readSubmission,
+  recallGnuOptions,
+  recallOutputs,
+} from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
@@ -19,7 +26,7 @@ import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { namesHosts } from './hosts/host-options.js';
 import { printResults } from './results.js';
-import { openHabits, prepareRetry, withCommandFields } from './run/open-habits.js';
+import { openGnuOutput, prepareRetry, withCommandFields } from './run/open-gnu-output.js';
 import { createSpec } from './run/run.js';
 import { type RunOptions, JobRun } from './run/run-job.js';
 
@@ -46,7 +53,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   checkCodeFlags({ ...given.options, ...files }, isInPlace ? ['entry', 'language'] : ['include', 'entry', 'language']);
   const recalled = {
     ...(await recallOutputs(given, old.origin)),
-    ...(await recallHabits(given, old.origin)),
+    ...(await recallGnuOptions(given, old.origin)),
     ...files,
   };
   const context = { ...given, mode, options: { ...given.options, ...recalled } };
@@ -58,8 +65,8 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const kept = listKeptSources(old, program);
   const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
-  const habits = await openHabits(context, true);
-  const fields = habits && prepareRetry(habits, old, program, isInPlace);
+  const gnuOutput = await openGnuOutput(context, true);
+  const fields = gnuOutput && prepareRetry(gnuOutput, old, program, isInPlace);
   const spec = {
     ...withCommandFields(changes, fields),
     // With `-S :`, the retry has none of the old hosts.
@@ -71,7 +78,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const jobRun = await JobRun.open({ ...context, habits }, namesHosts(options) ? {} : job.hosts);
+  const jobRun = await JobRun.open({ ...context, gnuOutput }, namesHosts(options) ? {} : job.hosts);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }

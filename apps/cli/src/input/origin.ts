@@ -5,7 +5,7 @@ import { isOutside } from '@das/bundles';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, limits, originSchema } from '@das/contracts';
 import type { Context } from '../context.js';
-import type { HabitOptions } from '../core/habits/habit.js';
+import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
 import { UsageError } from '../core/parse.js';
 import { findCodeFiles } from './code.js';
 import { findFiles } from './find-files.js';
@@ -21,9 +21,9 @@ interface Outputs {
   readonly withItems?: boolean;
 }
 
-type Habits = NonNullable<Origin['habits']>;
+type StoredGnuOptions = NonNullable<Origin['gnuOptions']>;
 
-interface LocalOptions extends Outputs, HabitOptions {
+interface LocalOptions extends Outputs, GnuSettings {
   readonly include?: readonly string[];
   readonly input?: readonly string[];
   readonly files?: readonly string[];
@@ -76,14 +76,14 @@ export function createOrigin(
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
     withItems: options.withItems,
-    habits: describeHabits(options, cwd),
+    gnuOptions: describeGnuOptions(options, cwd),
     parent: findParent(env),
     folder: cwd,
     sources: sources.slice(0, limits.originSourcesMax),
   };
 }
 
-function describeHabits(options: HabitOptions, cwd: string): Habits | undefined {
+function describeGnuOptions(options: GnuSettings, cwd: string): StoredGnuOptions | undefined {
   const { tagString, verbose, traces, lineBuffer, keepsOrder, joblog, resultsDir, groupedLists } = options;
   if ((tagString ?? verbose ?? traces ?? lineBuffer ?? joblog ?? resultsDir) === undefined) return undefined;
   const paths = {
@@ -97,18 +97,18 @@ function describeHabits(options: HabitOptions, cwd: string): Habits | undefined 
  * Returns the options of GNU parallel that a retry takes from the old job. The cluster must not choose where files are written. A joblog is
  * safe, because any other file is refused. So is a folder for results, unless placeholders lead out of it.
  */
-export async function recallHabits(
+export async function recallGnuOptions(
   { io: { cwd }, note }: Pick<Context, 'io' | 'note'>,
   origin: Origin | undefined,
-): Promise<Habits> {
-  const { joblog, resultsDir, ...habits } = origin?.habits ?? {};
+): Promise<StoredGnuOptions> {
+  const { joblog, resultsDir, ...gnuOptions } = origin?.gnuOptions ?? {};
   const recall = async (flag: string, path: string | undefined): Promise<string | undefined> => {
     if (path === undefined) return undefined;
     const isSafe = isOwn(origin) && !path.includes('{') && (await findPathRisk(path, cwd)) !== 'hidden';
     note(`the old job has ${flag} ${path}, ${isSafe ? 'and so does the retry' : 'but the retry does not write there'}`);
     return isSafe ? path : undefined;
   };
-  return { ...habits, joblog: await recall('--joblog', joblog), resultsDir: await recall('--results', resultsDir) };
+  return { ...gnuOptions, joblog: await recall('--joblog', joblog), resultsDir: await recall('--results', resultsDir) };
 }
 
 /**

@@ -12,7 +12,7 @@ export const originSchema = z
     output: pathSchema.optional().describe('absolute path of --output'),
     outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
-    habits: z
+    gnuOptions: z
       .strictObject({
         tagString: z.string().max(4_096).optional(),
         verbose: z.boolean().optional(),

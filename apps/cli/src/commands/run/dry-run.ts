@@ -18,11 +18,11 @@ import { readAllItems } from '../../input/run-line/read-items.js';
 import { needsSandbox } from '../../modes/choose-mode.js';
 import { resolveLocalProgram } from '../../modes/local-program.js';
 import type { ModeOptions } from '../../modes/mode.js';
-import type { OutputHabits } from '../../output/items/output-habits.js';
+import type { GnuOutput } from '../../output/items/gnu-output.js';
 import type { InputOptions } from './open-input.js';
 import { type NamedInput, openWork } from './open-work.js';
 
-type DryContext = Context<InputOptions & ModeOptions> & { readonly habits?: OutputHabits | undefined };
+type DryContext = Context<InputOptions & ModeOptions> & { readonly gnuOutput?: GnuOutput | undefined };
 
 /** Maximum number of names in the line about the nodes. */
 const namesMax = 8;
@@ -65,14 +65,14 @@ export async function printDryRun(
 
 /** Returns the first commands and the number of items. With `printsAll`, prints all commands instead of returning any. */
 async function listCommands(
-  { options, io, habits }: DryContext,
+  { options, io, gnuOutput }: DryContext,
   { program, upload }: Work,
   sample: number,
   printsAll: boolean,
 ) {
   const command = isCommand(program) ? describeCommand(program) : undefined;
-  if (command !== undefined) habits?.prepare(command, false);
-  const format = createFormat(program, upload, habits);
+  if (command !== undefined) gnuOutput?.prepare(command, false);
+  const format = createFormat(program, upload, gnuOutput);
   const commands: string[] = [];
   const flush = () =>
     io.out(
@@ -100,7 +100,7 @@ async function listCommands(
 function createFormat(
   program: Program,
   upload: Upload | undefined,
-  habits?: OutputHabits,
+  gnuOutput?: GnuOutput,
 ): (item: string, number: number) => string | undefined {
   if (!isCommand(program)) return (item) => `${program.code.filename}: map(${item})`;
   const command = describeCommand(program);
@@ -114,7 +114,7 @@ function createFormat(
   };
   return (given, number) => {
     const item = inputFiles ? `{"path":${given}}` : given;
-    return habits ? habits.preview(format(item, number), item, number - 1, inputFiles) : format(item, number);
+    return gnuOutput ? gnuOutput.preview(format(item, number), item, number - 1, inputFiles) : format(item, number);
   };
 }
 

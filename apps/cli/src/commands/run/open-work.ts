@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import { peek } from '@das/input';
 import type { Context } from '../../context.js';
-import type { ItemOptions } from '../../core/habits/item-options.js';
+import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import { UsageError } from '../../core/parse.js';
 import type { Upload } from '../../input/input.js';
 import { type Program, isCommand } from '../../input/program.js';
@@ -10,7 +10,7 @@ import { type Lists, openScriptLists } from '../../input/run-line/open-lists.js'
 import { type Work, openPipeBlocks, openValues } from '../../input/run-line/open-values.js';
 import { describeCommand, placeItems, watchPlaceholders } from '../../input/run-line/place-items.js';
 import { isReadOnce, readAllItems, readFieldNames } from '../../input/run-line/read-items.js';
-import { requireCommand } from './open-habits.js';
+import { requireCommand } from './open-gnu-output.js';
 import { type InputOptions, awaitPipe, openLiveInput, openStandardInput, watchPipe } from './open-input.js';
 
 type InputContext = Context<InputOptions>;
@@ -21,7 +21,7 @@ export interface NamedInput {
   readonly lists?: Lists | undefined;
 }
 
-/** The options of habits that also apply to a script with functions, and those that also apply to `--input` and its relatives. */
+/** The settings of GNU options that also apply to a script with functions, and those that also apply to `--input` and its relatives. */
 const listOptions = ['argFiles', 'listSeparator', 'fileSeparator', 'delimiter', 'endLine', 'skipsBlankLines', 'links'];
 const commandOptions = ['spellings', 'quotes', 'prelude', 'headerLines'];
 

@@ -4,7 +4,7 @@ import { ProofFolder } from '@das/workspace';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
-import type { HabitOptions } from '../../core/habits/habit.js';
+import type { GnuSettings } from '../../core/gnu-options/gnu-option.js';
 import type { PlacementOptions } from '../../core/options.js';
 import { suggestsRetry } from '../../core/status/cause-lines.js';
 import { formatSuspension } from '../../core/suspension.js';
@@ -17,7 +17,7 @@ import { listInterrupted } from '../../modes/series/leftovers.js';
 import { printCauses, readLocalCauses } from '../../output/account.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
-import type { OutputHabits } from '../../output/items/output-habits.js';
+import type { GnuOutput } from '../../output/items/gnu-output.js';
 import { formatMixedResults, formatNextSteps } from '../../output/job.js';
 import { JobAnnouncer } from '../../output/opening.js';
 import { deliverFiles, saveFiles } from '../files.js';
@@ -38,10 +38,10 @@ export interface RunOptions
     PlacementOptions,
     VariableOptions,
     FolderOptions,
-    HabitOptions,
+    GnuSettings,
     HostOptions,
     Downloads {
-  readonly habitNotes?: readonly string[];
+  readonly gnuNotes?: readonly string[];
   readonly param?: readonly string[];
   readonly jobs?: string;
   readonly venv?: string;
@@ -49,7 +49,7 @@ export interface RunOptions
   readonly unordered?: boolean;
 }
 
-type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly habits?: OutputHabits | undefined };
+type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly gnuOutput?: GnuOutput | undefined };
 
 /** A job that the cluster has accepted, and the input that this process has opened for it. */
 export interface Submitted {
@@ -110,7 +110,7 @@ export class JobRun {
       ...(this.#concurrency && { concurrency: this.#concurrency }),
     };
     return interrupt.waitFor(
-      context.mode.submit(client, { ...draft, spec, joblog: context.habits?.joblogStart }, interrupt),
+      context.mode.submit(client, { ...draft, spec, joblog: context.gnuOutput?.joblogStart }, interrupt),
     );
   }
 
@@ -184,9 +184,9 @@ export class JobRun {
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {
-    const [job, { habits, options, mode }] = [this.#job, this.context];
+    const [job, { gnuOutput, options, mode }] = [this.#job, this.context];
     // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
-    const canContinue = !mode.isInPlace && job?.open === undefined && habits?.writesFiles !== true;
+    const canContinue = !mode.isInPlace && job?.open === undefined && gnuOutput?.writesFiles !== true;
     if (received === 'SIGHUP' && canContinue)
       return this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
     if (!mode.isInPlace || received === undefined) return this.interrupt.press();

@@ -20,7 +20,7 @@ import { checkOutput } from '../../output/destination/destination.js';
 import { checkOutputFolder } from '../../output/destination/output-folder.js';
 import { namesHosts } from '../hosts/host-options.js';
 import { checkUnordered } from '../results.js';
-import { countGroupedLists, openHabits, requireCommand, withHabits } from './open-habits.js';
+import { countGroupedLists, openGnuOutput, requireCommand, withGnuOutput } from './open-gnu-output.js';
 import { checkFormatFlags, openNamedInput, openStandardInput } from './open-input.js';
 import { type NamedInput, openWork } from './open-work.js';
 import { type RunOptions, type Submitted, JobRun } from './run-job.js';
@@ -34,19 +34,19 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const named = await openNamed(context);
   await checkOutput(options.output, io);
   await checkOutputFolder(options, io);
-  const habits = await openHabits(context);
+  const gnuOutput = await openGnuOutput(context);
   if (options.dryRun === true)
-    return (await import('./dry-run.js')).printDryRun({ ...context, habits }, words, named, spec.sample);
+    return (await import('./dry-run.js')).printDryRun({ ...context, gnuOutput }, words, named, spec.sample);
   const mode = await chooseMode(context, options.script);
   const found = await mode.resolveProgram(words, options);
-  const program = habits ? requireCommand(found) : found;
-  const jobRun = await JobRun.open({ ...context, mode, habits });
+  const program = gnuOutput ? requireCommand(found) : found;
+  const jobRun = await JobRun.open({ ...context, mode, gnuOutput });
   await jobRun.complete(submitRun(jobRun, spec, program, named));
 }
 
 /** Returns the script with its arguments, and a context with all options that the command line implies. @throws UsageError. */
 async function readCommandLine(given: Context<RunOptions>, typed: readonly string[]) {
-  for (const note of given.options.habitNotes ?? []) given.note(note);
+  for (const note of given.options.gnuNotes ?? []) given.note(note);
   const { words, options: implied } = readRunLine(typed, given.options, given.io, given.note);
   const hosts =
     namesHosts(given.options) && (await (await import('../hosts/read-targets.js')).resolveHostOptions(given));
@@ -120,8 +120,8 @@ async function submitRun(run: JobRun, spec: object, given: Program, named: Named
   const { context, interrupt } = run;
   const { program, upload } = await openCompleteWork(run, given, named);
   try {
-    const sent = context.habits
-      ? withHabits({ ...program, shown: context.options.script }, context.habits, context.mode.isInPlace)
+    const sent = context.gnuOutput
+      ? withGnuOutput({ ...program, shown: context.options.script }, context.gnuOutput, context.mode.isInPlace)
       : program;
     return { job: await run.submit(createDraft(spec, sent, upload)), upload };
   } catch (thrown) {

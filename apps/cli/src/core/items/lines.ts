@@ -2,7 +2,7 @@
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import { limits } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import type { ItemOptions } from '../habits/item-options.js';
+import type { ItemOptions } from '../gnu-options/item-options.js';
 import { UsageError, createValueError } from '../parse.js';
 
 /** A stream in batches. A batch has what one chunk of the input completes, so a slow source delays nothing. */

@@ -1,7 +1,7 @@
 /* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 98). */
 import type { ValueRules } from '@das/contracts';
 import { type List, combineLists } from '../syntax/lists.js';
-import type { ItemOptions } from '../habits/item-options.js';
+import type { ItemOptions } from '../gnu-options/item-options.js';
 import { UsageError } from '../parse.js';
 import { type Room, type Row, groupRows, isGrouped } from './groups.js';
 import { type Batches, parseColumnSeparator, selectLines, trimValue } from './lines.js';

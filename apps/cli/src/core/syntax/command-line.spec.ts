@@ -59,7 +59,7 @@ describe('the flags of das run', () => {
       'run -- gzip',
       { itemOptions: { quotes: true, delimiter: '\0', lineCount: 2, spellings: [] } },
     ],
-  ])('include the habits of GNU parallel: %s', (line, args, options) =>
+  ])('include the gnuOptions of GNU parallel: %s', (line, args, options) =>
     expect(read(line)).toEqual({ args: split(args), options }),
   );
 

@@ -1,6 +1,6 @@
 /* Finds where the flags of `das run` end. The parser takes flags anywhere, so `--` must protect a command and its items. */
-import { type Translated, type UsedHabit, findHabit, translateHabits } from '../habits/habits.js';
-import { schedulingHabits } from '../habits/scheduling-habits.js';
+import { type Translated, type UsedGnuOption, findGnuOption, translateGnuOptions } from '../gnu-options/gnu-options.js';
+import { schedulingTable } from '../gnu-options/scheduling-table.js';
 import { UsageError } from '../parse.js';
 import { isSeparator } from './lists.js';
 import { namesItem } from './placeholders.js';
@@ -14,22 +14,22 @@ export interface Vocabulary extends FlagVocabulary {
   isProgramFile(word: string): boolean;
 }
 
-/** A command line for the parser, and the options that its habits set. */
+/** A command line for the parser, and the settings of its GNU options. */
 export interface MarkedLine {
   readonly args: readonly string[];
   readonly options: Translated['options'];
 }
 
-/** The words that were read, without the habits, and those that remain. */
+/** The words that were read, without the GNU options, and those that remain. */
 interface Reading {
   readonly own: readonly string[];
-  readonly used: readonly UsedHabit[];
+  readonly used: readonly UsedGnuOption[];
   readonly rest: readonly string[];
 }
 
 /**
- * Translates the habits of `das run`, and puts `--` before its command or its lists. Other command lines stay as they are.
- * @throws UsageError for a refused habit, and for a flag in a place where it would become an item or an argument.
+ * Translates the GNU options of `das run`, and puts `--` before its command or its lists. Other command lines stay as they are.
+ * @throws UsageError for a refused GNU option, and for a flag in a place where it would become an item or an argument.
  */
 export function markCommand(args: readonly string[], vocabulary: Vocabulary): MarkedLine {
   const start = readFlags({ own: [], used: [], rest: args }, vocabulary);
@@ -40,22 +40,22 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): Ma
   const hasCommand = first.own.some((flag) => toFlag(flag) === '--command');
   const isCommand = !isFlag(word) && !hasCommand && !vocabulary.isScript(word);
   const { own, used, rest } = isCommand ? mark(first, vocabulary) : readAfterScript(first, vocabulary);
-  const { flags, options } = translateHabits(used);
+  const { flags, options } = translateGnuOptions(used);
   return { args: [...start.own, 'run', ...flags, ...own, ...rest], options };
 }
 
-/** A retry keeps the items of its job, so it has only the habits of scheduling. The parser reports all others. */
+/** A retry keeps the items of its job, so it has only the GNU options of scheduling. The parser reports all others. */
 function translateRetry(start: Reading, vocabulary: Vocabulary): MarkedLine {
-  const [own, used] = [[] as string[], [] as UsedHabit[]];
+  const [own, used] = [[] as string[], [] as UsedGnuOption[]];
   let rest = start.rest.slice(1);
   while (rest.length > 0 && rest[0] !== '--') {
     const flag = readFlag(rest, vocabulary);
     const next = flag?.rest ?? rest.slice(1);
-    if (flag?.used !== undefined && schedulingHabits.includes(flag.used.habit)) used.push(flag.used);
+    if (flag?.used !== undefined && schedulingTable.includes(flag.used.option)) used.push(flag.used);
     else own.push(...rest.slice(0, rest.length - next.length));
     rest = [...next];
   }
-  return { args: [...start.own, 'retry', ...translateHabits(used).flags, ...own, ...rest], options: {} };
+  return { args: [...start.own, 'retry', ...translateGnuOptions(used).flags, ...own, ...rest], options: {} };
 }
 
 /** Reads known flags with their values, up to another word. `isEnd` gets the remaining words before each flag. */
@@ -94,7 +94,7 @@ function mark({ rest, ...read }: Reading, vocabulary: Vocabulary): Reading {
   const checked = /\s/.test(rest[0] ?? '') ? rest : lists < 0 ? [] : rest.slice(lists);
   const isLate = (word: string): boolean =>
     (word.startsWith('--') || (lists === 0 && isFlag(word))) &&
-    (vocabulary.flags.has(toFlag(word)) || findHabit(word) === findHabit('--dry-run'));
+    (vocabulary.flags.has(toFlag(word)) || findGnuOption(word) === findGnuOption('--dry-run'));
   const late = checked.find(isLate);
   if (late === undefined) return { ...read, rest: ['--', ...rest] };
   throw createLateFlagError(toFlag(late));

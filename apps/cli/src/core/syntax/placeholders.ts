@@ -4,7 +4,7 @@
  */
 import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
-import { checkPerl } from '../habits/refused-habits.js';
+import { checkPerl } from '../gnu-options/refused-table.js';
 import { UsageError } from '../parse.js';
 
 /** How a command gets its items. */

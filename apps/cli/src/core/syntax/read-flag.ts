@@ -1,6 +1,6 @@
 /* Reads one flag of `das run`. The rules are those of Getopt::Long, which GNU parallel uses: `-j4`, `-kj 4`, `--jobs=4`. */
-import type { Habit } from '../habits/habit.js';
-import { type UsedHabit, findAbbreviated, findHabit } from '../habits/habits.js';
+import type { GnuOption } from '../gnu-options/gnu-option.js';
+import { type UsedGnuOption, findAbbreviated, findGnuOption } from '../gnu-options/gnu-options.js';
 import { UsageError } from '../parse.js';
 import { isSeparator } from './lists.js';
 
@@ -15,10 +15,10 @@ export interface FlagVocabulary {
   endsFiles(word: string): boolean;
 }
 
-/** A flag of `das run` with its values, or a habit. `rest` has the words that follow. */
+/** A flag of `das run` with its values, or a GNU option. `rest` has the words that follow. */
 export interface ReadFlag {
   readonly own: readonly string[];
-  readonly used?: UsedHabit;
+  readonly used?: UsedGnuOption;
   readonly rest: readonly string[];
 }
 
@@ -27,7 +27,7 @@ export const isFlag = (word: string): boolean => /^-(?![\d.]+$)./.test(word) || 
 /** Returns the name of a flag without an attached value: `--cpus=2`, `-oFILE`. */
 export const toFlag = (word: string): string => (word.startsWith('--') ? word.replace(/=.*/s, '') : word.slice(0, 2));
 
-/** Reads the first word. Returns undefined if it is no known flag. @throws UsageError if a habit lacks its value, or must have none. */
+/** Reads the first word. Returns undefined if it is no known flag. @throws UsageError if a GNU option lacks its value, or must have none. */
 export function readFlag(
   [word = '', ...following]: readonly string[],
   vocabulary: FlagVocabulary,
@@ -36,45 +36,50 @@ export function readFlag(
   const flag = toFlag(word);
   const isLong = word.startsWith('--');
   const attached = word === flag ? undefined : word.slice(flag.length + Number(isLong));
-  const habit = chooseHabit(flag, attached, following[0], vocabulary);
-  const arity = habit === undefined ? vocabulary.flags.get(flag) : toArity(habit);
+  const option = chooseGnuOption(flag, attached, following[0], vocabulary);
+  const arity = option === undefined ? vocabulary.flags.get(flag) : toArity(option);
   if (arity === undefined) return undefined;
   // In a group such as `-kj4`, the next letter is a flag.
   if (arity === 'none' && attached !== undefined && !isLong)
     return readFlag([flag, `-${attached}`, ...following], vocabulary);
-  const count = attached === undefined ? countValues(arity, following, vocabulary, habit) : 0;
+  const count = attached === undefined ? countValues(arity, following, vocabulary, option) : 0;
   const [values, rest] = [following.slice(0, count), following.slice(count)];
-  if (habit === undefined) return { own: [word, ...values], rest };
+  if (option === undefined) return { own: [word, ...values], rest };
   const value = attached ?? values[0];
   if (value === undefined ? arity === 'one' : arity === 'none')
     throw new UsageError(`${flag} ${arity === 'one' ? 'needs a' : 'takes no'} value`, { field: flag });
-  return { own: [], used: { habit, flag, value: value ?? '' }, rest };
+  return { own: [], used: { option, flag, value: value ?? '' }, rest };
 }
 
-function chooseHabit(
+function chooseGnuOption(
   flag: string,
   attached: string | undefined,
   next: string | undefined,
   vocabulary: FlagVocabulary,
-): Habit | undefined {
-  const habit = findHabit(flag);
+): GnuOption | undefined {
+  const option = findGnuOption(flag);
   if (!vocabulary.flags.has(flag))
     return (
-      habit ?? ([...vocabulary.flags.keys()].some((own) => own.startsWith(flag)) ? undefined : findAbbreviated(flag))
+      option ?? ([...vocabulary.flags.keys()].some((own) => own.startsWith(flag)) ? undefined : findAbbreviated(flag))
     );
-  if (habit?.isMeant === undefined) return habit;
+  if (option?.isMeant === undefined) return option;
   const text = attached ?? (next === undefined || isFlag(next) || isSeparator(next) ? undefined : next);
   const isCommand = attached === undefined && text !== undefined && vocabulary.endsFiles(text);
-  return habit.isMeant({ text, isCommand }) ? habit : undefined;
+  return option.isMeant({ text, isCommand }) ? option : undefined;
 }
 
-const toArity = ({ value }: Habit): Arity =>
+const toArity = ({ value }: GnuOption): Arity =>
   value === undefined ? 'none' : value.startsWith('[') ? 'optional' : 'one';
 
 /** Returns how many of the following words belong to a flag. */
-function countValues(arity: Arity, following: readonly string[], vocabulary: FlagVocabulary, habit?: Habit): number {
+function countValues(
+  arity: Arity,
+  following: readonly string[],
+  vocabulary: FlagVocabulary,
+  option?: GnuOption,
+): number {
   const [first = '--'] = following;
-  if (arity === 'optional') return Number(habit?.value === '[N]' ? /^\d+$/.test(first) : !isFlag(first));
+  if (arity === 'optional') return Number(option?.value === '[N]' ? /^\d+$/.test(first) : !isFlag(first));
   if (arity !== 'many') return Number(arity === 'one');
   const end = following.findIndex(
     (next, at) => at > 0 && (isFlag(next) || isSeparator(next) || vocabulary.endsFiles(next)),

@@ -21,7 +21,7 @@ const ofTheShell = new Set(
   ),
 );
 
-/** Returns the arguments of `das` in the form that its parser needs, see {@link markCommand}. Sets the options of the habits. @throws UsageError. */
+/** Returns the arguments of `das` in the form that its parser needs, see {@link markCommand}. Sets the settings of the GNU options. @throws UsageError. */
 export function prepareArguments(program: Command, args: readonly string[], place: Place): readonly string[] {
   const run = program.commands.find((one) => one.name() === 'run');
   const options = [...program.options, ...(run?.options ?? [])];

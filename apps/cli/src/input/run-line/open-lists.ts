@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { standardInputName } from '@das/input';
 import { type TypedList, formatScriptItems, itemsMax } from '../../core/syntax/lists.js';
 import { formatNumber } from '../../core/format.js';
-import type { ItemOptions } from '../../core/habits/item-options.js';
+import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import { cutBlocks } from '../../core/items/blocks.js';
 import { type Batches, cutLines, splitWords } from '../../core/items/lines.js';
 import { writeArchive } from '../../core/items/tar.js';

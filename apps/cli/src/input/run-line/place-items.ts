@@ -9,9 +9,9 @@ import {
   quoteWords,
   spellItem,
 } from '../../core/syntax/placeholders.js';
-import { checkPerl } from '../../core/habits/refused-habits.js';
+import { checkPerl } from '../../core/gnu-options/refused-table.js';
 import { formatCount } from '../../core/format.js';
-import type { ItemOptions } from '../../core/habits/item-options.js';
+import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import type { Row } from '../../core/items/groups.js';
 import { UsageError } from '../../core/parse.js';
 import type { Program } from '../program.js';

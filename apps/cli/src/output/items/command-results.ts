@@ -4,7 +4,7 @@ import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCo
 import { resolveOwnHome } from '@das/supervisor';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context, GlobalOptions } from '../../context.js';
-import type { HabitOptions } from '../../core/habits/habit.js';
+import type { GnuSettings } from '../../core/gnu-options/gnu-option.js';
 import { parseOutputName } from '../../core/parse.js';
 import {
   type Decoration,
@@ -16,7 +16,7 @@ import {
 } from './item-printer.js';
 import { LivePrinter } from './live-printer.js';
 
-export interface PrintOptions extends GlobalOptions, HabitOptions {
+export interface PrintOptions extends GlobalOptions, GnuSettings {
   readonly output?: string;
   readonly withItems?: boolean;
   readonly follow?: boolean;
@@ -24,7 +24,7 @@ export interface PrintOptions extends GlobalOptions, HabitOptions {
 }
 
 /** The effects of the options of GNU parallel. `json` is the JSON text of an item. */
-export interface HabitPrinting {
+export interface GnuPrinting {
   /** Whether this process must see the end of the job. */
   readonly writesFiles: boolean;
   hideLogged(outcome: CommandOutcome): CommandOutcome;
@@ -38,7 +38,7 @@ export interface JobReader {
   readonly readItem: (item: number) => Promise<string>;
 }
 
-export type PrintContext = Context<PrintOptions> & { readonly habits?: HabitPrinting | undefined };
+export type PrintContext = Context<PrintOptions> & { readonly gnuOutput?: GnuPrinting | undefined };
 
 /** Returns whether the results of a job are the output of a command, and no JSON values. */
 export const printsBytes = ({ outputFormat }: JobView): boolean => outputFormat === 'text';
@@ -91,7 +91,8 @@ export class CommandResults {
       batches: this.#readOutcomes(signal, id),
       readItem: createItemReader(client, id, signal),
     });
-    if (context.habits?.writesFiles === true) await context.habits.writeFiles(job, readJob, this.#readObjects(signal));
+    if (context.gnuOutput?.writesFiles === true)
+      await context.gnuOutput.writeFiles(job, readJob, this.#readObjects(signal));
   }
 
   /** Writes the results of the ended job, in the form that the name of the file requests. */
@@ -114,12 +115,13 @@ export class CommandResults {
   }
 
   #createPrinter(into: BatchWriter['into'], signal: AbortSignal): ItemPrinter {
-    const { habits, options } = this.context;
+    const { gnuOutput, options } = this.context;
     const readItem = createItemReader(this.client, this.job.id, signal);
     const isDecorated = (options.tagString ?? options.verbose ?? options.traces) !== undefined;
     const decorate = isDecorated
-      ? habits &&
-        (async (item: number, slot: number | undefined) => habits.decorate(this.job, await readItem(item), item, slot))
+      ? gnuOutput &&
+        (async (item: number, slot: number | undefined) =>
+          gnuOutput.decorate(this.job, await readItem(item), item, slot))
       : undefined;
     return new ItemPrinter(new BatchWriter(into), this.#readObjects(signal), decorate);
   }
@@ -186,7 +188,7 @@ export class CommandResults {
       yield lines
         .filter(isOutcome)
         .map(parseCommandOutcome)
-        .map((outcome) => this.context.habits?.hideLogged(outcome) ?? outcome);
+        .map((outcome) => this.context.gnuOutput?.hideLogged(outcome) ?? outcome);
   }
 }
 

@@ -6,7 +6,12 @@ import { encodeExactly } from '@das/bundles';
 import { type CommandOutcome, countOutputBytes, outputStreams, readOutputBytes } from '@das/contracts';
 import { flushFolder } from '@das/durable';
 import { ignoreMissing, succeeds } from '@das/kernel';
-import { type JoblogEntry, type ResultPaths, formatJoblogLine, joblogHeader } from '../../core/habits/habit-files.js';
+import {
+  type JoblogEntry,
+  type ResultPaths,
+  formatJoblogLine,
+  joblogHeader,
+} from '../../core/gnu-options/output-files.js';
 import { type ProcessIo, toOutputError } from '../../process-io.js';
 import type { ReadObject } from './item-printer.js';
 

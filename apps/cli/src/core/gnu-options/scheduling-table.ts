@@ -1,5 +1,5 @@
 import { UsageError, createValueError } from '../parse.js';
-import type { Habit } from './habit.js';
+import type { GnuOption } from './gnu-option.js';
 
 const secondsOf: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
 
@@ -45,8 +45,8 @@ function toHalt(text: string): string[] {
   });
 }
 
-/** The habits that say when, where and how long items run. `das retry` has them too. */
-export const schedulingHabits: readonly Habit[] = [
+/** The GNU options that say when, where and how long items run. `das retry` has them too. */
+export const schedulingTable: readonly GnuOption[] = [
   {
     names: '-j --jobs -P --max-procs',
     value: 'N',

@@ -1,4 +1,4 @@
-/* The options with which habits say what the items of a command are. */
+/* The settings with which GNU options say what the items of a command are. */
 import type { ValueRules } from '@das/contracts';
 import { createValueError } from '../parse.js';
 

@@ -1,11 +1,11 @@
-import { findHabit, translateHabits } from './habits.js';
+import { findGnuOption, translateGnuOptions } from './gnu-options.js';
 
 function translate(text: string): string {
   const [flag = '', value = ''] = text.split(' ');
-  return translateHabits([{ habit: findHabit(flag)!, flag, value }]).flags.join(' ');
+  return translateGnuOptions([{ option: findGnuOption(flag)!, flag, value }]).flags.join(' ');
 }
 
-describe('a habit of scheduling', () => {
+describe('a GNU option of scheduling', () => {
   it.each([
     ['--halt 0', ''],
     ['--halt 1', '--halt=soon,fail=1'],
@@ -18,7 +18,7 @@ describe('a habit of scheduling', () => {
     ['--delay .2', '--rate=18000/h'],
     ['--delay 7', '--rate=514/h'],
     ['--delay 0.001', '--rate=1000/s'],
-  ])('%s becomes %j', (habit, flags) => expect(translate(habit)).toBe(flags));
+  ])('%s becomes %j', (option, flags) => expect(translate(option)).toBe(flags));
 
   it.each([
     '--halt now,success=1',
@@ -28,7 +28,7 @@ describe('a habit of scheduling', () => {
     '--retries 0',
     '--delay 1auto',
     '--delay 2h',
-  ])('%s is refused', (habit) => expect(() => translate(habit)).toThrow(habit.split(' ')[1]));
+  ])('%s is refused', (option) => expect(() => translate(option)).toThrow(option.split(' ')[1]));
 });
 
 it.each(['--onall', '--nonall'])('%s is refused with the programs that reach each host', (flag) =>

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { formatJoblogLine, joblogHeader, listLoggedRanges, nameResultFiles, nameResultFolder } from './habit-files.js';
+import { formatJoblogLine, joblogHeader, listLoggedRanges, nameResultFiles, nameResultFolder } from './output-files.js';
 import { createTagger } from './tag-lines.js';
 
 it('tags do not depend on the pieces in which a stream arrives', () =>

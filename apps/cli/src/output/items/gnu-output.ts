@@ -17,12 +17,12 @@ import {
   listLoggedTimes,
   nameResultFiles,
   nameResultFolder,
-} from '../../core/habits/habit-files.js';
-import { unescapeText } from '../../core/habits/item-options.js';
-import { createTagger } from '../../core/habits/tag-lines.js';
+} from '../../core/gnu-options/output-files.js';
+import { unescapeText } from '../../core/gnu-options/item-options.js';
+import { createTagger } from '../../core/gnu-options/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
 import { UsageError } from '../../core/parse.js';
-import type { HabitPrinting, JobReader, PrintOptions } from './command-results.js';
+import type { GnuPrinting, JobReader, PrintOptions } from './command-results.js';
 import { JoblogFile, readJoblog, saveResult, toJoblogEntry } from './item-files.js';
 import type { Decoration, ReadObject } from './item-printer.js';
 import { type JoblogStart, toLogStamp } from './log-stamp.js';
@@ -32,7 +32,7 @@ type Options = PrintOptions & {
   readonly dryRun?: boolean;
 };
 
-export class OutputHabits implements HabitPrinting {
+export class GnuOutput implements GnuPrinting {
   #command: ItemCommand = { run: 'shell', text: '' };
   #renderer: ItemRenderer | undefined;
   /** The lines of the joblog that stay. In place, they are known by their times, and otherwise by their numbers. */
@@ -55,9 +55,9 @@ export class OutputHabits implements HabitPrinting {
    * Opens the joblog, so that a wrong path stops the command before its job starts. A retry adds only what the joblog lacks.
    * @throws UsageError, OutputError.
    */
-  static async open(context: Context<Options>, isRetry: boolean): Promise<OutputHabits> {
+  static async open(context: Context<Options>, isRetry: boolean): Promise<GnuOutput> {
     const { joblog: name, dryRun, output = '-', resume = false, resumeFailed = false } = context.options;
-    if (name === undefined) return new OutputHabits(context, isRetry);
+    if (name === undefined) return new GnuOutput(context, isRetry);
     if (resume && output !== '-')
       throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
         hint: 'append the output with >> FILE in every run, or omit --joblog',
@@ -78,7 +78,7 @@ export class OutputHabits implements HabitPrinting {
       readNumbers: () => ({ succeeded: toRanges(true), ended: toRanges(false) }),
       addLostJob: (job, results) => lostJobs.set(job, results),
     };
-    return new OutputHabits(context, isRetry, joblog, continued, isFile ? start : undefined, lostJobs);
+    return new GnuOutput(context, isRetry, joblog, continued, isFile ? start : undefined, lostJobs);
   }
 
   /** Returns the line of `--dry-run` for a command, or undefined if its item does not run. */

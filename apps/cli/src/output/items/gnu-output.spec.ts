@@ -6,7 +6,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { view } from '../../testing/stub-cluster.js';
 import type { JobReader } from './command-results.js';
-import { OutputHabits } from './output-habits.js';
+import { GnuOutput } from './gnu-output.js';
 
 /** The items of a job are letters. An item has the same times in each job that has kept it. */
 type Job = readonly [items: string, finished: string];
@@ -30,12 +30,12 @@ function createReader([items, finished]: Job): JobReader {
 /** Runs a job with `--resume`. `inJournal` are the items of the job before whose results the cluster lacks. Returns the logged items. */
 async function resume(own: Job, before?: Job, inJournal = ''): Promise<string> {
   const context = { options: { joblog: 'log', resume: true }, io: { cwd }, clock: new FakeClock() };
-  const habits = await OutputHabits.open(context as never, false);
-  habits.prepare({ run: 'shell', text: 'pack {}' }, true);
+  const gnuOutput = await GnuOutput.open(context as never, false);
+  gnuOutput.prepare({ run: 'shell', text: 'pack {}' }, true);
   const results = [...inJournal].map((one) => JSON.stringify({ item: before![0].indexOf(one), value: toOutput(one) }));
-  if (before !== undefined) habits.joblogStart!.addLostJob('j-0', results);
+  if (before !== undefined) gnuOutput.joblogStart!.addLostJob('j-0', results);
   const readJob = (job: string) => createReader(job === 'j-0' ? before! : own);
-  await habits.writeFiles(view('running') as unknown as JobView, readJob, () => Readable.from([]));
+  await gnuOutput.writeFiles(view('running') as unknown as JobView, readJob, () => Readable.from([]));
   const lines = readFileSync(join(cwd, 'log'), 'utf8').split('\n').slice(1, -1);
   return lines.map((line) => line.replace(/\t.*\tpack /, '')).join(' ');
 }

@@ -1,5 +1,5 @@
-// Generates the tables of docs/coming-from/gnu-parallel.md from the table of habits.
-import { habits } from '../../apps/cli/dist/core/habits/habits.js';
+// Generates the tables of docs/coming-from/gnu-parallel.md from the table of GNU options.
+import { gnuOptions } from '../../apps/cli/dist/core/gnu-options/gnu-options.js';
 import { formatSentence, joinBlocks } from './markdown.mjs';
 
 const formatNames = ({ names, value }) =>
@@ -8,7 +8,7 @@ const formatNames = ({ names, value }) =>
     .map((name, at) => `\`${at === 0 && value !== undefined ? `${name} ${value}` : name}\``)
     .join(', ');
 
-/** Returns a table with one row for each text. Habits with the same text share a row. */
+/** Returns a table with one row for each text. Options with the same text share a row. */
 function formatTable(heading, rows, getText) {
   const texts = [...new Set(rows.map(getText))];
   const formatRow = (text) => {
@@ -22,15 +22,15 @@ function formatTable(heading, rows, getText) {
 const formatHint = ({ hint }) => formatSentence(hint.replace(/(?<=: )(?:das|shuf) .*/, '`$&`'));
 
 /** Returns the page with current tables. */
-export function updateHabits(page) {
-  const [accepted, refused] = ['meaning', 'hint'].map((key) => habits.filter((habit) => key in habit));
+export function updateGnuOptions(page) {
+  const [accepted, refused] = ['meaning', 'hint'].map((key) => gnuOptions.filter((option) => key in option));
   const tables = joinBlocks(
     formatTable('meaning', accepted, ({ meaning }) => meaning),
     '`das run` refuses these options:',
     formatTable('instead', refused, formatHint),
   );
   return page.replace(
-    /(?<=<!-- generated: habits -->)[^]*?(?=<!-- end of generated text -->)/,
+    /(?<=<!-- generated: gnu-options -->)[^]*?(?=<!-- end of generated text -->)/,
     () => `\n\n${tables}\n\n`,
   );
 }

@@ -1,5 +1,5 @@
 import { UsageError } from '../parse.js';
-import type { RefusedHabit } from './habit.js';
+import type { RefusedGnuOption } from './gnu-option.js';
 
 /** The way to change an item before the command gets it. */
 const editHint = "let the shell edit the item: das run 'f={}; echo ${f%%.*}'";
@@ -13,8 +13,8 @@ export function checkPerl(text: string, hint = editHint): string {
 const terminalHint = 'items have no terminal; run such a command in a loop of the shell';
 const blocksHint = 'write the parts to files, and give these as items';
 
-/** The habits that `das run` does not have. */
-export const refusedHabits: readonly RefusedHabit[] = [
+/** The GNU options that `das run` does not have. */
+export const refusedTable: readonly RefusedGnuOption[] = [
   { names: '--plus', hint: editHint },
   { names: '--rpl --parens', value: 'TEXT', hint: editHint },
   { names: '--filter', value: 'PERL', hint: 'select the items first, for example with grep' },

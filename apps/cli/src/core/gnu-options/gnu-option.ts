@@ -1,8 +1,8 @@
-/* A habit is an option of GNU parallel. The table in `habits.ts` says what each one means for `das run` (ADR 98). */
+/* The options of GNU parallel. The table in `gnu-options.ts` says what each one means for `das run` (ADR 98). */
 import type { ItemOptions } from './item-options.js';
 
-/** The options that only habits set. They arrive in the options of `das run`, and their values are as the person typed them. */
-export interface HabitOptions {
+/** The settings that only GNU options make. They arrive in the options of `das run`, and their values are as the person typed them. */
+export interface GnuSettings {
   readonly itemOptions?: ItemOptions | undefined;
   /** Text with placeholders that precedes each line of output. */
   readonly tagString?: string;
@@ -19,8 +19,8 @@ export interface HabitOptions {
   readonly resumeFailed?: boolean;
 }
 
-/** The effect of one habit. If several habits set an option, the last one wins. */
-export interface Translation extends HabitOptions {
+/** The effect of one GNU option. If several of them make the same setting, the last one wins. */
+export interface Translation extends GnuSettings {
   /** Flags of `das run`. A value is attached, as in `--rate=1/s`. */
   readonly flags?: readonly string[];
   /** A remark for the person. Equal notes are printed once. */
@@ -40,20 +40,20 @@ interface Names {
   readonly names: string;
   /** The name of the value, such as `FILE`. `[TEXT]` is optional, and `[N]` is an optional number. */
   readonly value?: string;
-  /** For a flag that `das run` has too: returns whether it is used as in GNU parallel. Without this function, the habit always wins. */
+  /** For a flag that `das run` has too: returns whether it is used as in GNU parallel. Without this function, the GNU option always wins. */
   readonly isMeant?: (next: NextWord) => boolean;
 }
 
-export interface AcceptedHabit extends Names {
+export interface AcceptedGnuOption extends Names {
   /** One sentence of Markdown for the page for users of GNU parallel. */
   readonly meaning: string;
-  /** `value` is empty if there is none. `before` has the options of the earlier habits. @throws UsageError for an invalid value. */
-  readonly translate: (value: string, before: HabitOptions) => Translation;
+  /** `value` is empty if there is none. `before` has the settings of the earlier options. @throws UsageError for an invalid value. */
+  readonly translate: (value: string, before: GnuSettings) => Translation;
 }
 
-export interface RefusedHabit extends Names {
+export interface RefusedGnuOption extends Names {
   /** The way that works here. */
   readonly hint: string;
 }
 
-export type Habit = AcceptedHabit | RefusedHabit;
+export type GnuOption = AcceptedGnuOption | RefusedGnuOption;

@@ -1,6 +1,6 @@
 import { UsageError } from '../parse.js';
-import type { Habit } from './habit.js';
-import { checkPerl } from './refused-habits.js';
+import type { GnuOption } from './gnu-option.js';
+import { checkPerl } from './refused-table.js';
 
 const placeholderHint = 'use a placeholder, such as {}, {/.} or {#}';
 
@@ -10,8 +10,8 @@ function checkResults(name: string): string {
   throw new UsageError('--results writes only folders here', { hint: 'for a table, write -o FILE.csv in its place' });
 }
 
-/** The habits that shape the output. */
-export const outputHabits: readonly Habit[] = [
+/** The GNU options that shape the output. */
+export const outputTable: readonly GnuOption[] = [
   {
     names: '-k --keep-order',
     meaning: 'Only `--line-buffer` needs it. Otherwise the output always has the order of the items.',

@@ -1,11 +1,11 @@
 import { formatShellWords } from '@das/kernel';
 import { createValueError, parseInteger } from '../parse.js';
-import type { AcceptedHabit, Habit } from './habit.js';
+import type { AcceptedGnuOption, GnuOption } from './gnu-option.js';
 import { type ItemOptions, parseAmount, unescapeText } from './item-options.js';
 
-/** Returns the translation that adds options to those of the earlier habits. */
+/** Returns the translation that adds settings to those of the earlier options. */
 const add =
-  (toOptions: (value: string, before: ItemOptions) => ItemOptions): AcceptedHabit['translate'] =>
+  (toOptions: (value: string, before: ItemOptions) => ItemOptions): AcceptedGnuOption['translate'] =>
   (value, { itemOptions = {} }) => ({ itemOptions: { ...itemOptions, ...toOptions(value, itemOptions) } });
 
 function checkValue(value: string, pattern: RegExp, flag: string, expected: string): string {
@@ -15,8 +15,8 @@ function checkValue(value: string, pattern: RegExp, flag: string, expected: stri
 
 const checkFilled = (value: string, flag: string): string => checkValue(value, /./s, flag, 'at least one character');
 
-/** Returns the habit that gives a placeholder another text. `name` is the text between its braces. */
-const respell = (names: string, name: string, value = 'TEXT'): Habit => ({
+/** Returns the GNU option that gives a placeholder another text. `name` is the text between its braces. */
+const respell = (names: string, name: string, value = 'TEXT'): GnuOption => ({
   names,
   value,
   meaning: 'The text takes the place of a placeholder. `-I` replaces `{}`.',
@@ -28,7 +28,7 @@ const respell = (names: string, name: string, value = 'TEXT'): Habit => ({
   })),
 });
 
-const sources: readonly Habit[] = [
+const sources: readonly GnuOption[] = [
   {
     names: '-a --arg-file',
     value: 'FILE',
@@ -97,7 +97,7 @@ const sources: readonly Habit[] = [
 
 const linesMeaning = 'Like `-N`, but a line that ends with a space continues in the next one.';
 
-const groups: readonly Habit[] = [
+const groups: readonly GnuOption[] = [
   {
     names: '-n --max-args',
     value: 'N',
@@ -142,7 +142,7 @@ const groups: readonly Habit[] = [
   },
 ];
 
-const blocks: readonly Habit[] = [
+const blocks: readonly GnuOption[] = [
   {
     names: '--pipe --spreadstdin',
     meaning: 'Standard input is cut into blocks of whole lines. Each is the standard input of one command.',
@@ -183,7 +183,7 @@ const blocks: readonly Habit[] = [
   },
 ];
 
-const addPrelude = (toText: (value: string) => string): AcceptedHabit['translate'] =>
+const addPrelude = (toText: (value: string) => string): AcceptedGnuOption['translate'] =>
   add((value, { prelude = '' }) => ({ prelude: prelude + toText(value) }));
 
 /** `...` asks for a temporary folder on another machine, and `.` changes nothing. */
@@ -193,9 +193,9 @@ function formatChange(folder: string): string {
 }
 
 const filesNote = 'files travel between the machines by themselves, so the options that transfer them have no effect';
-const filesHabit = { meaning: 'A note says that files travel by themselves.', translate: () => ({ note: filesNote }) };
+const filesOption = { meaning: 'A note says that files travel by themselves.', translate: () => ({ note: filesNote }) };
 
-const commands: readonly Habit[] = [
+const commands: readonly GnuOption[] = [
   {
     names: '-q --quote',
     meaning: 'Each word of the command stays one word, which the shell does not read.',
@@ -227,9 +227,9 @@ const commands: readonly Habit[] = [
     meaning: 'Commands get the folder as `TMPDIR`.',
     translate: (folder) => ({ flags: [`--env=TMPDIR=${folder}`] }),
   },
-  { names: '--trc --return --transfer-file --transfer-files --tf --basefile --bf', value: 'FILE', ...filesHabit },
-  { names: '--transfer --cleanup', ...filesHabit },
+  { names: '--trc --return --transfer-file --transfer-files --tf --basefile --bf', value: 'FILE', ...filesOption },
+  { names: '--transfer --cleanup', ...filesOption },
 ];
 
-/** The habits that say what the items are, and how a command gets them. */
-export const itemHabits: readonly Habit[] = [...sources, ...groups, ...blocks, ...commands];
+/** The GNU options that say what the items are, and how a command gets them. */
+export const itemTable: readonly GnuOption[] = [...sources, ...groups, ...blocks, ...commands];

@@ -3,16 +3,16 @@ import { UsageError, parseOutputName } from '../../core/parse.js';
 import { type Program, isCommand } from '../../input/program.js';
 import { describeCommand } from '../../input/run-line/place-items.js';
 import type { PrintContext } from '../../output/items/command-results.js';
-import type { OutputHabits } from '../../output/items/output-habits.js';
+import type { GnuOutput } from '../../output/items/gnu-output.js';
 import type { InputOptions } from './open-input.js';
 
-type HabitContext = PrintContext & { readonly options: { readonly detach?: boolean; readonly outputFormat?: string } };
+type GnuContext = PrintContext & { readonly options: { readonly detach?: boolean; readonly outputFormat?: string } };
 
 const findSet = (flags: Readonly<Record<string, unknown>>): string | undefined =>
   Object.keys(flags).find((flag) => flags[flag] !== undefined);
 
 /** Returns undefined unless an option of GNU parallel shapes the output. @throws UsageError, OutputError. */
-export async function openHabits(context: HabitContext, isRetry = false): Promise<OutputHabits | undefined> {
+export async function openGnuOutput(context: GnuContext, isRetry = false): Promise<GnuOutput | undefined> {
   const { tagString, verbose, traces, lineBuffer, joblog, resultsDir, ...own } = context.options;
   const ofBytes = findSet({
     '--tag': tagString,
@@ -21,8 +21,8 @@ export async function openHabits(context: HabitContext, isRetry = false): Promis
     '--line-buffer': lineBuffer,
     '--results': resultsDir,
   });
-  const habit = ofBytes ?? findSet({ '--joblog': joblog });
-  if (habit === undefined) return undefined;
+  const option = ofBytes ?? findSet({ '--joblog': joblog });
+  if (option === undefined) return undefined;
   const forms = {
     '--json': own.json,
     '--with-items': own.withItems,
@@ -35,10 +35,10 @@ export async function openHabits(context: HabitContext, isRetry = false): Promis
     ...(ofBytes && forms),
   });
   if (other !== undefined && isRetry)
-    return void context.note(`with ${other}, the retry does not use ${habit} of the old job`);
+    return void context.note(`with ${other}, the retry does not use ${option} of the old job`);
   if (other !== undefined)
-    throw new UsageError(`${habit} cannot be combined with ${other}`, { hint: 'omit one of them' });
-  return (await import('../../output/items/output-habits.js')).OutputHabits.open(context, isRetry);
+    throw new UsageError(`${option} cannot be combined with ${other}`, { hint: 'omit one of them' });
+  return (await import('../../output/items/gnu-output.js')).GnuOutput.open(context, isRetry);
 }
 
 /** Returns the program as a command, because the options of GNU parallel apply only to commands. @throws UsageError. */
@@ -50,9 +50,9 @@ export function requireCommand(program: Program): Program {
   });
 }
 
-/** Adds what the habits need from the cluster. @throws UsageError. */
-export function withHabits(program: Program, habits: OutputHabits, isInPlace = false): Program {
-  return { ...program, spec: withCommandFields(program.spec, habits.prepare(describeCommand(program), isInPlace)) };
+/** Adds what the GNU options need from the cluster. @throws UsageError. */
+export function withGnuOutput(program: Program, gnuOutput: GnuOutput, isInPlace = false): Program {
+  return { ...program, spec: withCommandFields(program.spec, gnuOutput.prepare(describeCommand(program), isInPlace)) };
 }
 
 export function withCommandFields(spec: Program['spec'], fields: Partial<CommandSpec> | undefined): Program['spec'] {
@@ -65,9 +65,9 @@ export function countGroupedLists({ itemOptions = {}, lists }: InputOptions): { 
   return (groupSize ?? lineCount ?? grouping) === undefined ? {} : { groupedLists: lists?.length ?? 1 };
 }
 
-/** Prepares the habits of a retry for its command, and returns the fields that its request needs. @throws UsageError. */
+/** Prepares the GNU options of a retry for its command, and returns the fields that its request needs. @throws UsageError. */
 export function prepareRetry(
-  habits: OutputHabits,
+  gnuOutput: GnuOutput,
   { code, command }: Submission,
   program: Program | undefined,
   isInPlace: boolean,
@@ -77,7 +77,7 @@ export function prepareRetry(
     run: command?.run ?? 'shell',
     text: (command?.run === 'file' ? code?.filename : code?.text) ?? '',
   };
-  const { timed, live } = habits.prepare(
+  const { timed, live } = gnuOutput.prepare(
     program && isCommand(program) ? { ...describeCommand(program), values: old.values } : old,
     isInPlace,
   );
