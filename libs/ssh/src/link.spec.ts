@@ -89,4 +89,22 @@ describe('a link', () => {
 
     await once(stopped.signal, 'abort');
   });
+
+  it('keeps an order until the host asks for it', async () => {
+    const { attach, stopped } = createLink();
+    (await attach()).stopNode();
+
+    await once(stopped.signal, 'abort');
+  });
+
+  it('does not stop the node when its connection ends', async () => {
+    const { attach, post, stopped } = createLink();
+    const old = await attach();
+    await post('/report', ready);
+    old.close();
+    await attach();
+    await post('/report', ready);
+
+    expect(stopped.signal.aborted).toBe(false);
+  });
 });

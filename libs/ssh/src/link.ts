@@ -1,6 +1,7 @@
 /*
  * The link between the supervisor and the node of a host: HTTP/2 (RFC 9113) on the standard streams of ssh. The host is the client.
- * `/bus` and `/api` are tunnels. `/enrol` and `/report` have a body of JSON. The supervisor sends only pings.
+ * `/bus` and `/api` are tunnels. `/enrol` and `/report` have a body of JSON. The host requests `/order` at once,
+ * and the supervisor replies when it has one. Pings only show that the other side is there.
  */
 import type { Http2Session, Settings } from 'node:http2';
 import type { Readable } from 'node:stream';
@@ -14,8 +15,10 @@ const sessionWindowBytes = 16 << 20;
 export const widenWindow = (session: Http2Session): void => session.setLocalWindowSize(sessionWindowBytes);
 
 export const pingEveryMs = 5_000;
-/** A ping with this payload stops the node. Unlike GOAWAY, it lets the node open the tunnels that it needs to leave in order. */
-export const stopPayload = Buffer.from('stop now');
+
+/** The reply to `/order`. Unlike GOAWAY, `stop` lets the node open the tunnels that it needs to leave in order. */
+export const orderSchema = z.object({ kind: z.literal('stop') });
+export type Order = z.infer<typeof orderSchema>;
 
 /** The node restarts if its plan changes. */
 export const planSchema = z.object({

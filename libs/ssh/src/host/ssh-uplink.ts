@@ -2,7 +2,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:h
 import type { Socket } from 'node:net';
 import type { Clock } from '@das/kernel';
 import type { Uplink } from '@das/supervisor';
-import { linkSettings, stopPayload, widenWindow } from '../link.js';
+import { linkSettings, orderSchema, readBody, widenWindow } from '../link.js';
 
 /**
  * The host's end of the link. It outlives its connections. It has no rule for silence: behind a large transfer, a heartbeat would
@@ -28,10 +28,9 @@ export class SshUplink {
     this.#session = session;
     this.heardAt = this.clock.monotonic();
     session.on('error', () => undefined).once('connect', () => widenWindow(session));
-    session.on('ping', (payload: Buffer) => {
-      this.heardAt = this.clock.monotonic();
-      if (payload.equals(stopPayload)) this.onStop();
-    });
+    session.on('ping', () => (this.heardAt = this.clock.monotonic()));
+    // The request fails if the connection ends without an order.
+    this.#awaitOrder().catch(() => undefined);
     session.once('close', () => this.#notify());
     this.#notify();
   }
@@ -59,6 +58,11 @@ export class SshUplink {
 
   close(): void {
     this.#session?.destroy();
+  }
+
+  async #awaitOrder(): Promise<void> {
+    await readBody(this.request('/order').end(), orderSchema);
+    this.onStop();
   }
 
   get #isLinked(): boolean {

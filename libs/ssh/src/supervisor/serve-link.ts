@@ -16,7 +16,7 @@ export interface LinkHandlers {
 }
 
 /** Limits of one link, against a hostile host. Each enrolment is a row in the database, and each report can be a note. */
-const requestsMax = { '/enrol': 2, '/report': 4 };
+const requestsMax = { '/enrol': 2, '/report': 4, '/order': 1 };
 /** ssh notices a dead connection much earlier, unless it uses a master of the person. Any byte counts, so a full link stays. */
 const silentPingsMax = 12;
 const sessionOptions = { settings: link.linkSettings, maxSessionMemory: 64, maxHeaderListPairs: 8 };
@@ -28,6 +28,8 @@ export class LinkServer {
   #session!: ServerHttp2Session;
   readonly #left: Record<string, number> = { ...requestsMax };
   readonly #cancelPings: Cancel;
+  #giveOrder!: (order: link.Order) => void;
+  readonly #order = new Promise<link.Order>((resolve) => (this.#giveOrder = resolve));
 
   constructor(
     socket: Socket,
@@ -47,22 +49,18 @@ export class LinkServer {
       silentPings = socket.bytesRead === bytesRead ? silentPings + 1 : 0;
       bytesRead = socket.bytesRead;
       if (silentPings > silentPingsMax) this.close();
-      else this.#ping(Buffer.alloc(link.stopPayload.length));
+      else if (!this.#session.destroyed) this.#session.ping(() => undefined);
     });
   }
 
   /** Asks the node to stop. It closes the link when it has left. */
   stopNode(): void {
-    this.#ping(link.stopPayload);
+    this.#giveOrder({ kind: 'stop' });
   }
 
   close(): void {
     this.#cancelPings();
     this.#session.destroy();
-  }
-
-  #ping(payload: Buffer): void {
-    if (!this.#session.destroyed) this.#session.ping(payload, () => undefined);
   }
 
   async #serve(stream: ServerHttp2Stream, path: string): Promise<void> {
@@ -72,7 +70,9 @@ export class LinkServer {
       this.handlers.onReport(await link.readBody(stream, link.reportSchema));
       return stream.respond({ ':status': 204 }, { endStream: true });
     }
-    const reply = await this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema));
+    const reply = await (path === '/order'
+      ? this.#order
+      : this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema)));
     stream.respond({ ':status': reply ? 200 : link.newKeyStatus });
     stream.end(JSON.stringify(reply ?? {}));
   }
