@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { toDescriptorPath, tryOr } from '@das/kernel';
 import { z } from 'zod';
+import { hostStates } from './core/host-rules.js';
 import { targetsMax } from './core/targets.js';
 
 const text = z.string().max(8_192);
@@ -13,9 +14,7 @@ const hostViewSchema = z.object({
   name: z.string(),
   login: z.string(),
   isSaved: z.boolean(),
-  state: z
-    .enum(['off', 'connecting', 'preparing', 'starting', 'ready', 'lost', 'failed'])
-    .describe('lost: the supervisor connects again by itself; failed: only for a command'),
+  state: z.enum(hostStates).describe('lost: the supervisor connects again by itself; failed: only for a command'),
   step: z.string().optional().describe('a slow step of the preparation'),
   obstacle: z.object({ cause: z.string(), hint: z.string().optional() }).optional(),
   slots: z.int().optional(),

@@ -1,4 +1,5 @@
-import { chooseSlots, mayLogIn, planReconnection, waitForLinkMs } from './host-rules.js';
+import { planReconnection } from './connection.js';
+import { chooseSlots, mayLogIn, planConnection, waitForLinkMs } from './host-rules.js';
 import type { ObstacleKind } from './obstacles.js';
 
 const unnamed = { isNamed: false, saves: false, canAsk: false };
@@ -53,3 +54,21 @@ describe('the slots of a node', () => {
     expect(chooseSlots(running, { ...named, saves: true, slots: 2 })).toBe(2);
   });
 });
+
+it.each([
+  ['off', undefined, false, 'start'],
+  ['failed', 'network', false, 'start'],
+  ['failed', 'refused', true, 'keep'],
+  ['ready', undefined, false, 'keep'],
+  ['ready', undefined, true, 'startIfIdle'],
+  ['preparing', undefined, true, 'start'],
+  ['lost', 'network', false, 'keep'],
+  ['lost', 'network', true, 'refuse'],
+] as const)(
+  'plans for a host that is %s (obstacle: %s, other slots: %s): %s',
+  (state, obstacle, hasOtherSlots, plan) => {
+    expect(planConnection({ state, obstacle, hasOtherSlots }, { isNamed: false, saves: false, canAsk: true })).toBe(
+      plan,
+    );
+  },
+);

@@ -1,5 +1,4 @@
 /* Decides when the supervisor logs in to a host, and with how many slots its node runs. */
-import { getBackoffMs } from '@das/kernel';
 import type { ObstacleKind } from './obstacles.js';
 
 /** What a command wants from one host. */
@@ -20,30 +19,6 @@ export const mayLogIn = (last: ObstacleKind | undefined, { isNamed, canAsk }: Wi
 /** Without a link, a node waits for this time if it is idle, and for the longer time if it has unfinished parts (ms). */
 export const waitForLinkMs = { idle: 600_000, busy: 24 * 3_600_000 } as const;
 
-const pauseMs = { first: 250, last: 10_000 };
-
-/** A host that drops each connection must not get logins without an end. */
-const dropsMax = 5;
-const isDrop = (kind: ObstacleKind | undefined): boolean => kind === 'dropped' || kind === 'busy';
-
-/** The pauses between the first logins to a busy host (ms). By default, fail2ban bans an address at its fifth try. */
-const busyPausesMs = [1_500, 3_000, 6_000];
-
-/** The tries since the last steady link. `lostForMs` is undefined if no login has succeeded yet. */
-export interface Outage {
-  readonly kinds: readonly ObstacleKind[];
-  readonly lostForMs: number | undefined;
-}
-
-/** Returns the pause before the supervisor connects again by itself (ms), or undefined if it must not. */
-export function planReconnection({ kinds, lostForMs }: Outage): number | undefined {
-  if (lostForMs === undefined) return kinds.at(-1) === 'busy' ? busyPausesMs[kinds.length - 1] : undefined;
-  const drops = kinds.filter(isDrop).length;
-  const mayRepeat = kinds.at(-1) === 'network' || (isDrop(kinds.at(-1)) && drops <= dropsMax);
-  if (!mayRepeat || lostForMs > waitForLinkMs.busy) return undefined;
-  return getBackoffMs(pauseMs.first, kinds.length - 1, pauseMs.last);
-}
-
 /** The slots of a host. Undefined means one for each core. */
 interface Slots {
   /** Of the last start of the node. */
@@ -62,4 +37,22 @@ export function chooseSlots(
   if (saves) return slots;
   if (slots === undefined) return isNamed || isSaved ? saved : planned;
   return running !== undefined && slots <= running ? planned : slots;
+}
+
+/** The states of a host, as commands see them. */
+export const hostStates = ['off', 'connecting', 'preparing', 'starting', 'ready', 'lost', 'failed'] as const;
+export type HostState = (typeof hostStates)[number];
+
+/**
+ * Returns whether a wish needs a new connection. A node that has unfinished items must not restart: `startIfIdle` asks the cluster first,
+ * and `refuse` is for a lost node, whose items are unknown.
+ */
+export function planConnection(
+  host: { readonly state: HostState; readonly obstacle: ObstacleKind | undefined; readonly hasOtherSlots: boolean },
+  wish: Wish,
+): 'keep' | 'start' | 'startIfIdle' | 'refuse' {
+  if (host.state === 'off' || host.state === 'failed') return mayLogIn(host.obstacle, wish) ? 'start' : 'keep';
+  if (!host.hasOtherSlots) return 'keep';
+  if (host.state === 'lost') return 'refuse';
+  return host.state === 'ready' ? 'startIfIdle' : 'start';
 }

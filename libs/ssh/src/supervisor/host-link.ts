@@ -1,9 +1,16 @@
 import { machine } from 'node:os';
 import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
-import type { HostView, Master } from '../control-socket.js';
-import { planReconnection, waitForLinkMs } from '../core/host-rules.js';
-import { type ObstacleKind, Obstacle, explainSilence } from '../core/obstacles.js';
+import type { Master } from '../control-socket.js';
+import {
+  type Connection,
+  type ConnectionEvent,
+  type ConnectionStep,
+  type LinkState,
+  stepConnection,
+} from '../core/connection.js';
+import { waitForLinkMs } from '../core/host-rules.js';
+import { Obstacle, explainSilence } from '../core/obstacles.js';
 import { planPreparation } from '../core/probe.js';
 import { parseLogin } from '../core/targets.js';
 import type { Report } from '../link.js';
@@ -17,11 +24,6 @@ import type { Uploads } from './uploads.js';
 const nodeMs = { start: 90_000, stop: 20_000 };
 /** ssh prints its reason after it has closed the link (ms). */
 const reasonMs = 500;
-/** After a link that has lasted for this time, the pauses between the tries begin with the shortest (ms). */
-const steadyMs = 10_000;
-
-/** The state of a link, without the facts of the record. */
-export type LinkState = Pick<HostView, 'state' | 'step' | 'slots' | 'warnings'> & { readonly obstacle?: Obstacle };
 
 export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
   readonly record: HostRecord;
@@ -43,11 +45,7 @@ export class HostLink {
   readonly #ended: Promise<void>;
   #server: LinkServer | undefined;
   #isStopping = false;
-  /** The obstacles since the last steady link. */
-  #kinds: ObstacleKind[] = [];
-  /** Time since which the host is not ready, although a login has succeeded. */
-  #lostAt: number | undefined;
-  #last: Obstacle | undefined;
+  #connection: Connection = { kinds: [] };
 
   constructor(private readonly options: LinkOptions) {
     this.#ended = this.#run();
@@ -68,31 +66,24 @@ export class HostLink {
     while (!this.#isStopping) {
       const obstacle = await this.#connect().catch(toObstacle);
       if (this.#isStopping) return;
-      const lostForMs = this.#lostAt === undefined ? undefined : clock.monotonic() - this.#lostAt;
-      this.#kinds.push(obstacle.kind);
-      const pauseMs = planReconnection({ kinds: this.#kinds, lostForMs });
-      if (pauseMs === undefined) return onState({ state: 'failed', obstacle, warnings: [] });
-      // Before its first login, the host is still connecting, so a command waits for its prompts.
-      if (lostForMs !== undefined) {
-        this.#last = obstacle;
-        onState({ state: 'lost', obstacle, warnings: [] });
-      }
+      const { pauseMs } = this.#apply({ kind: 'ended', obstacle });
+      if (pauseMs === undefined) return;
       await sleep(clock, pauseMs, this.#stopped.signal);
     }
   }
 
   /** Returns or throws the reason why the connection has ended. */
   async #connect(): Promise<Obstacle> {
-    const { record, slots, logins, uploads, clock } = this.options;
+    const { record, slots, logins, uploads } = this.options;
     const env = this.options.getEnv();
     // The digest of the build is computed during the login. Its next use reports a failure.
     uploads.findBuild().catch(() => undefined);
     const login = await logins.open(record, env, this.#stopped.signal);
     try {
-      this.#lostAt ??= clock.monotonic();
+      this.#apply({ kind: 'loggedIn' });
       await this.options.onLogin();
       const plan = planPreparation(login.hello, { ...parseLogin(record.login, 'HOST'), slots }, machine());
-      const onStep = (step?: string): void => this.#reportProgress('preparing', step);
+      const onStep = (step?: string): void => void this.#apply({ kind: 'progressed', state: 'preparing', step });
       onStep();
       const idleMs = Number(env['DAS_SSH_IDLE_MS']) || waitForLinkMs.idle;
       const delivery = { dialogue: login.dialogue, uploads, env, onStep };
@@ -100,7 +91,7 @@ export class HostLink {
       // A download or an archive may serve other hosts, so it continues.
       const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
       this.master = login.master && { ...login.master, folder };
-      this.#reportProgress('starting');
+      this.#apply({ kind: 'progressed', state: 'starting' });
       return await this.#serve(login, plan.warnings);
     } catch (thrown) {
       // The person may choose another folder next, or never use this host again.
@@ -114,13 +105,15 @@ export class HostLink {
     }
   }
 
-  /** An outage lasts until the host is ready again. */
-  #reportProgress(state: 'preparing' | 'starting', step?: string): void {
-    this.options.onState({ state: this.#last ? 'lost' : state, step, obstacle: this.#last, warnings: [] });
+  #apply(event: ConnectionEvent): ConnectionStep {
+    const step = stepConnection(this.#connection, event, this.options.clock.monotonic());
+    this.#connection = step.connection;
+    if (step.shown) this.options.onState(step.shown);
+    return step;
   }
 
   async #serve({ ssh, dialogue }: Login, warnings: readonly string[]): Promise<Obstacle> {
-    const { record, clock, onState } = this.options;
+    const { record, clock } = this.options;
     const fail = (obstacle: Obstacle): void => {
       dialogue.fail(obstacle);
       void ssh.close();
@@ -128,20 +121,20 @@ export class HostLink {
     const cancelLimit = clock.callAfter(nodeMs.start, () =>
       fail(explainSilence(parseLogin(record.login, 'HOST'), nodeMs.start)),
     );
-    let readyAt: number | undefined;
     const onReport = (report: Report): void => {
       cancelLimit();
       if (report.kind === 'failed') return fail(new Obstacle('unfit', report.cause, report.hint));
-      [readyAt, this.#last] = [clock.monotonic(), undefined];
-      onState({ state: 'ready', slots: report.slots, warnings: warnings.length > 0 ? [...warnings] : report.warnings });
+      this.#apply({
+        kind: 'ready',
+        slots: report.slots,
+        warnings: warnings.length > 0 ? [...warnings] : report.warnings,
+      });
     };
     const enrol: LinkHandlers['enrol'] = (enrolment) =>
       this.options.enrol(enrolment).catch((thrown: unknown) => void fail(toObstacle(thrown)));
     this.#server = new LinkServer(ssh.socket, { ...this.options, enrol, onReport }, clock);
     await Promise.race([ssh.ended, this.#server.closed]).finally(cancelLimit);
     await withTimeout(clock, reasonMs, ssh.ended, () => undefined);
-    if (readyAt !== undefined) this.#lostAt = clock.monotonic();
-    if (readyAt !== undefined && clock.monotonic() - readyAt > steadyMs) this.#kinds = [];
     return dialogue.explainEnd();
   }
 }

@@ -4,11 +4,12 @@ import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
 import type { Caller, HostView, Master } from '../control-socket.js';
-import { type Wish, chooseSlots, mayLogIn } from '../core/host-rules.js';
+import type { LinkState } from '../core/connection.js';
+import { type Wish, chooseSlots, planConnection } from '../core/host-rules.js';
 import { Obstacle } from '../core/obstacles.js';
 import type { Enrolment } from '../link.js';
 import { admit, findNode, isOverSsh } from './admission.js';
-import { type LinkOptions, type LinkState, HostLink, toObstacle } from './host-link.js';
+import { type LinkOptions, HostLink, toObstacle } from './host-link.js';
 import type { HostRecord } from './host-records.js';
 
 /** The parts that all hosts of a supervisor share. */
@@ -63,9 +64,9 @@ export class Host {
         { planned, running, saved: record.saved?.slots, isSaved: record.saved !== undefined },
         wish,
       );
-      const isDown = state === 'off' || state === 'failed';
-      if (isDown ? !mayLogIn(obstacle?.kind, wish) : slots === planned) return [];
-      if (state === 'lost' || (state === 'ready' && (await this.#isBusy())))
+      const plan = planConnection({ state, obstacle: obstacle?.kind, hasOtherSlots: slots !== planned }, wish);
+      if (plan === 'keep') return [];
+      if (plan === 'refuse' || (plan === 'startIfIdle' && (await this.#isBusy())))
         return wish.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
       await this.#link?.stop();
       [record.slots, this.#mayJoin] = [slots, wish.isNamed || record.enrolment === undefined];
