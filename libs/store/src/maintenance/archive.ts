@@ -26,7 +26,7 @@ export async function packArchive(
   const files: Manifest['files'] = [];
   for (const name of names) {
     const [hash, source] = [createHash('sha256'), createReadStream(join(folder, name), { signal })];
-    for await (const chunk of source) hash.update(chunk);
+    for await (const chunk of source) hash.update(chunk as Buffer);
     files.push({ name, bytes: source.bytesRead, sha256: hash.digest('hex') });
   }
   await writeFile(join(folder, manifestName), JSON.stringify({ ...facts, files }), { mode: 0o600 });
@@ -45,7 +45,7 @@ export async function readArchive(file: string, folder?: string, signal?: AbortS
   // The loop reports the errors of both streams.
   pipeline(createReadStream(file), chunks, { signal }).catch(() => undefined);
   try {
-    for await (const chunk of chunks) reader.write(chunk);
+    for await (const chunk of chunks) reader.write(chunk as Buffer);
     return reader.end();
   } catch (thrown) {
     signal?.throwIfAborted();

@@ -143,8 +143,8 @@ it('counts an object that the storage has lost, and forgets it in the restore', 
 it('passes the password in a variable, and not on the command line', async () => {
   const path = join(createTestFolder(), 'pg_dump');
   writeFileSync(path, '#!/bin/sh\necho "$* password=$PGPASSWORD" >&2; exit 1', { mode: 0o755 });
-  const message = await backUp(source, () => ({ findTool: async () => ({ path, env: {} }) })).catch(String);
-  expect(String(message).split(new URL(source).password)).toEqual([expect.stringMatching(/ password=$/), '']);
+  const message = await backUp(source, () => ({ findTool: async () => ({ path, env: {} }) })).then(() => '', String);
+  expect(message.split(new URL(source).password)).toEqual([expect.stringMatching(/ password=$/), '']);
 });
 
 it('revokes the NATS keys of removed nodes and revoked tokens again', async () => {

@@ -19,10 +19,12 @@ const systemCaFiles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs
 
 /** Writes all tables to a new private file, as the open transaction of `db` sees them. @throws MaintenanceError. */
 export async function dumpDatabase(db: pg.Client, url: string, file: string, options: ToolOptions): Promise<void> {
-  const { rows } = await db.query(`select pg_export_snapshot() as id, quote_ident(current_schema()) as schema`);
+  const { rows } = await db.query<{ id: string; schema: string }>(
+    `select pg_export_snapshot() as id, quote_ident(current_schema()) as schema`,
+  );
   await writeFile(file, '', { flag: 'wx', mode: 0o600 });
   // With --schema, the dump would create the schema, which every database has already.
-  const selection = [`--snapshot=${rows[0].id}`, `--table=${rows[0].schema}.*`];
+  const selection = [`--snapshot=${rows[0]!.id}`, `--table=${rows[0]!.schema}.*`];
   await runTool('pg_dump', ['--format=custom', '--compress=0', ...selection, `--file=${file}`], { db, url }, options);
 }
 

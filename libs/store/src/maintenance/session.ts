@@ -42,9 +42,12 @@ async function connectToPrimary(db: pg.Client): Promise<string | undefined> {
 }
 
 /** Returns the major version of the server, and the schema in which the connection finds and creates tables. */
-export async function describeServer(db: pg.Client): Promise<{ postgres: number; schema: string }> {
+export async function describeServer(db: pg.Client) {
   const version = `current_setting('server_version_num')::int / 10000`;
-  return (await db.query(`select ${version} as postgres, current_schema() as schema`)).rows[0];
+  const { rows } = await db.query<{ postgres: number; schema: string }>(
+    `select ${version} as postgres, current_schema() as schema`,
+  );
+  return rows[0]!;
 }
 
 /** Returns the names of the tables, quoted for SQL where that is necessary. */
@@ -62,9 +65,12 @@ export async function checkHasCluster(db: pg.Client): Promise<void> {
 }
 
 /** Returns the copies of objects whose bytes are outside of the database. */
-export async function listOuterObjects(db: pg.Client): Promise<{ key: string; sealed: boolean }[]> {
-  return (await db.query('select key, sealed from objects where not exists (select from blobs where digest = key)'))
-    .rows;
+export async function listOuterObjects(db: pg.Client) {
+  return (
+    await db.query<{ key: string; sealed: boolean }>(
+      'select key, sealed from objects where not exists (select from blobs where digest = key)',
+    )
+  ).rows;
 }
 
 /** Returns the number of jobs in the database, including ended ones. */
