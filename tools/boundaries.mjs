@@ -26,9 +26,9 @@ export const projects = {
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
   'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
-  // The package @das-node/client. Its entry point for browsers must not reach `supervisor`.
+  // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'libs/public-client': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'home'],
     npm: ['@nestjs/common'],
     node: false,
   },
@@ -70,9 +70,21 @@ export const projects = {
     npm: [...common, '@fastify/busboy', 'express', 'tar'],
     node: true,
   },
+  'libs/home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },
+  'libs/relay': { das: ['kernel', 'platform'], npm: [], node: true },
+  'libs/servers': {
+    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home'],
+    npm: ['zod'],
+    node: true,
+  },
+  'libs/replication': {
+    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home', 'servers'],
+    npm: ['zod'],
+    node: true,
+  },
   'libs/supervisor': {
-    das: ['kernel', 'contracts', 'platform', 'authority', 'durable'],
-    npm: ['pg', 'zod'],
+    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home', 'relay', 'servers', 'replication'],
+    npm: ['zod'],
     node: true,
   },
   'libs/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
@@ -82,11 +94,11 @@ export const projects = {
     node: true,
   },
   'libs/ssh': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'supervisor', 'programs', 'authority'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'home', 'relay', 'supervisor', 'programs', 'authority'],
     npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
-  'libs/testing': { das: ['kernel', 'memberlist', 'supervisor'], npm: ['pg'], node: true },
+  'libs/testing': { das: ['kernel', 'memberlist', 'servers', 'supervisor'], npm: ['pg'], node: true },
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
@@ -116,6 +128,10 @@ export const projects = {
       'contracts',
       'api-client',
       'platform',
+      'home',
+      'relay',
+      'servers',
+      'replication',
       'supervisor',
       'slurm',
       'ssh',
@@ -153,7 +169,7 @@ export const page = {
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
 export const inTests = {
-  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store', 'supervisor'],
+  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store', 'home', 'relay', 'servers', 'supervisor'],
   npm: [
     ...common,
     ...bus,
@@ -271,19 +287,11 @@ export const folders = {
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
     switchboard: ['cluster', 'operations', 'shared', 'submission'],
   },
-  'libs/supervisor': {
-    client: [],
-    core: [],
-    home: [],
-    joined: ['home', 'relay'],
-    machines: ['home', 'joined', 'nats', 'postgres', 'processes', 'relay', 'replication'],
-    nats: ['processes'],
-    postgres: ['nats', 'processes'],
-    processes: ['core'],
-    relay: ['core'],
-    replication: ['core', 'home', 'nats', 'postgres', 'processes'],
-    setup: ['home', 'nats', 'postgres'],
-  },
+  'libs/home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
+  'libs/relay': { core: [] },
+  'libs/servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['nats', 'processes'] },
+  'libs/replication': { core: [] },
+  'libs/supervisor': { joined: [], machines: ['joined'], setup: [] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': {
     api: [],

@@ -1,7 +1,7 @@
 import type { ClusterClient } from '@das/api-client';
+import { type EndpointOptions, resolveEndpoint } from '@das/home';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import { type EndpointOptions, resolveEndpoint } from '@das/supervisor';
 import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { refreshLogin } from './client/refresh-login.js';

@@ -1,6 +1,6 @@
 import { NoClusterError, ProblemError } from '@das/api-client';
+import type { Home } from '@das/home';
 import { DasError, formatShellWords, getErrorMessage } from '@das/kernel';
-import type { Home } from '@das/supervisor';
 import { type ErrorText, type FieldFlag, isLoopbackUrl, restoreTunnel, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';
 import { OutputClosedError, OutputError } from './process-io.js';

@@ -7,8 +7,8 @@ import { type RequestListener, type Server, createServer as createPlainServer } 
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { identify, identifyMachine } from '@das/home';
 import { computePin } from '@das/platform/basics';
-import { identify, identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { dasProgram, writeFiles } from '../support/harness.js';

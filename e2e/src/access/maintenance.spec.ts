@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from '
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { readHomeRecord } from '@das/supervisor';
+import { readHomeRecord } from '@das/home';
 import { createTestFolder } from '@das/testing/folder';
 import { Gate } from '../support/gate.js';
 import { needsCluster, parseLines, writeFiles } from '../support/harness.js';

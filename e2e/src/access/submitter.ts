@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readState } from '@das/supervisor';
+import { readState } from '@das/home';
 import type { Proof } from '@das/workspace';
 import type { Ended } from '../support/command-line.js';
 import { until } from '../support/harness.js';

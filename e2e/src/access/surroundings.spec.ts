@@ -1,7 +1,7 @@
 // @tier release
 import { chmod, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findServerPrograms } from '@das/supervisor';
+import { findServerPrograms } from '@das/replication/check';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../support/command-line.js';

@@ -59,7 +59,7 @@ it('runs the first command of the README without another step, and restores a ba
 
 it('runs tests that need Postgres, NATS and Python, and names the needs of those that it skips', async () => {
   // With a title, a skip is no failure, as in a plain `npm test`.
-  const output = await run('npm test -- supervisor/src/postgres/binaries e2e/src/jobs/main-path tools/names -t .');
+  const output = await run('npm test -- servers/src/postgres/binaries e2e/src/jobs/main-path tools/names -t .');
   expect(output).toContain('ok e2e (files: 1,');
   expect(output).toContain('lacks the program git');
 });

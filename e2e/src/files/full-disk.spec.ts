@@ -2,9 +2,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmod, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Cluster, checkDiskSpace, freeDiskBytes, startCluster } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needsAbility } from '@das/testing/run';
-import { type Cluster, checkDiskSpace, freeDiskBytes, startCluster } from '@das/supervisor';
 import { lines, needsCluster, script, until, waitForEnd, userHome } from '../support/harness.js';
 import { Rest } from '../support/rest.js';
 

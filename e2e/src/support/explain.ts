@@ -1,5 +1,5 @@
-import { explainFailures } from '@das/testing/run';
 import type { Cluster } from '@das/supervisor';
+import { explainFailures } from '@das/testing/run';
 import { readLines } from './processes.js';
 
 const linesMax = 12;

@@ -28,5 +28,5 @@ export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { freeMemory } from './free-memory.js';
 export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
-export { sleep, unlessAborted, yieldTurn } from './waiting.js';
+export { sleep, unlessAborted, waitUntil, yieldTurn } from './waiting.js';
 export { CredentialError, StartError, findClusterHint } from './start-error.js';

@@ -41,3 +41,19 @@ export async function unlessAborted<T>(
 
 /** Lets timers, signals and I/O run. Call it regularly in a long series of synchronous calls. */
 export const yieldTurn = (): Promise<void> => setImmediate();
+
+/**
+ * Calls `look` repeatedly until its result is truthy, or until `withinMs` has passed. Returns the last result. Use it for the state of
+ * other processes, because they send no notification.
+ */
+export async function waitUntil<T>(
+  look: () => Promise<T>,
+  { clock, withinMs, everyMs = 50 }: { readonly clock: Clock; readonly withinMs: number; readonly everyMs?: number },
+): Promise<T> {
+  const began = clock.monotonic();
+  for (;;) {
+    const found = await look();
+    if (found || clock.monotonic() - began >= withinMs) return found;
+    await sleep(clock, everyMs);
+  }
+}

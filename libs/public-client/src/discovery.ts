@@ -1,8 +1,8 @@
 /** Finds a cluster. The command `das` does all that needs a home or a login. */
 import { NoClusterError } from '@das/api-client';
+import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
-import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/supervisor';
 
 type Env = Readonly<Record<string, string | undefined>>;
 

@@ -1,7 +1,7 @@
 /** The package `@das-node/client` in Node.js. Read das.ts first. */
 import type { HttpInit, Reply } from '@das/api-client';
+import { LocalNodes, askDas } from '@das/home';
 import { readEnvironment, requestHttp } from '@das/platform/basics';
-import { LocalNodes, askDas } from '@das/supervisor';
 import { Connection } from './connection.js';
 import { Das } from './das.js';
 import { findCluster } from './discovery.js';

@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '@das/kernel';
-import { StartError } from '@das/platform/basics';
-import { waitUntil } from '@das/supervisor';
+import { StartError, waitUntil } from '@das/platform/basics';
 import {
   type HostView,
   type Prompt,

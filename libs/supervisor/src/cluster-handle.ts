@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import type { CredentialError } from '@das/platform/basics';
+import type { Target } from '@das/relay';
+import type { Server } from '@das/servers';
 import type { NodeHandle } from './node-process.js';
-import type { Server } from './processes/server-watch.js';
-import type { Target } from './relay/uplink.js';
 
 /** A cluster of nodes on this machine, including the servers that the cluster started. */
 export interface Cluster {

@@ -46,3 +46,31 @@ it.each([
   const env = createNodeEnvironment({ home: '/h', nodes: ['a'], env: {}, ...more }, node, servers);
   expect(env['DAS_ALONE']).toBe(expected);
 });
+
+describe('the gossip settings of createNodeEnvironment', () => {
+  const createEnvironment = (env: Record<string, string>, more: object, index = 0) =>
+    createNodeEnvironment(
+      { home: '/h', nodes: ['a'], env, ...more },
+      { name: 'a', index, home: '/h', tokenFile: '/h/token', gpus: [] },
+      { natsUrl: 'nats://x:1', databaseUrl: 'none' },
+    );
+
+  it('are absent by default', () => {
+    const names = Object.keys(createEnvironment({}, {})).filter((name) => name.startsWith('DAS_GOSSIP'));
+    expect(names).toEqual([]);
+  });
+
+  it('contain consecutive ports if a port is set', () => {
+    expect([0, 2].map((index) => createEnvironment({ DAS_GOSSIP_PORT: '7946' }, {}, index)['DAS_GOSSIP_PORT'])).toEqual(
+      ['7946', '7948'],
+    );
+    expect(createEnvironment({ DAS_GOSSIP_PORT: '0' }, {}, 2)['DAS_GOSSIP_PORT']).toBe('0');
+  });
+
+  it('contain the listen address, unless the operator sets DAS_GOSSIP_BIND', () => {
+    expect(createEnvironment({}, { gossipBind: '10.0.0.5' })['DAS_GOSSIP_BIND']).toBe('10.0.0.5');
+    expect(createEnvironment({ DAS_GOSSIP_BIND: '10.0.0.9' }, { gossipBind: '10.0.0.5' })['DAS_GOSSIP_BIND']).toBe(
+      '10.0.0.9',
+    );
+  });
+});

@@ -1,11 +1,10 @@
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
+import { type JoinedCluster, getAuthorityFile } from '@das/home';
 import { type Clock, toLocalHost } from '@das/kernel';
 import { type Gpu, countCores } from '@das/platform/basics';
 import { locateProgram } from '@das/kernel/installation';
-import type { JoinedCluster } from './home/home-record.js';
-import type { RelayChoices } from './relay/cluster-relay.js';
-import { getAuthorityFile } from './home/secured-home.js';
+import type { RelayChoices } from '@das/relay';
 
 export interface ClusterOptions extends RelayChoices {
   /** Folder for all files of the cluster: data, logs, token and state. It is created if it is missing. */

@@ -3,19 +3,24 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import {
+  type Machine,
+  HomeAccessError,
+  HomeInUseError,
+  getStateFile,
+  identify,
+  identifyMachine,
+  lockHome,
+  readState,
+} from '@das/home';
 import { parseNodeId } from '@das/kernel';
-import { SystemClock, countCores } from '@das/platform/basics';
+import { SystemClock, countCores, waitUntil } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startCluster } from './cluster.js';
 import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, divideCores, divideGpus } from './cluster-options.js';
-import { HomeInUseError, getStateFile, readState } from './cluster-state.js';
-import { HomeAccessError, lockHome } from './home/home-access.js';
-import { type Machine, identifyMachine } from './home/machine.js';
 import { NodeProcess } from './node-process.js';
-import { identify } from './processes/process-identity.js';
-import { waitUntil } from './wait-until.js';
 
 /** A program that replaces a node. It reports its environment in reply to every request, and exits when the supervisor disconnects. */
 const program = `

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { type ByServer, type ClusterState, getTokenFile, saveRefusal, serverKinds, serverNames } from '@das/home';
 import {
   type Gpu,
   CredentialError,
@@ -9,24 +10,18 @@ import {
   recordHome,
   unlessAborted,
 } from '@das/platform/basics';
+import { type Servers, type Target, ClusterRelay, openServer } from '@das/relay';
+import { type WatchedServer, ServerReaper } from '@das/servers';
 import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, findLocalUrl, readMqttUrl } from './cluster-options.js';
-import { type ClusterState, getTokenFile } from './cluster-state.js';
 import { AddressFollower } from './follow-address.js';
 import { HomeSetup } from './home-setup.js';
 import { HomeWatch } from './home-watch.js';
-import { saveRefusal } from './home/home-record.js';
 import { type Component, Lifecycle, Resource } from './lifecycle.js';
 import type { Machine, MachineContext } from './machines/machine.js';
 import { createMachine } from './machines/machine-kinds.js';
 import { NodeGroup } from './node-group.js';
 import type { NodeProcess } from './node-process.js';
-import { type ByServer, serverKinds, serverNames } from './processes/server-kinds.js';
-import { ServerReaper } from './processes/server-reaper.js';
-import type { WatchedServer } from './processes/server-watch.js';
-import { type Servers, openServer } from './relay/broker-link.js';
-import { ClusterRelay } from './relay/cluster-relay.js';
-import type { Target } from './relay/uplink.js';
 import { StateFile, describeCluster } from './state-file.js';
 
 /**

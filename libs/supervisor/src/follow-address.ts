@@ -1,10 +1,9 @@
 import { isIP } from 'node:net';
 import { type Cancel, type Clock, formatAddress, getErrorMessage, toLocalHost } from '@das/kernel';
+import { type Server, isPortFree } from '@das/servers';
 import { type ClusterOptions, hasLoopbackFallback, loopback } from './cluster-options.js';
-import { findBoundAddress, watchAddress } from './home/address-watch.js';
-import { isPortFree } from './nats/probe.js';
+import { findBoundAddress, watchAddress } from './address-watch.js';
 import type { NodeProcess } from './node-process.js';
-import type { Server } from './processes/server-watch.js';
 
 interface Parts {
   readonly clock: Clock;

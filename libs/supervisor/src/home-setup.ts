@@ -2,13 +2,11 @@ import { execFile } from 'node:child_process';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { type HomeRecord, type StoredToken, ensureKeyrings, ensureToken, readHomeRecord, saveRefusal } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
+import { removeSocketFolder } from '@das/servers';
 import type { ClusterOptions } from './cluster-options.js';
-import { ensureKeyrings } from './home/gossip-keyring.js';
-import { type HomeRecord, readHomeRecord, saveRefusal } from './home/home-record.js';
 import { type Component, Resource } from './lifecycle.js';
-import { removeSocketFolder } from './postgres/socket-folder.js';
-import { type StoredToken, ensureToken } from './token.js';
 
 /** Prepares the files of a claimed home for its servers and nodes, and removes those that only a running cluster needs. */
 export class HomeSetup implements Component {

@@ -1,9 +1,9 @@
 import { closeSync, mkdirSync, readFileSync, readdirSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
+import { openLog } from '@das/servers';
 import { createTestFolder } from '@das/testing/folder';
 import { HomeWatch, type HomeWatchOptions } from './home-watch.js';
-import { openLog } from './processes/log-file.js';
 
 describe('HomeWatch', () => {
   let home: string;

@@ -1,8 +1,8 @@
 import { readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { getServerLog, serverNames } from '@das/home';
 import { type Cancel, type Clock, formatBytes, getErrorMessage } from '@das/kernel';
-import { rotateLog } from './processes/log-file.js';
-import { getServerLog, serverNames } from './processes/server-kinds.js';
+import { rotateLog } from '@das/servers';
 
 const checkIntervalMs = 10_000;
 

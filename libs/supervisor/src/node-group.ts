@@ -1,9 +1,8 @@
 import { join } from 'node:path';
+import { getTokenFile, saveRefusal } from '@das/home';
 import { getErrorMessage, parseNodeId } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
-import { getTokenFile } from './cluster-state.js';
-import { saveRefusal } from './home/home-record.js';
 import type { Component } from './lifecycle.js';
 import { chooseRestPorts, keepPorts } from './machines/kept-ports.js';
 import type { Machine, MachineContext } from './machines/machine.js';

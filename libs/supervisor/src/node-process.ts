@@ -1,13 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type LocalReport, localReportSchema } from '@das/contracts';
+import { endProcess } from '@das/home';
 import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
+import { type Backoff, type WatchOptions, noFailures, openLog, planRestart, readLastLine } from '@das/servers';
 import { z } from 'zod';
-import { type Backoff, planRestart, noFailures } from './core/backoff.js';
-import { readLastLine, openLog } from './processes/log-file.js';
-import { endProcess } from './processes/process-identity.js';
-import type { WatchOptions } from './processes/server-watch.js';
 import { ReadyProbe } from './ready-probe.js';
 
 /** Maximum time from the start of a node until it is ready (ms). After that, the start has failed. */

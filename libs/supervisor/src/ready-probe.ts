@@ -1,7 +1,6 @@
 import type { Clock } from '@das/kernel';
-import { requestHttp } from '@das/platform/basics';
+import { requestHttp, waitUntil } from '@das/platform/basics';
 import { z } from 'zod';
-import { waitUntil } from './wait-until.js';
 
 const probeTimeoutMs = 2_000;
 const reasonsSchema = z.object({ reasons: z.array(z.string()) });

@@ -1,6 +1,6 @@
+import { ensureToken } from '@das/home';
 import { createTestFolder } from '@das/testing/folder';
 import { replaceHomeSecrets } from './replace-secrets.js';
-import { ensureToken } from './token.js';
 
 it('repeats an interrupted rotation with the same tokens, because the database may have the new one', async () => {
   const options = { home: createTestFolder(), env: {}, now: 0 };

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flushFolder, moveIntoPlace, replaceFile } from '@das/durable';
+import { createToken, ensureToken, getAuthorityFile, getTokenFile, replaceAuthority } from '@das/home';
 import { type Env, createId } from '@das/platform/basics';
-import { getTokenFile } from './cluster-state.js';
-import { getAuthorityFile, replaceAuthority } from './home/secured-home.js';
-import { createToken, ensureToken } from './token.js';
 
 /**
  * Replaces the token, the authority, the gossip keys and the passwords of Postgres in the home of a stopped cluster. Both tokens stay on

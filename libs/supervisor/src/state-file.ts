@@ -1,10 +1,19 @@
+import {
+  type ByServer,
+  type ClusterState,
+  type ServerName,
+  claimHome,
+  identify,
+  identifySelf,
+  removeState,
+  restoreState,
+  serverNames,
+  writeState,
+} from '@das/home';
 import { type Cancel, type Clock, redactUrls } from '@das/kernel';
+import type { WatchedServer } from '@das/servers';
 import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-options.js';
-import { type ClusterState, claimHome, identifySelf, removeState, restoreState, writeState } from './cluster-state.js';
 import type { NodeProcess } from './node-process.js';
-import { identify } from './processes/process-identity.js';
-import { type ByServer, type ServerName, serverNames } from './processes/server-kinds.js';
-import type { WatchedServer } from './processes/server-watch.js';
 
 /**
  * Interval between checks that the state file still exists (ms). If the file was deleted, the command line cannot find the cluster until

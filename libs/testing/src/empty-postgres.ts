@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startPostgres } from '@das/supervisor';
+import { startPostgres } from '@das/servers';
 import { guard } from './guard.js';
 
 /**

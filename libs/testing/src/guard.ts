@@ -1,4 +1,4 @@
-import { ServerReaper, type ReapedServer } from '@das/supervisor';
+import { type ReapedServer, ServerReaper } from '@das/servers';
 
 interface Guarded {
   /** Process ID of the server. It changes with a restart. */

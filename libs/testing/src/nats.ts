@@ -1,7 +1,7 @@
-import { type NatsServer, startNatsServer } from '@das/supervisor';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type NatsServer, startNatsServer } from '@das/servers';
 import { guard } from './guard.js';
 import { needs } from './run.js';
 

@@ -11,9 +11,9 @@ import {
   ProblemError,
 } from '@das/api-client';
 import type { HttpRequest } from '@das/contracts';
+import { type Endpoint, resolveEndpoint } from '@das/home';
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp, startHttpRequest } from '@das/platform/basics';
-import { type Endpoint, resolveEndpoint } from '@das/supervisor';
 import { isLoopbackUrl, restoreTunnel } from '../core/cli-errors.js';
 import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
 

@@ -1,5 +1,4 @@
 import type { ClusterClient } from '@das/api-client';
-import { type NodeId, parseNodeId } from '@das/kernel';
 import {
   type Endpoint,
   type EndpointOptions,
@@ -8,12 +7,13 @@ import {
   listRunningUrls,
   readHomeCa,
   readHomeRecord,
-  readServerRecord,
   readState,
   resolveHomes,
   resolveOwnHome,
   resolveToken,
-} from '@das/supervisor';
+} from '@das/home';
+import { type NodeId, parseNodeId } from '@das/kernel';
+import { readServerRecord } from '@das/servers';
 import type { ProcessIo } from '../process-io.js';
 import { CliClient } from './cli-client.js';
 

@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { api, toHttpRequest } from '@das/contracts';
+import { type Endpoint, getLoginFile, readLogin, writeLogin } from '@das/home';
 import type { Clock } from '@das/kernel';
 import { type Env, requestHttp } from '@das/platform/basics';
-import { type Endpoint, getLoginFile, readLogin, writeLogin } from '@das/supervisor';
 import { CliClient } from './cli-client.js';
 
 /** Time for which only the first node is asked (ms). */

@@ -1,6 +1,7 @@
 import { api } from '@das/contracts';
+import { findSupervisor, readHomeCa, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/home';
 import { formatShellWords, getErrorMessage } from '@das/kernel';
-import { createUuid } from '@das/platform/basics';
+import { createUuid, waitUntil } from '@das/platform/basics';
 import {
   type Allocator,
   type SavedLedger,
@@ -14,7 +15,6 @@ import {
   runSlurm,
   saveAllocator,
 } from '@das/slurm';
-import { findSupervisor, readHomeCa, readHomeRecord, resolveEndpoint, resolveHomes, waitUntil } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { formatTable } from '../core/format.js';

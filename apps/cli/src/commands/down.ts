@@ -6,8 +6,8 @@ import {
   removeState,
   resolveHomes,
   signalProcess,
-  waitUntil,
-} from '@das/supervisor';
+} from '@das/home';
+import { waitUntil } from '@das/platform/basics';
 import type { Context } from '../context.js';
 import { listWaitingJobs } from '../modes/series/waiting-jobs.js';
 

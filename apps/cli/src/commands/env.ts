@@ -1,7 +1,7 @@
 import type { Hosts } from '@das/contracts';
+import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/home';
 import { formatShellWords } from '@das/kernel';
 import { computePin } from '@das/platform/basics';
-import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/supervisor';
 import type { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';

@@ -2,9 +2,9 @@
 import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';
+import { resolveEndpoint } from '@das/home';
 import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { resolveEndpoint } from '@das/supervisor';
 import {
   ItemPaths,
   type Proof,

@@ -1,7 +1,7 @@
 import { api } from '@das/contracts';
+import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/supervisor';
 import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens } from '../client/own-cluster.js';

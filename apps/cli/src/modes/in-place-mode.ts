@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
 import { type JobOptions, type JobView, isJobEnded, listWantedHosts, workspaceKeyHeader } from '@das/contracts';
+import { resolveHome } from '@das/home';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { resolveHome } from '@das/supervisor';
 import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
-import { findServerPrograms } from '@das/supervisor';
+import { findServerPrograms } from '@das/replication/check';
 import { type Build, Installation, versions } from '../../lab/next-version.js';
 import { Gate } from '../../support/gate.js';
 import { dasProgram, script, sleepy, until } from '../../support/harness.js';

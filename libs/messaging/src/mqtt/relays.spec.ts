@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { SystemClock, createId } from '@das/platform/basics';
-import { Relay } from '@das/supervisor';
+import { Relay } from '@das/relay';
 import { mosquittoServer, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { messageBusContract } from '../testing/contract/message-bus.contract.js';

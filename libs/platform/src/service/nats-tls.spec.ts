@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type NatsServer, findNatsServer, startNatsServer } from '@das/servers';
 import { openTestTunnel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { type NatsServer, findNatsServer, startNatsServer } from '@das/supervisor';
 import { SystemClock } from '../clock.js';
 import { loadCommonConfig } from '../common-config.js';
 import { createLogger } from '../logging.js';

@@ -1,7 +1,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Clock } from '@das/kernel';
-import type { Uplink } from '@das/supervisor';
+import type { Uplink } from '@das/relay';
 import { linkSettings, orderSchema, readBody, widenWindow } from '../link.js';
 
 /**

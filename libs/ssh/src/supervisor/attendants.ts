@@ -1,5 +1,5 @@
 import type { Clock } from '@das/kernel';
-import { waitUntil } from '@das/supervisor';
+import { waitUntil } from '@das/platform/basics';
 import type { Prompt, Reply } from '../control-socket.js';
 
 /** The command that has started the cluster connects a moment later, and so may the next command of a script (ms). */

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { JoinReply } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import { forward } from '@das/supervisor';
+import { forward } from '@das/relay';
 import * as link from '../link.js';
 
 /** All that a host can request. */

@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
+import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '@das/home';
 import { type Cancel, getErrorMessage, tryOr } from '@das/kernel';
 import { CredentialError, replaceFile } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';
-import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '../home/home-record.js';
 import { type Access, type Renewed, requestRenewal, toReachableUrls } from './renewal.js';
 
 /** The broker may refuse a credential for up to this time before it expires, because clocks differ (ms). */

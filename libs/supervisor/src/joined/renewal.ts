@@ -1,8 +1,8 @@
 import { type NodeCredential, api, problemSchema, toHttpRequest } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { CredentialError, StartError, type Trust, findClusterHint, requestHttp } from '@das/platform/basics';
+import { withApiTunnel } from '@das/relay';
 import { type ClusterOptions, isMqttUrl } from '../cluster-options.js';
-import { withApiTunnel } from '../relay/cluster-relay.js';
 
 /** The API waits 10 s for the authority (ms). */
 const replyMs = 15_000;

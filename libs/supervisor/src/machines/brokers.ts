@@ -1,16 +1,21 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { secureHome } from '@das/home';
 import { listProgramFolders } from '@das/platform/basics';
+import type { ServerMachine } from '@das/replication';
+import {
+  type NatsServerOptions,
+  type WatchedServer,
+  AnnouncedServers,
+  findStablePort,
+  isPortFree,
+  prepareNatsAccess,
+  startNatsServer,
+  watchServer,
+} from '@das/servers';
 import { isLoopbackCluster, isMqttUrl, loopback, needsAuthority } from '../cluster-options.js';
-import { secureHome } from '../home/secured-home.js';
 import type { JoinedNode } from '../joined/joined-node.js';
 import { Resource } from '../lifecycle.js';
-import { prepareNatsAccess } from '../nats/access.js';
-import { AnnouncedServers } from '../nats/announced-servers.js';
-import { type NatsServerOptions, startNatsServer } from '../nats/nats.js';
-import { findStablePort, isPortFree } from '../nats/probe.js';
-import { type WatchedServer, watchServer } from '../processes/server-watch.js';
-import type { ServerMachine } from '../replication/server-machine.js';
 import { chooseNatsPort } from './kept-ports.js';
 import type { Broker, MachineContext, OwnBroker } from './machine.js';
 import { TokenFront } from './token-front.js';

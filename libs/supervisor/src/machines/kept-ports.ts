@@ -1,7 +1,7 @@
+import { type HomeRecord, updateHomeRecord } from '@das/home';
 import { StartError } from '@das/platform/basics';
+import { isPortFree } from '@das/servers';
 import type { ClusterOptions } from '../cluster-options.js';
-import { type HomeRecord, updateHomeRecord } from '../home/home-record.js';
-import { isPortFree } from '../nats/probe.js';
 
 type Options = Pick<ClusterOptions, 'bind' | 'natsPort' | 'port' | 'nodes' | 'note'>;
 

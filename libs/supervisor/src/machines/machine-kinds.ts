@@ -1,15 +1,12 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
+import type { JoinedCluster } from '@das/home';
 import { unlessAborted, waitsWithoutLimit } from '@das/platform/basics';
+import { type WatchedServer, createPostgresSearch, openSocketFolder, startPostgres, watchServer } from '@das/servers';
 import type { ClusterOptions } from '../cluster-options.js';
-import type { JoinedCluster } from '../home/home-record.js';
 import { JoinedNode } from '../joined/joined-node.js';
 import { type Component, BackgroundStart, Resource } from '../lifecycle.js';
-import { createPostgresSearch } from '../postgres/binaries.js';
-import { startPostgres } from '../postgres/postgres.js';
-import { openSocketFolder } from '../postgres/socket-folder.js';
-import { type WatchedServer, watchServer } from '../processes/server-watch.js';
 import { createOtherBroker, createOwnBroker, loadAuthority } from './brokers.js';
 import type { Database, Machine, MachineContext } from './machine.js';
 
@@ -64,7 +61,7 @@ function createJoinedMachine(context: MachineContext, cluster: JoinedCluster): M
 function createServerMachine(context: MachineContext, record: ServerRecord): Machine {
   const { options, home, watch, onWaiting } = context;
   const prepare = async () => {
-    const [{ ServerMachine }] = await Promise.all([import('../replication/server-machine.js'), loadAuthority(context)]);
+    const [{ ServerMachine }] = await Promise.all([import('@das/replication'), loadAuthority(context)]);
     return ServerMachine.prepare(record, { ...watch, home, env: options.env, onWaiting });
   };
   const servers = new Resource(prepare, (machine) => machine.stop());

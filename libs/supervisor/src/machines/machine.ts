@@ -1,11 +1,10 @@
+import type { ByServer, HomeRecord } from '@das/home';
 import type { CredentialError, Env } from '@das/platform/basics';
+import type { WatchOptions, WatchedServer } from '@das/servers';
 import type { ClusterOptions } from '../cluster-options.js';
 import type { AddressFollower } from '../follow-address.js';
-import type { HomeRecord } from '../home/home-record.js';
 import type { JoinedNode } from '../joined/joined-node.js';
 import type { Component } from '../lifecycle.js';
-import type { ByServer } from '../processes/server-kinds.js';
-import type { WatchOptions, WatchedServer } from '../processes/server-watch.js';
 import type { TokenFront } from './token-front.js';
 
 /** All that the components of a machine share. The token and the record are known when the first server starts. */

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
+import { useHomeDatabase } from '@das/servers';
 import { createTestFolder } from '@das/testing/folder';
 import { startCluster } from '../cluster.js';
-import { useHomeDatabase } from '../home-database.js';
 
 /** Creates a home with data of Postgres 99, and a folder of programs that only the returned settings name. The programs fail. */
 function prepare() {

@@ -4,8 +4,8 @@ import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import type { Authority } from '@das/authority';
 import { type Clock, formatAddress, getErrorMessage, tryOr } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
+import { forward } from '@das/relay';
 import { z } from 'zod';
-import { forward } from '../relay/uplink.js';
 
 /** Time in which a client must send its token (ms). */
 const loginMs = 10_000;

@@ -1,11 +1,8 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Authority } from '@das/authority';
-import { getTokenFile } from '../cluster-state.js';
-import { checkHome } from '../home/home-access.js';
-import { ensureAuthority, getAuthorityFile } from '../home/secured-home.js';
-import { nodeRole } from '../postgres/settings.js';
-import { ensureToken } from '../token.js';
+import { checkHome, ensureAuthority, ensureToken, getAuthorityFile, getTokenFile } from '@das/home';
+import { nodeRole } from '@das/servers';
 import { ensurePassword, toName, updateFile, writeDatabaseFiles } from './files.js';
 import { writeNatsFiles } from './nats-files.js';
 

@@ -4,9 +4,9 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Authority } from '@das/authority';
 import { listPermissions } from '@das/contracts';
+import { ensureAuthority } from '@das/home';
 import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
-import { ensureAuthority } from '../home/secured-home.js';
-import { requiredNatsSettings } from '../nats/nats.js';
+import { requiredNatsSettings } from '@das/servers';
 import { readIfPresent, toName, updateFile } from './files.js';
 
 const text = JSON.stringify;

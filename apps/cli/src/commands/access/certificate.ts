@@ -12,7 +12,7 @@ import {
 import type { ClusterClient } from '@das/api-client';
 import { type TokenRecord, api } from '@das/contracts';
 import { createFile } from '@das/durable';
-import { getAuthorityFile, resolveHomes } from '@das/supervisor';
+import { getAuthorityFile, resolveHomes } from '@das/home';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

@@ -1,7 +1,6 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { api } from '@das/contracts';
-import { computePin } from '@das/platform/basics';
 import {
   findGivenUrl,
   findUsedLogin,
@@ -12,7 +11,8 @@ import {
   resolveEndpoint,
   storeTrust,
   writeLogin,
-} from '@das/supervisor';
+} from '@das/home';
+import { computePin } from '@das/platform/basics';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';

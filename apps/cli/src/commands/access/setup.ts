@@ -1,12 +1,6 @@
 import { join, resolve } from 'node:path';
-import {
-  createHome,
-  getAuthorityFile,
-  resolveHomes,
-  setUpDeployment,
-  setUpKubernetes,
-  setUpOwnNats,
-} from '@das/supervisor';
+import { createHome, getAuthorityFile, resolveHomes } from '@das/home';
+import { setUpDeployment, setUpKubernetes, setUpOwnNats } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError, createValueError } from '../../core/parse.js';
 

@@ -2,18 +2,12 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Finding } from '@das/contracts';
+import { type ClusterState, getStateFile, isHomeLocked } from '@das/home';
 import { formatBytes } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import type { Env } from '@das/platform/basics';
-import {
-  type ClusterState,
-  checkDiskSpace,
-  diskNeededBytes,
-  freeDiskBytes,
-  getStateFile,
-  hasStaleLock,
-  isHomeLocked,
-} from '@das/supervisor';
+import { hasStaleLock } from '@das/servers';
+import { checkDiskSpace, diskNeededBytes, freeDiskBytes } from '@das/supervisor';
 import { findExisting } from '../../output/destination/output-folder.js';
 
 const openFilesMin = 4_096;

@@ -5,19 +5,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NoClusterError } from '@das/api-client';
 import { type Finding, api, serverRecordName } from '@das/contracts';
+import { findSupervisor, readHomeRecord, readState, resolveHome, resolveOwnHome } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';
-import {
-  findHomePostgres,
-  findNatsServer,
-  findServerPrograms,
-  findSupervisor,
-  isMqttUrl,
-  readHomeRecord,
-  readState,
-  resolveHome,
-  resolveOwnHome,
-} from '@das/supervisor';
+import { findServerPrograms } from '@das/replication/check';
+import { findHomePostgres, findNatsServer } from '@das/servers';
+import { isMqttUrl } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { Trouble } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';

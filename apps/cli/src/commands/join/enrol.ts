@@ -8,16 +8,10 @@ import {
   nodeCredentialSchema,
   temporaryLabel,
 } from '@das/contracts';
+import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
-import {
-  type JoinedCluster,
-  readHomeCa,
-  readHomeRecord,
-  replaceKeyring,
-  toReachableUrls,
-  updateHomeRecord,
-} from '@das/supervisor';
+import { toReachableUrls } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';

@@ -1,13 +1,8 @@
 import { api, startFields } from '@das/contracts';
+import { type Homes, createHome, readHomeCa } from '@das/home';
 import { computePin } from '@das/platform/basics';
-import {
-  type Homes,
-  createHome,
-  findLocalAddress,
-  loadServerAdministration,
-  readHomeCa,
-  readServerRecord,
-} from '@das/supervisor';
+import { readServerRecord } from '@das/servers';
+import { findLocalAddress } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';
@@ -50,7 +45,7 @@ async function checkSameCluster(home: string, invitation: Invitation | undefined
 
 async function enrolServer(context: Context<StartOptions>, homes: Homes, invitation: Invitation): Promise<void> {
   const { options, io, clock } = context;
-  const { checkHomeHasNoData, checkServerMachine, saveServerSecrets } = await loadServerAdministration();
+  const { checkHomeHasNoData, checkServerMachine, saveServerSecrets } = await import('@das/replication');
   const { hostname, port } = new URL(invitation.url);
   const found = options.bind ?? (await findLocalAddress(hostname.replace(/^\[|\]$/g, ''), Number(port || 443)));
   const address = checkServerOptions(context, found);

@@ -1,16 +1,15 @@
-import { readSecretSetting } from '@das/platform/basics';
 import {
   type JoinedCluster,
-  JoinedNode,
   findSupervisor,
   isAlive,
   readHomeRecord,
-  readServerRecord,
   readState,
   resolveHomes,
   signalProcess,
-  startCluster,
-} from '@das/supervisor';
+} from '@das/home';
+import { readSecretSetting } from '@das/platform/basics';
+import { readServerRecord } from '@das/servers';
+import { JoinedNode, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';

@@ -1,6 +1,6 @@
 import { type InputOf, api } from '@das/contracts';
+import { readHomeRecord, resolveEndpoint, resolveHomes } from '@das/home';
 import { toIsoString } from '@das/kernel';
-import { loadServerAdministration, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/supervisor';
 import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
@@ -47,7 +47,7 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
 
 /** `das node replace NAME`: frees the place of a lost server machine, and invites its successor. */
 export async function replaceServer(context: Context<ConfirmOptions>, name: string): Promise<void> {
-  const { removeServer } = await loadServerAdministration();
+  const { removeServer } = await import('@das/replication');
   const loss = `this would remove the server ${name} for good: its copy of the database becomes useless, and no other server may fail until a successor has joined`;
   await removeServer(resolveHomes(context.options, context.io).up, name, context.clock, () =>
     confirmLoss(context, loss),

@@ -9,7 +9,7 @@ import {
   fetchPinnedCa,
   waitsWithoutLimit,
 } from '@das/platform/basics';
-import { withApiTunnel } from '@das/supervisor';
+import { withApiTunnel } from '@das/relay';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { type StartOptions, parseRelayOptions } from '../up/up-options.js';

@@ -1,7 +1,19 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import {
+  type SavedStart,
+  checkHomeIsFree,
+  createHome,
+  findGivenUrl,
+  findSupervisor,
+  findUsedLogin,
+  readHomeRecord,
+  resolveHomes,
+  updateHomeRecord,
+} from '@das/home';
 import { formatBytes, formatShellWords, toIsoString } from '@das/kernel';
+import { createToolFinder, readServerRecord } from '@das/servers';
 import {
   type Reach,
   checkBackup,
@@ -13,19 +25,6 @@ import {
   useDatabase,
   writeBackup,
 } from '@das/store/maintenance';
-import {
-  type SavedStart,
-  checkHomeIsFree,
-  createHome,
-  createToolFinder,
-  findSupervisor,
-  findGivenUrl,
-  findUsedLogin,
-  readHomeRecord,
-  readServerRecord,
-  resolveHomes,
-  updateHomeRecord,
-} from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';

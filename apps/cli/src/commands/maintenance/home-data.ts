@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { checkHome, resolveHomes } from '@das/home';
 import { readSecretSetting } from '@das/platform/basics';
-import { checkHome, hasPostgresData, resolveHomes, useHomeDatabase } from '@das/supervisor';
+import { hasPostgresData, useHomeDatabase } from '@das/servers';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

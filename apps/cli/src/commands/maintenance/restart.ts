@@ -1,15 +1,8 @@
 import { join } from 'node:path';
 import { api } from '@das/contracts';
-import {
-  type ClusterState,
-  findSupervisor,
-  isAlive,
-  readLastLine,
-  readState,
-  resolveHome,
-  signalProcess,
-  waitUntil,
-} from '@das/supervisor';
+import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/home';
+import { waitUntil } from '@das/platform/basics';
+import { readLastLine } from '@das/servers';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

@@ -1,8 +1,16 @@
 import { existsSync } from 'node:fs';
 import { formatList } from '@das/contracts';
+import { findSupervisor, getTokenFile, readHomeRecord } from '@das/home';
 import { SecretBox, deriveVariablesKey } from '@das/platform/basics';
-import { type Reseal, checkClusterIsStopped, listAccess, replaceStoredSecrets, useDatabase } from '@das/store/maintenance';
-import { findSupervisor, getTokenFile, readHomeRecord, readServerRecord, replaceHomeSecrets } from '@das/supervisor';
+import { readServerRecord } from '@das/servers';
+import {
+  type Reseal,
+  checkClusterIsStopped,
+  listAccess,
+  replaceStoredSecrets,
+  useDatabase,
+} from '@das/store/maintenance';
+import { replaceHomeSecrets } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';

@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/api-client';
 import { type NodeView, api, mayRunOn } from '@das/contracts';
+import { findGivenUrl } from '@das/home';
 import { formatBytes } from '@das/kernel';
-import { findGivenUrl } from '@das/supervisor';
 import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../../context.js';
 import { formatCount, formatNumber } from '../../core/format.js';

@@ -1,21 +1,19 @@
 import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import { formatAddress } from '@das/kernel';
 import {
   type ClusterState,
-  AnnouncedServers,
-  checkDiskSpace,
   findSupervisor,
   isAlive,
-  loadServerCheck,
   readHomeRecord,
-  readServerRecord,
   readState,
   resolveHome,
   resolveHomes,
   serverKinds,
   serverNames,
-} from '@das/supervisor';
+} from '@das/home';
+import { formatAddress } from '@das/kernel';
+import { AnnouncedServers, readServerRecord } from '@das/servers';
+import { checkDiskSpace } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import type { LocalNode, MachineFacts, Probe } from '../../core/status/facts.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';
@@ -98,7 +96,7 @@ async function examineServers(home: string, record: ServerRecord): Promise<Machi
     }));
   const [others, found] = await Promise.all([
     Promise.all(probes),
-    (await loadServerCheck()).checkServers(home, record),
+    (await import('@das/replication/check')).checkServers(home, record),
   ]);
   return { others, ...found };
 }

@@ -1,5 +1,5 @@
+import { type Homes, findSupervisor, getTokenFile, readHomeCa, readHomeRecord, resolveToken } from '@das/home';
 import { computePin } from '@das/platform/basics';
-import { type Homes, findSupervisor, getTokenFile, readHomeCa, readHomeRecord, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';

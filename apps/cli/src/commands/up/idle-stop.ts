@@ -2,8 +2,9 @@ import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { api } from '@das/contracts';
+import { readHomeCa } from '@das/home';
 import type { Cancel, Clock } from '@das/kernel';
-import { type Cluster, readHomeCa } from '@das/supervisor';
+import type { Cluster } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 
 /** A cluster that a command has started stops after this time without work (ms). */

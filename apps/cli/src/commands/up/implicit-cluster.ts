@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import type { Cancel } from '@das/kernel';
 import {
   type Homes,
   findGivenUrl,
@@ -7,11 +6,12 @@ import {
   findUsedLogin,
   getTokenFile,
   readHomeRecord,
-  readServerRecord,
   readState,
   resolveHomes,
-  waitUntil,
-} from '@das/supervisor';
+} from '@das/home';
+import type { Cancel } from '@das/kernel';
+import { waitUntil } from '@das/platform/basics';
+import { readServerRecord } from '@das/servers';
 import type { Context } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';

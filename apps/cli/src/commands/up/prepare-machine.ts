@@ -1,3 +1,4 @@
+import type { Homes } from '@das/home';
 import { succeeds } from '@das/kernel';
 import {
   type Env,
@@ -8,13 +9,12 @@ import {
   readSecretSetting,
 } from '@das/platform/basics';
 import {
-  type Homes,
   PostgresMissingError,
   convertPostgres,
   createToolFinder,
   findHomePostgres,
   planPostgresConversion,
-} from '@das/supervisor';
+} from '@das/servers';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';

@@ -1,6 +1,6 @@
 import { type ServerRecord, limits, serverAddressSchema } from '@das/contracts';
+import { resolveToken } from '@das/home';
 import { formatShellWords, toLocalHost } from '@das/kernel';
-import { loadServerAdministration, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';
@@ -66,7 +66,7 @@ export async function convertHome(context: Context<StartOptions>, home: string):
     const copied = await useDatabase(url, (db) => copyObjectsIntoDatabase(db, folder));
     context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
   };
-  const { foundServers } = await loadServerAdministration();
+  const { foundServers } = await import('@das/replication');
   context.note(`preparing this machine as the first of ${limits.serverMachines} servers …`);
   const natsPort = parsePort(options.natsPort, '--nats-port');
   return foundServers({ home, env: io.env, clock, name: 'node-1', address, natsPort, copyObjects });

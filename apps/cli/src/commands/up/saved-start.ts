@@ -1,6 +1,6 @@
 import { savedOptionsSchema } from '@das/contracts';
+import { type Homes, type SavedStart, readHomeRecord, resolveOwnHome, updateHomeRecord } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
-import { type Homes, type SavedStart, readHomeRecord, resolveOwnHome, updateHomeRecord } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import {
   describeForgottenData,

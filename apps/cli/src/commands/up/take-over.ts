@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { findSupervisor, readHomeRecord, readState } from '@das/supervisor';
+import { findSupervisor, readHomeRecord, readState } from '@das/home';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { selectSettings } from '../../core/saved-start.js';

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { identifyMachine } from '@das/home';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import { identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type StartOutcome, waitForStart } from './up-detached.js';
 

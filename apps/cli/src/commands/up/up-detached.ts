@@ -2,17 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startFields } from '@das/contracts';
+import { type ClusterState, type Homes, createHome, readState, signalProcess } from '@das/home';
 import { toIsoString } from '@das/kernel';
-import { CredentialError, formatProcessTitle } from '@das/platform/basics';
-import {
-  type ClusterState,
-  type Homes,
-  createHome,
-  openLog,
-  readState,
-  signalProcess,
-  waitUntil,
-} from '@das/supervisor';
+import { CredentialError, formatProcessTitle, waitUntil } from '@das/platform/basics';
+import { openLog } from '@das/servers';
 import { type Context, withPrefix } from '../../context.js';
 import { ExitError, exitCodes, formatErrorAsText, toExitCode } from '../../errors.js';
 import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';

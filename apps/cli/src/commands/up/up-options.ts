@@ -1,5 +1,6 @@
 import type { StartValues } from '@das/contracts';
-import { type RelayChoices, findLocalAddress } from '@das/supervisor';
+import type { RelayChoices } from '@das/relay';
+import { findLocalAddress } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError, createValueError } from '../../core/parse.js';
 import type { ConfirmOptions } from '../confirm-loss.js';

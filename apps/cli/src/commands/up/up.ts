@@ -1,17 +1,10 @@
 import { once } from 'node:events';
 import type { ServerRecord } from '@das/contracts';
+import { checkHomeIsFree, removeState, resolveHomes } from '@das/home';
 import { getErrorMessage, withTimeout } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
-import {
-  type Cluster,
-  type ClusterOptions,
-  StartAbortedError,
-  checkHomeIsFree,
-  readServerRecord,
-  removeState,
-  resolveHomes,
-  startCluster,
-} from '@das/supervisor';
+import { readServerRecord } from '@das/servers';
+import { type Cluster, type ClusterOptions, StartAbortedError, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';

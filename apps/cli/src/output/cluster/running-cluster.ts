@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
+import { resolveEndpoint } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
-import { isPortFree, readServerRecord, resolveEndpoint } from '@das/supervisor';
+import { isPortFree, readServerRecord } from '@das/servers';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';

@@ -1,8 +1,8 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
-import type { Env } from '@das/platform/basics';
-import { readHomeCa, resolveToken, waitUntil } from '@das/supervisor';
+import { readHomeCa, resolveToken } from '@das/home';
+import { type Env, waitUntil } from '@das/platform/basics';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { findExisting } from '../destination/output-folder.js';
