@@ -23,7 +23,6 @@ from .output_folder import item_folder
 from .overlap import Overlap
 from .script import is_async, wants_params
 from .started import Outcome
-from .state import current
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
