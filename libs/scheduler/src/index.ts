@@ -2,7 +2,7 @@ export { hopelessFailures } from './core/assigner/failed-items.js';
 export { apply } from './core/assigner/events.js';
 export { plan } from './core/assigner/plan.js';
 export { defaultAssignerConfig, type AssignerConfig } from './core/assigner/config.js';
-export { toRefusal } from './core/assigner/conditions/store-errors.js';
+export { toRefusal } from './core/assigner/tracker/store-errors.js';
 export {
   onCoordinator,
   resignTerm,

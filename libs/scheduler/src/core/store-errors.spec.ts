@@ -2,7 +2,7 @@ import { Fault } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { checkState, createHeartbeat, createJobRecord } from '../testing/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
-import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toRefusal } from './assigner/conditions/store-errors.js';
+import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toRefusal } from './assigner/tracker/store-errors.js';
 import { createScheduler, stepScheduler } from './scheduler.js';
 import { type SchedulerEffect, type SchedulerEvent, pollMs, resetPauseMaxMs } from './scheduler-types.js';
 

@@ -1,5 +1,5 @@
 import { countUsableSlots } from '../core/assigner/conditions/usable-slots.js';
-import { countOpen } from '../core/assigner/queues/tracked-node.js';
+import { countOpen } from '../core/assigner/tracker/tracked-node.js';
 import {
   type AssignerState,
   type LiveAttempt,

@@ -9,7 +9,7 @@ import {
 import { assertNever } from '@das/kernel';
 import { findItemFailure } from './failed-items.js';
 import type { TrackedJob } from './state.js';
-import { findStoreFailure } from './conditions/store-errors.js';
+import { findStoreFailure } from './tracker/store-errors.js';
 
 /**
  * The next action of the leader for a job: no action, save the part of a step, or change the state of the job. Parts of `map` are not

@@ -1,12 +1,4 @@
-import {
-  type Assignment,
-  type AttemptRef,
-  type EndedAttempt,
-  type Failure,
-  type JobSpec,
-  type JobState,
-  type NewPart,
-} from '@das/contracts';
+import type { Assignment, AttemptRef, EndedAttempt, Failure, JobSpec, JobState, NewPart } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
@@ -41,12 +33,12 @@ import {
   updateReady,
 } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
-import { countFree } from './queues/tracked-node.js';
+import { countFree } from './tracker/tracked-node.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts.js';
 import { awaitFinishedItems } from './stopping.js';
-import { isPaused } from './conditions/store-errors.js';
+import { isPaused } from './tracker/store-errors.js';
 
 /**
  * The next actions of the service. The service first saves the changes in one transaction, then sends the assignments, and then requests

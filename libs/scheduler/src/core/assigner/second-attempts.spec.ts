@@ -2,7 +2,7 @@ import type { ExecutorHeartbeat, JobSpec, NodeAttempt } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
 import type { Plan } from './plan.js';
-import { ItemTimes } from './item-times.js';
+import { ItemTimes } from './tracker/item-times.js';
 
 type Attempt = Plan['attempts'][number];
 const { options: defaults } = createJobRecord('x', 1).spec;

@@ -6,7 +6,7 @@ import { findRoom } from './conditions/room.js';
 import { canAssign } from './fit/admission.js';
 import { isHeld } from './fit/transitions.js';
 import { addAttempt, endAttempt } from './parts.js';
-import { countFree } from './queues/tracked-node.js';
+import { countFree } from './tracker/tracked-node.js';
 import {
   type AssignerState,
   type ItemProgress,

@@ -16,14 +16,14 @@ import {
 import type { JobId, NodeId, PartId } from '@das/kernel';
 import type { Incident, ReadCause } from './incidents.js';
 import { JobFits } from './fit/job-fits.js';
-import { JobAttempts } from './queues/job-attempts.js';
-import { NodeQueue } from './queues/node-queue.js';
+import { JobAttempts } from './tracker/job-attempts.js';
+import { NodeQueue } from './tracker/node-queue.js';
 import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { RankedQueue } from './queues/ranked-queue.js';
-import type { LiveAttempt, TrackedNode } from './queues/tracked-node.js';
-import { ItemTimes } from './item-times.js';
+import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
+import { ItemTimes } from './tracker/item-times.js';
 
 /** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
 export interface StoreErrors {

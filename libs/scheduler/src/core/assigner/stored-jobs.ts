@@ -8,7 +8,7 @@ import { createPart } from './next-step.js';
 import { addPart, removeJob, removePart } from './parts.js';
 import { forEachInSteps } from './plan-limits.js';
 import { type AssignerState, type RangeRead, TrackedJob, addJob } from './state.js';
-import { recordStoreError, refusalsMax } from './conditions/store-errors.js';
+import { recordStoreError, refusalsMax } from './tracker/store-errors.js';
 
 /* Compares the jobs of the leader with the stored jobs, and replaces a range or a whole job if its two versions differ. */
 

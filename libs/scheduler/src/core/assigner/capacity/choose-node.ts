@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import { countFreeGpus, findRoom } from '../conditions/room.js';
 import { canAssign, listOwnNodes } from '../fit/admission.js';
 import { isHeld } from '../fit/transitions.js';
-import { countFree, hasRoom } from '../queues/tracked-node.js';
+import { countFree, hasRoom } from '../tracker/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
 import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 

@@ -5,7 +5,7 @@ import { isSerial, canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
-import { isPaused } from './store-errors.js';
+import { isPaused } from '../tracker/store-errors.js';
 
 /*
  * Selects the jobs that a plan must check: jobs that changed, and jobs whose next review is due. All other jobs are skipped, so the cost of

@@ -1,4 +1,4 @@
-import { countFree } from '../queues/tracked-node.js';
+import { countFree } from '../tracker/tracked-node.js';
 import { countAttemptSlots, countJobSlots, findWorkersMax } from '../slots.js';
 import type { LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 

@@ -1,7 +1,7 @@
 import type { Waiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
-import { recordStoreError } from './store-errors.js';
+import { recordStoreError } from '../tracker/store-errors.js';
 import { listWaiting } from './waiting.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };

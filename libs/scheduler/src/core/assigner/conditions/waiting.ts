@@ -18,7 +18,7 @@ import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
 import { isHalted } from '../failed-items.js';
-import { isPaused } from './store-errors.js';
+import { isPaused } from '../tracker/store-errors.js';
 
 /** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if no node waits. */
 function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {

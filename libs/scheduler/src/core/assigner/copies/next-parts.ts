@@ -3,7 +3,7 @@ import { hasWork } from '../conditions/ready-jobs.js';
 import { countHostRoom } from '../conditions/room.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import { canAssign } from '../fit/admission.js';
-import { countFree } from '../queues/tracked-node.js';
+import { countFree } from '../tracker/tracked-node.js';
 import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
 import { countWaitingItems, listAttemptsOn, listCopies } from '../conditions/outlook.js';
 import { isStillQueued } from './take-backs.js';

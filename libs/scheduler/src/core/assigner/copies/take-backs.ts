@@ -4,7 +4,7 @@ import { countHostRoom } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
 import { recordCause, slowCopy } from '../fit/causes.js';
 import { endAttempt } from '../parts.js';
-import { countFree } from '../queues/tracked-node.js';
+import { countFree } from '../tracker/tracked-node.js';
 import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from '../state.js';
 import { listAttemptsOn, listCopies, listNodesInPlace } from '../conditions/outlook.js';
 

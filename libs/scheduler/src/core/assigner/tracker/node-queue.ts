@@ -1,4 +1,4 @@
-import { RankedQueue } from './ranked-queue.js';
+import { RankedQueue } from '../queues/ranked-queue.js';
 import { type TrackedNode, countOpen, hasRoom } from './tracked-node.js';
 
 /** The nodes with a free slot, in a heap by their share of free slots. A node is sorted again only after it has changed. */
