@@ -1,4 +1,4 @@
-export { hopelessFailures } from './core/assigner/failed-items.js';
+export { hopelessFailures } from './core/assigner/tracker/job-results.js';
 export { apply } from './core/assigner/events.js';
 export { plan } from './core/assigner/plan.js';
 export { defaultAssignerConfig, type AssignerConfig } from './core/assigner/config.js';

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type LockClient, describeHolder } from '@das/store-client';
-import { type Assignment, Fault, type LockHolder } from '@das/contracts';
+import { type Assignment, Fault, type LockHolder, isSecondAttempt } from '@das/contracts';
 import type { ScriptLockReply, ScriptLockRequest } from '@das/workers';
 import { type NodeId, assertNever } from '@das/kernel';
 
@@ -27,11 +27,12 @@ export class AttemptLocks {
   constructor(
     private readonly client: LockClient,
     node: NodeId,
-    { job, generation, part, attempt, second = false }: Assignment,
+    assignment: Assignment,
     private readonly stopSignal: AbortSignal,
   ) {
+    const { job, generation, part, attempt } = assignment;
     this.#holder = { kind: 'attempt', job, generation, part, attempt, node };
-    this.#isSecond = second;
+    this.#isSecond = isSecondAttempt(assignment);
   }
 
   /**

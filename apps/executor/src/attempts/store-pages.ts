@@ -19,7 +19,7 @@ export class ItemPages {
     private readonly signal: AbortSignal,
   ) {
     this.#at = part.from;
-    if (part.lines === undefined) return;
+    if (part.kind !== 'map' || part.lines === undefined) return;
     this.#first = Promise.resolve(this.#advance(part.to, Buffer.from(part.lines)));
   }
 

@@ -7,6 +7,7 @@ import {
   limits,
   startLimits,
   listBlocks,
+  findTimeSlice,
 } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
@@ -93,7 +94,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         kind: 'map',
         buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
-        runMs: part.timeSlice?.runMs,
+        runMs: findTimeSlice(part)?.runMs,
         overlap: toOverlap(spec.options),
         journal: inputs.journal,
         jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,

@@ -108,7 +108,7 @@ export class Scheduler {
 
   /** Adds a tick for a review that is due soon, such as the start of a copy. The next regular tick would be too late. */
   #awaitReview(): void {
-    const dueMs = this.#state.assigner.reviews.leastRank - this.context.clock.monotonic();
+    const dueMs = this.#state.assigner.agenda.nextReviewAt - this.context.clock.monotonic();
     if (this.#awaitsReview || dueMs <= 0 || dueMs > soonMs) return;
     this.#awaitsReview = true;
     this.context.clock.callAfter(Math.ceil(dueMs), () => {

@@ -1,4 +1,12 @@
-import { type Assignment, type Failure, type ItemFailure, type Range, formatPartId, limits } from '@das/contracts';
+import {
+  type Assignment,
+  type Failure,
+  type ItemFailure,
+  type Range,
+  formatPartId,
+  limits,
+  findTimeSlice,
+} from '@das/contracts';
 import type { CommitResult } from './commit.js';
 
 /**
@@ -163,8 +171,9 @@ export function toRecallOutcome(range: Range, kept: Range, failures: readonly It
  */
 export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitResult): Assignment | undefined {
   const { kept, node } = commit.request;
-  if (kept === undefined) return undefined;
-  const { job, generation, kind, tries, items, slots, gpus, jobSlot, mayEndJob, timeSlice } = divided;
+  if (kept === undefined || divided.kind !== 'map') return undefined;
+  const { job, generation, kind, tries, items, slots, gpus, jobSlot, mayEndJob } = divided;
+  const timeSlice = findTimeSlice(divided);
   const part = formatPartId(kind, kept.from, kept.to, tries);
   const live = reply.children.find((child) => child.part === part)?.live ?? [];
   if (!live.some((one) => one.attempt === 1 && one.node === node)) return undefined;

@@ -99,7 +99,11 @@ class CheckedScheduler {
   }
   /** Returns the jobs that are missing in the queue although they have work, and the jobs that are in the queue although they have none. */
   findMisplacedJobs(): string[] {
-    const { jobs, ready, changed } = this.state.assigner;
+    const {
+      jobs,
+      ready,
+      agenda: { changed },
+    } = this.state.assigner;
     return [...jobs].flatMap(([id, job]) =>
       changed.has(id) || ready.has(id) === hasWork(job, this.now) ? [] : [id as string],
     );
@@ -157,12 +161,12 @@ describe('every request of the scheduler matches its contract', () => {
     scheduler.create(1, 10, 'map');
     for (const n of nodes.slice(1)) scheduler.handle({ kind: 'nodeLost', node: n, reason: '\u0000'.repeat(200) });
     scheduler.saveAll();
-    expect(scheduler.state.assigner.ending).toEqual([]);
+    expect(scheduler.state.assigner.outbox.ending).toEqual([]);
   });
 
   it('when a node reports more unknown attempts than one request can stop', () => {
     const scheduler = new CheckedScheduler();
-    scheduler.state.assigner.allLoaded = true;
+    scheduler.state.assigner.jobs.allLoaded = true;
     for (let i = 0; i < 3; i += 1) scheduler.heartbeat(nodes[0]!, 1, false, 12_000);
   });
 

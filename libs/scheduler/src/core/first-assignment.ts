@@ -12,17 +12,16 @@ export function canEndWith({ state, sealed, spec }: JobRecord, kind: PartKind): 
  */
 export function toFirstAssignment(job: JobRecord, open: OpenPart, lines?: string): Assignment {
   const { part, kind, from, to, tries, lastAttempt: attempt } = open;
-  return {
+  const common = {
     job: job.spec.job,
     generation: job.generation,
     part,
     attempt,
-    kind,
     from,
     to,
     tries,
     ...(job.sealed && { items: job.items }),
-    lines,
     ...(canEndWith(job, kind) && { mayEndJob: true }),
   };
+  return kind === 'map' ? { ...common, kind, lines } : { ...common, kind };
 }

@@ -1,7 +1,6 @@
 // @tier ci
 import { createHeartbeat, createJobRecord, openPart } from '../testing/assigner.scenario.js';
-import { stepMax } from './assigner/plan-limits.js';
-import { countSlots } from './assigner/state.js';
+import { stepMax } from './assigner/deferred.js';
 import { queuedMax } from './scheduler-types.js';
 import { stepScheduler } from './scheduler.js';
 import { VirtualCluster } from '../testing/virtual-cluster.scenario.js';
@@ -101,7 +100,7 @@ describe('a large cluster', () => {
     const small = createJobRecord('small', 40);
     cluster.submit(small);
     cluster.run(3_000);
-    expect(assigner.jobs.get(small.spec.job)?.counts.committed).toBe(40);
+    expect(assigner.jobs.get(small.spec.job)?.results.committed).toBe(40);
   });
 
   it('starts a job with few requests for each node', () => {
@@ -119,7 +118,7 @@ describe('a large cluster', () => {
     expect(assigner.nodes.size).toBe(120);
     cluster.addNodes(100, 2);
     runSeconds(cluster, 60);
-    expect(countSlots(assigner)).toBe(440);
+    expect(assigner.nodes.slots).toBe(440);
     expect(cluster.totals.items).toBe(items);
   });
 });

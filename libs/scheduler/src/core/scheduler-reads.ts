@@ -30,7 +30,7 @@ export function onJobsRead(
 ): SchedulerEffect[] {
   if (epoch !== scheduler.epoch || scheduler.polling === undefined) return [];
   if (jobs === undefined) {
-    scheduler.storeAwayAt = scheduler.assigner.lastTick;
+    scheduler.storeAwayAt = scheduler.assigner.detector.lastTick;
     scheduler.polling = undefined;
     return [];
   }
@@ -71,7 +71,7 @@ function processLoadedJob(scheduler: SchedulerState, loaded: LoadedJob, polled: 
     return [];
   }
   const known = scheduler.assigner.jobs.get(record.spec.job);
-  const isWanted = known === undefined || known.reload !== undefined || known.record.generation < record.generation;
+  const isWanted = known === undefined || known.reads.isReloading || known.record.generation < record.generation;
   // The end of a poll means that all jobs are known, so a poll does not leave an unknown job to another read.
   if (isWanted && !(polled && known === undefined) && postponeRead(scheduler, record.spec.job)) return [];
   if (isWanted && !scheduler.loading.has(record.spec.job)) scheduler.loading.set(record.spec.job, false);
@@ -101,8 +101,8 @@ function endLoad({ loading, queue }: SchedulerState, { loaded, wanted }: PartsRe
 /** No client can renew a lease or add items during an outage. So the shorter time limit of an open job starts again after it. */
 function mayExpire({ assigner, storeAwayAt }: SchedulerState, { isOverdue, spec }: JobRecord): boolean {
   const { leaseMs = 0, idleMs = 0 } = getOpenInput(spec) ?? {};
-  const from = Math.max(assigner.graceUntil, storeAwayAt + Math.min(leaseMs, idleMs));
-  return isOverdue === true && assigner.lastTick >= from;
+  const from = Math.max(assigner.detector.graceUntil, storeAwayAt + Math.min(leaseMs, idleMs));
+  return isOverdue === true && assigner.detector.lastTick >= from;
 }
 
 export function onJobRead(scheduler: SchedulerState, read: JobRead, found: LoadedJob | undefined): SchedulerEffect[] {

@@ -15,7 +15,8 @@ import type {
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerEvent } from './assigner/events.js';
 import type { Plan } from './assigner/plan.js';
-import type { Note, RangeRead } from './assigner/state.js';
+import type { Note } from './assigner/tracker/outbox.js';
+import type { RangeRead } from './assigner/tracker/job-reads.js';
 import type { AssignerState } from './assigner/state.js';
 
 /** A job as loaded from the store. */

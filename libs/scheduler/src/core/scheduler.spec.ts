@@ -164,9 +164,9 @@ describe('a reset keeps the connection state and the lost nodes', () => {
       harness.do(first);
       const writeSeq = harness.saving();
       harness.do(second);
-      expect(harness.scheduler.assigner.connected).toBe(first.up);
+      expect(harness.scheduler.assigner.detector.connected).toBe(first.up);
       harness.do({ kind: 'saved', writeSeq, reply: undefined });
-      expect(harness.scheduler.assigner.connected).toBe(second.up);
+      expect(harness.scheduler.assigner.detector.connected).toBe(second.up);
     }
   });
 
@@ -175,7 +175,7 @@ describe('a reset keeps the connection state and the lost nodes', () => {
     harness.now = 10_000;
     for (let i = 0; i < queuedMax; i += 1) harness.do({ kind: 'tick' });
     expect(kinds(harness.do(up))).toEqual(['wait']);
-    expect(harness.scheduler.assigner.connected).toBe(true);
+    expect(harness.scheduler.assigner.detector.connected).toBe(true);
   });
 
   it('after an event that could not be applied', () => {
@@ -184,7 +184,7 @@ describe('a reset keeps the connection state and the lost nodes', () => {
     harness.do(down);
     expect(() => harness.confirmSave(writeSeq)).toThrow(TypeError);
     harness.do({ kind: 'eventFailed' });
-    expect(harness.scheduler.assigner.connected).toBe(false);
+    expect(harness.scheduler.assigner.detector.connected).toBe(false);
   });
 
   it('until the next heartbeat of a lost node', () => {
@@ -195,14 +195,14 @@ describe('a reset keeps the connection state and the lost nodes', () => {
     harness.now += 1;
     harness.do({ ...lost, node: third });
     harness.do({ kind: 'saved', writeSeq, reply: undefined });
-    expect([...harness.scheduler.assigner.lost]).toEqual([
+    expect([...harness.scheduler.assigner.detector.lost]).toEqual([
       [other, { reason: 'dead', at: harness.now - 1 }],
       [third, { reason: 'dead', at: harness.now }],
     ]);
     const again = harness.saving();
     harness.do({ kind: 'heartbeat', heartbeat: createHeartbeat(third, 2, []) });
     harness.do({ kind: 'saved', writeSeq: again, reply: undefined });
-    expect([...harness.scheduler.assigner.lost.keys()]).toEqual([other]);
+    expect([...harness.scheduler.assigner.detector.lost.keys()]).toEqual([other]);
   });
 });
 
@@ -214,7 +214,7 @@ it('a queued loss is removed if the node has sent a heartbeat since then', () =>
   harness.heartbeatWithAttempts();
   expect(harness.do({ kind: 'trustExtended', until: 20_000 })).toEqual([]);
   expect(harness.scheduler.assigner.nodes.get(node)?.live.size).toBe(2);
-  expect([...harness.scheduler.assigner.lost.keys()]).toEqual(['node-2']);
+  expect([...harness.scheduler.assigner.detector.lost.keys()]).toEqual(['node-2']);
 });
 
 describe('a node without heartbeats during a save', () => {
@@ -305,7 +305,7 @@ describe('a poll', () => {
     const last = second[0]?.kind === 'readParts' ? second[0].read : undefined;
     harness.do({ kind: 'partsRead', read: last!, parts: [], bytesPerItem: 0 });
     expect([...harness.scheduler.assigner.jobs.keys()]).toEqual([job, other.spec.job]);
-    expect(harness.scheduler.assigner.allLoaded).toBe(true);
+    expect(harness.scheduler.assigner.jobs.allLoaded).toBe(true);
   });
 
   it('does not read parts that are known, nor the parts of a job that is still being uploaded', () => {
@@ -335,7 +335,7 @@ describe('a poll', () => {
     const [read] = harness.do({ kind: 'jobsRead', epoch: 0, jobs: [loaded] });
     const request = read?.kind === 'readParts' ? read.read : undefined;
     harness.do({ kind: 'readFailed', read: request! });
-    expect(harness.scheduler.assigner.allLoaded).toBe(false);
+    expect(harness.scheduler.assigner.jobs.allLoaded).toBe(false);
     expect(kinds(harness.do({ kind: 'poll' }))).toEqual(['readJobs']);
     harness.do({ kind: 'jobsRead', epoch: 0, jobs: undefined });
     expect(kinds(harness.do({ kind: 'poll' }))).toEqual(['readJobs']);
@@ -349,7 +349,7 @@ describe('a poll', () => {
     expect(ended).toMatchObject({ kind: 'readJob', read: { job, polled: true } });
     const refusal = { code: 'INTERNAL', message: 'the record is damaged' };
     harness.do({ kind: 'readFailed', read: { epoch: 0, job, polled: true }, refusal });
-    expect(harness.scheduler.assigner.allLoaded).toBe(true);
+    expect(harness.scheduler.assigner.jobs.allLoaded).toBe(true);
   });
 
   it('is ignored after a reset, together with its reads', () => {
@@ -376,9 +376,9 @@ describe('a poll', () => {
 });
 
 it('sends messages to the followers and stop requests to the nodes', () => {
-  harness.scheduler.assigner.notes.push({ job, message: 'hello' });
+  harness.scheduler.assigner.outbox.notes.push({ job, message: 'hello' });
   const attempts = [{ job, generation: 1, part: formatPartId('map', 0, 1, 0), attempt: 1 }];
-  harness.scheduler.assigner.stops.push({ node, attempts });
+  harness.scheduler.assigner.outbox.stops.push({ node, attempts });
   expect(kinds(harness.do({ kind: 'tick' }))).toEqual(['stop', 'note']);
 });
 

@@ -1,10 +1,9 @@
 import type { Failure, LeaderRef } from '@das/contracts';
 import { type JobId, type NodeId, type PartId, getBackoffMs } from '@das/kernel';
 import { apply, type AssignerEvent } from './assigner/events.js';
-import { recordSave } from './assigner/capacity/budget.js';
-import { isContradicted, recordLostNode } from './assigner/nodes.js';
+import { isContradicted } from './assigner/tracker/failure-detector.js';
 import { mustSave, needsPlan, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
-import { stepMax } from './assigner/plan-limits.js';
+import { stepMax } from './assigner/deferred.js';
 import type { AssignerConfig } from './assigner/config.js';
 import { AssignerState } from './assigner/state.js';
 import { dividePlan, listJobsToSave } from './divide-plan.js';
@@ -117,7 +116,7 @@ function removeQueuedLoss(scheduler: SchedulerState, node: NodeId): void {
 function makePlans(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   const effects: SchedulerEffect[] = [];
   const { assigner } = scheduler;
-  const hasWork = (): boolean => !scheduler.isInterrupted && (scheduler.queue.length > 0 || assigner.isPlanFull);
+  const hasWork = (): boolean => !scheduler.isInterrupted && (scheduler.queue.length > 0 || assigner.outbox.isPlanFull);
   while (hasWork() && scheduler.saving === undefined && !scheduler.closed && now < scheduler.trustedUntil) {
     const hasNews = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
     scheduler.isInterrupted = !applyQueue(scheduler, now);
@@ -180,7 +179,7 @@ function onSaved(
 ): SchedulerEffect[] {
   const { saving } = scheduler;
   if (saving?.writeSeq !== writeSeq) return [];
-  recordSave(scheduler.assigner, now - saving.since);
+  scheduler.assigner.detector.recordSave(now - saving.since);
   if (refusal !== undefined) return onSaveRefused(scheduler, saving, refusal, now);
   if (reply === undefined) return reset(scheduler, now);
   scheduler.saving = undefined;
@@ -290,13 +289,14 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.loading.clear();
   scheduler.isInterrupted = false;
   scheduler.assigner = new AssignerState(before.config, now);
-  scheduler.assigner.connected = before.connected;
-  for (const [node, { reason, at }] of before.lost) recordLostNode(scheduler.assigner, node, reason, at);
+  const { detector } = scheduler.assigner;
+  detector.connected = before.detector.connected;
+  for (const [node, { reason, at }] of before.detector.lost) detector.recordLoss(node, reason, at);
   for (const event of queue) {
-    if (event.kind === 'connection') scheduler.assigner.connected = event.up;
-    else if (event.kind === 'nodeLost' && !isContradicted(before, event, now))
-      recordLostNode(scheduler.assigner, event.node, event.reason, now);
-    else if (event.kind === 'heartbeat') scheduler.assigner.lost.delete(event.heartbeat.node);
+    if (event.kind === 'connection') detector.connected = event.up;
+    else if (event.kind === 'nodeLost' && !isContradicted(before.nodes, event, now))
+      detector.recordLoss(event.node, event.reason, now);
+    else if (event.kind === 'heartbeat') detector.lost.delete(event.heartbeat.node);
   }
   const ms = getBackoffMs(resetPauseMs, scheduler.resets, resetPauseMaxMs);
   scheduler.resets += 1;

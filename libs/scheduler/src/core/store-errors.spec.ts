@@ -138,7 +138,7 @@ describe('a store error', () => {
         : undefined,
     );
     cluster.run(10_000);
-    expect(cluster.state.assigner.allLoaded).toBe(true);
+    expect(cluster.state.assigner.jobs.allLoaded).toBe(true);
     expect(new Set(cluster.getSentJobs())).toEqual(new Set(['c', 'd']));
     expect(cluster.advances('b')).toMatchObject([{ to: 'failed', failure: refusal }]);
   });

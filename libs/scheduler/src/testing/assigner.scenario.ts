@@ -8,6 +8,8 @@ import {
   type NodeFit,
   type OpenPart,
   formatPartId,
+  type TimeSlice,
+  type Assignment,
 } from '@das/contracts';
 import { parseJobId, parseNodeId, type NodeId } from '@das/kernel';
 import { listInconsistencies } from './self-check.js';
@@ -143,3 +145,7 @@ export class Scenario {
 export function createHeartbeat(node: NodeId, slots: number, held: NodeAttempt[]): ExecutorHeartbeat {
   return { node, epoch: 'e1', slots, draining: false, attempts: held, rssBytes: 0, workers: slots };
 }
+
+/** Shows the fields that only some kinds of assignment have, so that a test can also expect their absence. @internal */
+export const widen = (assignment: Assignment | undefined) =>
+  assignment as (Assignment & { lines?: string; timeSlice?: TimeSlice }) | undefined;

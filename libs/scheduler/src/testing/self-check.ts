@@ -1,13 +1,9 @@
+import { toAttemptKey } from '@das/contracts';
 import { countUsableSlots } from '../core/assigner/conditions/usable-slots.js';
-import { countOpen } from '../core/assigner/tracker/tracked-node.js';
-import {
-  type AssignerState,
-  type LiveAttempt,
-  type TrackedJob,
-  type TrackedPart,
-  countSlots,
-  toAttemptKey,
-} from '../core/assigner/state.js';
+import { countOpen, type LiveAttempt } from '../core/assigner/tracker/tracked-node.js';
+import type { AssignerState } from '../core/assigner/state.js';
+import type { TrackedJob } from '../core/assigner/tracker/tracked-job.js';
+import type { TrackedPart } from '../core/assigner/tracker/job-parts.js';
 
 /** The name of a derived value, the value that the state keeps, and the value that follows from the parts and nodes. */
 type Comparison = readonly [name: string, kept: number, computed: number];
@@ -21,11 +17,10 @@ export function listInconsistencies(state: AssignerState): string[] {
   if (state.deferred.length > 0) return [];
   const jobs = [...state.jobs.values()];
   const live = jobs.flatMap(listAttempts);
-  const uncached = { ...state, sums: new WeakMap() };
   const comparisons: Comparison[] = [
-    ['liveAttempts', state.liveAttempts, live.length],
-    ['slots', countSlots(state), countSlots(uncached)],
-    ...jobs.flatMap((job) => compareJob(state, uncached, job)),
+    ['liveAttempts', state.nodes.liveAttempts, live.length],
+    ['slots', ...countTwice(state, () => state.nodes.slots)],
+    ...jobs.flatMap((job) => compareJob(state, job)),
     ...compareNodes(state, live),
   ];
   return comparisons.flatMap(([name, kept, computed]) =>
@@ -33,29 +28,37 @@ export function listInconsistencies(state: AssignerState): string[] {
   );
 }
 
+function countTwice({ nodes }: AssignerState, count: () => number): [number, number] {
+  const [kept, { sums }] = [count(), nodes];
+  nodes.sums = new WeakMap();
+  const computed = count();
+  nodes.sums = sums;
+  return [kept, computed];
+}
+
 const listAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ live }) => [...live.values()]);
 
-function compareJob(state: AssignerState, uncached: AssignerState, job: TrackedJob): Comparison[] {
+function compareJob(state: AssignerState, job: TrackedJob): Comparison[] {
   const id = job.record.spec.job;
   const parts = [...job.parts.values()];
   const live = listAttempts(job);
   return [
-    [`liveAttempts of ${id}`, job.liveAttempts, live.length],
-    [`liveSlots of ${id}`, job.liveSlots, live.reduce((sum, { slots }) => sum + slots, 0)],
-    [`retrying of ${id}`, job.retrying, parts.filter(({ kind, tries }) => kind === 'map' && tries > 0).length],
+    [`liveAttempts of ${id}`, job.attempts.count, live.length],
+    [`liveSlots of ${id}`, job.attempts.slots, live.reduce((sum, { slots }) => sum + slots, 0)],
+    [`retrying of ${id}`, job.parts.retrying, parts.filter(({ kind, tries }) => kind === 'map' && tries > 0).length],
     [
       `pending of ${id}`,
       job.pending.size,
-      parts.filter((part) => part.live.size === 0 && !job.repairs.has(part.part)).length,
+      parts.filter((part) => part.live.size === 0 && !job.reads.repairs.has(part.part)).length,
     ],
-    [`repairs of ${id}`, job.repairs.size, parts.filter(({ part }) => job.repairs.has(part)).length],
-    [`places of ${id}`, countUsableSlots(state, job), countUsableSlots(uncached, job)],
+    [`repairs of ${id}`, job.reads.repairs.size, parts.filter(({ part }) => job.reads.repairs.has(part)).length],
+    [`places of ${id}`, ...countTwice(state, () => countUsableSlots(state, job))],
     ...compareFits(job, parts),
   ];
 }
 
-function compareFits({ record, fits, suspicions }: TrackedJob, parts: readonly TrackedPart[]): Comparison[] {
+function compareFits({ record, fits, parts: { suspicions } }: TrackedJob, parts: readonly TrackedPart[]): Comparison[] {
   const id = record.spec.job;
   const marked = parts.filter(({ pin, lostOn }) => (pin ?? lostOn) !== undefined);
   const suspected = marked.flatMap(({ pin }) => pin?.suspicion?.node ?? []);

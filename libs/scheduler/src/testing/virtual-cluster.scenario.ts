@@ -6,6 +6,7 @@ import {
   type OpenPart,
   AttemptLister,
   toAttemptKey,
+  findTimeSlice,
 } from '@das/contracts';
 import { type EpochMs, type NodeId, parseNodeId } from '@das/kernel';
 import { createHeartbeat, openPart } from './assigner.scenario.js';
@@ -129,9 +130,12 @@ export class VirtualCluster {
         this.#wait(0, () => this.#report(node, assignment, copyNeeded));
         continue;
       }
-      const { from, to, timeSlice } = assignment;
+      const { from, to } = assignment;
       const itemMs = this.itemMs * (0.8 + 0.4 * ((this.#timersSet * 0.618_034) % 1));
-      const items = Math.min(to - from, Math.ceil((timeSlice?.runMs ?? Number.POSITIVE_INFINITY) / itemMs));
+      const items = Math.min(
+        to - from,
+        Math.ceil((findTimeSlice(assignment)?.runMs ?? Number.POSITIVE_INFINITY) / itemMs),
+      );
       node.running.set(assignment, { at: this.now, itemMs });
       this.#wait(items * itemMs, () => this.#finish(node, assignment, items, items * itemMs));
     }
@@ -139,7 +143,7 @@ export class VirtualCluster {
 
   #finish(node: VirtualNode, assignment: Assignment, items: number, busyMs: number): void {
     if (!node.isAlive || !node.running.delete(assignment)) return;
-    const { from, to, timeSlice: { partMs = 0, partsMax = 64 } = {} } = assignment;
+    const { from, to, partMs = 0, partsMax = 64 } = { ...assignment, ...findTimeSlice(assignment) };
     const size = Math.ceil(Math.max((partMs * items) / busyMs, (to - from - items) / Math.min(64, partsMax), 1));
     const children: OpenPart[] = [];
     for (let at = from + items; at < to; at += size) children.push(openPart('map', at, Math.min(to, at + size)));

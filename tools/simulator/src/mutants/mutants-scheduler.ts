@@ -65,7 +65,11 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
   'heartbeats are not compared with the assignments': { mutation: changeEvent(listExpectedAttempts), seedsMax: 40 },
   'a disconnected leader considers nodes lost': {
     mutation: changeEvent((scheduler, event, now) => {
-      Object.assign(scheduler.assigner, { graceUntil: Number.NEGATIVE_INFINITY, connected: true, lastTick: now });
+      Object.assign(scheduler.assigner.detector, {
+        graceUntil: Number.NEGATIVE_INFINITY,
+        connected: true,
+        lastTick: now,
+      });
       return event;
     }),
     seedsMax: 20,
@@ -73,7 +77,8 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
   },
   'an assignment is sent again while its job is reloaded': {
     mutation: changeEvent((scheduler, event) => {
-      for (const job of event.kind === 'heartbeat' ? scheduler.assigner.jobs.values() : []) job.reload = undefined;
+      for (const job of event.kind === 'heartbeat' ? scheduler.assigner.jobs.values() : [])
+        job.reads.reload = undefined;
       return event;
     }),
     directed: directed.assignDuringReload,
@@ -97,7 +102,7 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
   'the scheduler does not poll': {
     mutation: {
       wrapScheduler: (real) => (scheduler, event, now) =>
-        event.kind === 'poll' && scheduler.assigner.allLoaded ? [] : real(scheduler, event, now),
+        event.kind === 'poll' && scheduler.assigner.jobs.allLoaded ? [] : real(scheduler, event, now),
     },
     directed: directed.newsIsLost,
   },

@@ -47,16 +47,16 @@ function listBounds(cluster: Cluster, name: string, jobs: number): Bound[] {
   add('assigner.nodes', scheduler?.assigner.nodes.size, nodes);
   add('assigner.jobs', scheduler?.assigner.jobs.size, jobs);
   add('assigner.stopping', scheduler?.assigner.stopping.size, jobs);
-  add('assigner.ending', scheduler?.assigner.ending.length, jobs * entriesPerJobMax);
-  add('assigner.resend', scheduler?.assigner.resend.length, jobs * entriesPerJobMax);
-  add('assigner.loads', scheduler?.assigner.loads.size, jobs);
-  add('assigner.stops', scheduler?.assigner.stops.length, entriesMax);
-  add('assigner.notes', scheduler?.assigner.notes.length, entriesMax);
+  add('assigner.ending', scheduler?.assigner.outbox.ending.length, jobs * entriesPerJobMax);
+  add('assigner.resend', scheduler?.assigner.outbox.resend.length, jobs * entriesPerJobMax);
+  add('assigner.loads', scheduler?.assigner.outbox.loads.size, jobs);
+  add('assigner.stops', scheduler?.assigner.outbox.stops.length, entriesMax);
+  add('assigner.notes', scheduler?.assigner.outbox.notes.length, entriesMax);
   for (const job of scheduler?.assigner.jobs.values() ?? [])
     add('assigner parts of a job', job.parts.size, entriesPerJobMax);
   for (const node of scheduler?.assigner.nodes.values() ?? []) {
     add('assigner attempts of a node', node.live.size, jobs * entriesPerJobMax);
-    add('assigner unknown attempts of a node', node.unknownAttempts.size, jobs * entriesPerJobMax);
+    add('assigner unknown attempts of a node', node.reports.unknown.size, jobs * entriesPerJobMax);
   }
   add('executor.attempts', executor?.state.attempts.size, jobs * entriesPerJobMax);
   add('executor.ended', executor?.state.ended.length, 1_024);

@@ -8,6 +8,7 @@ import {
   type Range,
   limits,
   restartSplit,
+  findTimeSlice,
 } from '@das/contracts';
 import {
   type ExitCause,
@@ -97,7 +98,7 @@ export abstract class PartCommits {
    * now. `busyMs` is the time of the finished items. `ranMs` also includes the running ones.
    */
   toRecallCommit(begunUpTo: number, busyMs: number, ranMs: number): Commit | undefined {
-    const { timeSlice } = this.part;
+    const timeSlice = findTimeSlice(this.part);
     const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
     if (outcome === undefined || timeSlice === undefined || this.isExplaining) return undefined;
     return this.commit(divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot), busyMs);
@@ -222,7 +223,7 @@ export abstract class PartCommits {
     if (this.next === range.from && !isCut)
       throw new Error('the worker started no item, because its journal is fenced or cannot be written');
     const outcome = toPartOutcome(range, this.next, this.failures);
-    const { timeSlice } = this.part;
+    const timeSlice = findTimeSlice(this.part);
     const { itemsPerSlot } = this.spec.options;
     // The part ended early, because its files reached the limit. Divide the remaining items into parts that take about as long as this
     // part.

@@ -1,4 +1,4 @@
-import type { Assignment } from '@das/contracts';
+import { type Assignment, findTimeSlice } from '@das/contracts';
 import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/execution';
 import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
@@ -23,7 +23,8 @@ export class PartRecall {
 
   /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
   async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
-    const { timeSlice, from, to, copy } = this.current.assignment;
+    const { from, to, copy } = this.current.assignment;
+    const timeSlice = findTimeSlice(this.current.assignment);
     // The files of a copy return only when its part ends, so no earlier commit may contain its items.
     if (timeSlice === undefined || to - from === 1 || copy !== undefined)
       return worker.runtime.run(work, this.current.part);

@@ -1,8 +1,14 @@
-import type { CommandSpec } from '@das/contracts';
+import { type CommandSpec, type AttemptFinished, formatPartId, limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { type AttemptFinished, formatPartId, limits } from '@das/contracts';
 import { type Plan, mustSave } from './plan.js';
-import { Scenario, createJobRecord, createHeartbeat, noFunctions, openPart } from '../../testing/assigner.scenario.js';
+import {
+  Scenario,
+  createJobRecord,
+  createHeartbeat,
+  noFunctions,
+  openPart,
+  widen,
+} from '../../testing/assigner.scenario.js';
 
 const node2 = parseNodeId('node-2');
 const functions = (...names: Array<keyof typeof noFunctions>) => ({
@@ -56,14 +62,14 @@ describe('assigning', () => {
   it('limits the duration of a map part, unless the user chose its size', () => {
     const cluster = Scenario.withNode(1);
     const planned = cluster.load(createJobRecord('j', 1_000));
-    expect(planned.sends[0]?.assignments[0]?.timeSlice).toEqual({ runMs: 300, partMs: 1_000, partsMax: 2 });
+    expect(widen(planned.sends[0]?.assignments[0])?.timeSlice).toEqual({ runMs: 300, partMs: 1_000, partsMax: 2 });
     const later = cluster.finish(planned.attempts[0]!, { items: 500, busyMs: 5_000 });
-    expect(later.sends[0]?.assignments[0]?.timeSlice).toEqual({ runMs: 1_500, partMs: 1_000, partsMax: 2 });
+    expect(widen(later.sends[0]?.assignments[0])?.timeSlice).toEqual({ runMs: 1_500, partMs: 1_000, partsMax: 2 });
     const fixed = Scenario.withNode(1);
     const [send] = fixed.load(
       createJobRecord('j', 1_000, { spec: { options: optionsWith({ itemsPerPart: 10 }) } }),
     ).sends;
-    expect(send?.assignments[0]?.timeSlice).toBeUndefined();
+    expect(widen(send?.assignments[0])?.timeSlice).toBeUndefined();
   });
 
   it.each([
@@ -74,7 +80,7 @@ describe('assigning', () => {
     (perItem, partsMax) => {
       const command: CommandSpec = { run: 'shell', words: [], perItem, items: 'text', results: 'text' };
       const [send] = Scenario.withNode(8).load(createJobRecord('j', 1_000, { spec: { command } })).sends;
-      expect(send?.assignments[0]?.timeSlice).toEqual({ runMs: 300, partMs: 1_000, partsMax });
+      expect(widen(send?.assignments[0])?.timeSlice).toEqual({ runMs: 300, partMs: 1_000, partsMax });
     },
   );
 
@@ -252,7 +258,7 @@ describe('lost nodes and messages', () => {
     const planned = cluster.load(record, {}, [held]);
     expect(planned.ended).toMatchObject([{ part: 'map:0-16', attempt: 3, reason: 'dead' }]);
     expect(planned.attempts).toMatchObject([{ part: 'map:0-16', attempt: 4, node: 'node-1' }]);
-    expect(cluster.state.jobs.get(record.spec.job)?.liveAttempts).toBe(1);
+    expect(cluster.state.jobs.get(record.spec.job)?.attempts.count).toBe(1);
     cluster.sendHeartbeat('node-2', 1);
     const again = cluster.load(createJobRecord('k', 16, { cut: 16 }), {}, [held]);
     expect(again.ended).toEqual([]);
@@ -262,8 +268,8 @@ describe('lost nodes and messages', () => {
     const cluster = new Scenario();
     for (let node = 0; node <= limits.nodesMax; node += 1)
       cluster.do({ kind: 'nodeLost', node: parseNodeId(`stranger-${node}`), reason: 'left' });
-    expect(cluster.state.lost.size).toBe(limits.nodesMax);
-    expect(cluster.state.lost.has(parseNodeId(`stranger-${limits.nodesMax}`))).toBe(true);
+    expect(cluster.state.detector.lost.size).toBe(limits.nodesMax);
+    expect(cluster.state.detector.lost.has(parseNodeId(`stranger-${limits.nodesMax}`))).toBe(true);
   });
 
   it('sends a missing attempt again with the same number, and terminates it if it is still missing', () => {

@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
+import { Scenario, createJobRecord, noFunctions, openPart, widen } from '../../testing/assigner.scenario.js';
 
 const spec = (step: 'map' | 'main' | 'gather' | 'reduce') => ({
   functions: { ...noFunctions, map: step !== 'main', [step]: true },
@@ -16,7 +16,7 @@ describe('items in the announcement of a job', () => {
     const cluster = Scenario.withNode(2);
     cluster.do({ kind: 'jobCreated', record, lines });
     return cluster.plans.flatMap(({ sends }) =>
-      sends.flatMap(({ assignments }) => assignments.map((each) => each.lines)),
+      sends.flatMap(({ assignments }) => assignments.map((each) => widen(each)?.lines)),
     );
   };
 

@@ -8,33 +8,22 @@ import {
   type NewPart,
   type OpenPart,
   describePart,
+  toAttemptKey,
 } from '@das/contracts';
 import { type JobId, type NodeId, type PartId, assertNever } from '@das/kernel';
-import {
-  type AssignerState,
-  TrackedJob,
-  type LiveAttempt,
-  type StopRequest,
-  addJob,
-  setCapacity,
-  toAttemptKey,
-} from './state.js';
-import { addSender } from './failed-items.js';
+import type { AssignerState } from './state.js';
+import { TrackedJob } from './tracker/tracked-job.js';
+import type { LiveAttempt } from './tracker/tracked-node.js';
+import type { StopRequest } from './tracker/outbox.js';
+import { addSender, awaitSuccess } from './failed-items.js';
 import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
-import {
-  type AdmittedHeartbeat,
-  type LossReport,
-  applyHeartbeat,
-  applyLossReport,
-  expireSilentNodes,
-  setReserved,
-} from './nodes.js';
-import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
+import { type AdmittedHeartbeat, applyHeartbeat, applyLossReport, expireSilentNodes, setReserved } from './nodes.js';
+import type { LossReport } from './tracker/failure-detector.js';
+import type { AddedItems } from './tracker/job-input.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { calculatePace, finishTakeBack } from './copies/take-backs.js';
-import { finishDeferred } from './plan-limits.js';
+import { finishDeferred } from './deferred.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
-import { awaitSuccess } from './failed-items.js';
 import { recordCause, toRefusal } from './fit/causes.js';
 import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './second-attempts.js';
@@ -115,14 +104,14 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
   finishDeferred(state);
   switch (event.kind) {
     case 'jobChanged':
-      state.loads.add(event.job);
+      state.outbox.loads.add(event.job);
       return;
     case 'jobCreated':
       return onJobCreated(state, event, now);
     case 'itemsAdded':
       return onItemsAdded(state, event.job, event, now);
     case 'allLoaded':
-      state.allLoaded = true;
+      state.jobs.allLoaded = true;
       return;
     case 'jobLoaded':
       return onJobLoaded(state, event, now);
@@ -154,10 +143,7 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
     case 'advanced':
       return onAdvanced(state, event, now);
     case 'connection':
-      state.connected = event.up;
-      // After a reconnect, nodes get one full timeout to send a heartbeat before they can be considered lost.
-      if (event.up) state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
-      return;
+      return state.detector.setConnected(event.up, now);
     case 'tick':
       return expireSilentNodes(state, event.at ?? now);
     default:
@@ -174,9 +160,10 @@ function onJobCreated(
   const id = record.spec.job;
   if (state.jobs.has(id)) return;
   const job = new TrackedJob(record, { committed: 0, failed: 0, open: 0 });
-  keepLines(job, 0, record.items, lines);
+  job.input.add({ from: 0, to: record.items, lines }, record.cut);
   setDeadline(job, now);
-  addJob(state, job);
+  state.jobs.add(job);
+  state.agenda.add(id);
   if (part !== undefined) addStartedPart(state, job, part, now);
 }
 
@@ -184,10 +171,13 @@ function onJobCreated(
 function onItemsAdded(state: AssignerState, id: JobId, added: AddedItems, now: number): void {
   const job = state.jobs.get(id);
   if (job !== undefined && added.to <= job.record.items) return;
-  if (job?.record.items !== added.from || job.reload !== undefined) return void state.loads.add(id);
-  addItems(job, added);
+  if (job?.record.items !== added.from || job.reads.isReloading) return void state.outbox.loads.add(id);
+  const { cut } = job.record;
+  job.input.add(added, cut);
+  job.record = { ...job.record, items: added.to, cut: added.part === undefined ? cut : added.to };
+  job.progress.isDue = true;
   if (added.part !== undefined) addStartedPart(state, job, added.part, now);
-  state.changed.add(id);
+  state.agenda.add(id);
 }
 
 function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now: number): void {
@@ -206,8 +196,8 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
     return startReload(state, finished.attempt.job, 'unprovenReport');
   if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
   recordRun(state, job, finished, now);
-  job.storeErrors = undefined;
-  state.changed.add(finished.attempt.job);
+  job.storeErrors.clear();
+  state.agenda.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
   if (part === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
@@ -242,7 +232,7 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   const live = job.parts.get(finished.attempt.part)?.live.get(finished.attempt.attempt);
   if (live === undefined) return;
   const { incompatible, reason = 'returned by its node', unstarted } = finished;
-  if (job.stopping !== undefined) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  if (job.stop.isWaiting) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   else if (finished.isTakenBack === true && live.copy === 'trial') finishTakeBack(state, job, live, now);
   else if (incompatible !== undefined) {
     if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
@@ -285,7 +275,7 @@ function returnPart(
       applyFit(state, job, live.node, { kind: 'returned', attempt: toAttemptKey(live.ref), reason: cause }, now);
     if (part.returned >= state.config.returnsMax) {
       const message = `no node could run ${describePart(part.part)} in ${part.returned} tries. The last reason: ${reason}`;
-      job.fatal ??= { ...cause, message, part: part.part };
+      job.results.fail({ ...cause, message, part: part.part });
     }
   }
   endAttempt(state, live, reason, now, { unstarted, cause: 'returned', isReturn: true });
@@ -295,7 +285,7 @@ function returnPart(
 function onAttemptsRejected(state: AssignerState, event: RefusedAttempts, now: number): void {
   const node = state.nodes.get(event.node);
   if (node === undefined) return;
-  setCapacity(state, node, { draining: true });
+  state.nodes.setCapacity(node, { draining: true });
   for (const ref of event.attempts) {
     const live = node.live.get(toAttemptKey(ref));
     if (live !== undefined) endAttempt(state, live, event.reason, now, { cause: 'returned' });
@@ -308,14 +298,14 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   // True if the job was reloaded after this request was sent. The reply is then outdated.
   const isLate = !job.advancing;
   job.advancing = false;
-  state.changed.add(event.job);
+  state.agenda.add(event.job);
   if (event.outcome === 'partsOpen' && event.unlessDone === true && awaitSuccess(job, now)) return;
   if (event.outcome !== 'advanced') return reloadAfterError(state, event.job, event.refusal, now);
-  job.storeErrors = undefined;
+  job.storeErrors.clear();
   if (event.record === undefined || event.record.finishedAt !== undefined) return removeJob(state, event.job, now);
   if (isLate) return startReload(state, event.job, 'lateReply');
   takeChangedOptions(job, event.record, now);
   job.record = { ...event.record, spec: job.record.spec, cut: Math.max(event.record.cut, job.record.cut) };
-  job.progressed = true;
+  job.progress.isDue = true;
   for (const part of event.parts) addPart(state, job, part, now);
 }

@@ -1,16 +1,11 @@
 import { type CommittedAttempt, type Failure, getOpenInput } from '@das/contracts';
-import { type TrackedJob, countFailedItems } from './state.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import { hopelessFailures } from './tracker/job-results.js';
 
 /*
  * Decides what happens to a job whose items failed. Normally, all items run. After that, the option `tolerate` decides whether the job
  * succeeds.
  */
-
-/**
- * Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. For a command such
- * as `grep`, a failure is an ordinary answer. So there, only its first items count, and only if the shell could not run them.
- */
-export const hopelessFailures = 20;
 
 /** The failure of a job that fails because of its items. */
 export interface ItemFailure {
@@ -19,20 +14,9 @@ export interface ItemFailure {
   readonly unlessDone?: boolean;
 }
 
-/** Records failures that a commit has reported. */
-export function noteFailures(job: TrackedJob, failures: readonly Failure[]): void {
-  for (const failure of failures) {
-    const { code, item = Infinity } = failure;
-    if (job.firstFailure === undefined || item < (job.firstFailure.item ?? 0)) job.firstFailure = failure;
-    if (code === 'COMMAND_NOT_RUN' && item < hopelessFailures) job.notRun += 1;
-    // Further items would have their effects, and lose their output too.
-    if (code === 'OUTPUT_LOST') job.fatal ??= failure;
-  }
-}
-
 /** Returns the failure of the job if the job must fail now because of failed items. */
 export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
-  const failed = countFailedItems(job);
+  const failed = job.results.failed;
   if (isHopeless(job, failed)) {
     const hint = `the first ${failed} items failed and none succeeded, so the job ended early`;
     return { failure: describeFailure(job, failed, hint), unlessDone: true };
@@ -48,9 +32,8 @@ const reportMs = 500;
 
 /** Pauses a job until the report of a success that the store already has. Returns false if the job has already paused in vain. */
 export function awaitSuccess(job: TrackedJob, now: number): boolean {
-  if (job.storeErrors !== undefined) return false;
-  if (isHopeless(job, countFailedItems(job)))
-    job.storeErrors = { count: 1, refusals: 0, failure: undefined, pausedUntil: now + reportMs };
+  if (job.storeErrors.hasAny) return false;
+  if (isHopeless(job, job.results.failed)) job.storeErrors.pauseUntil(now + reportMs);
   return true;
 }
 
@@ -60,8 +43,8 @@ export function isHalted(job: TrackedJob): boolean {
   if (spec.options.halt === undefined) return false;
   const [, limit] = spec.options.halt.split('=');
   if (limit === undefined) return exceedsTolerance(job);
-  if (!limit.endsWith('%')) return countFailedItems(job) >= Number(limit);
-  return sealed && countFailedItems(job) >= Math.max(1, (Number.parseFloat(limit) * items) / 100);
+  if (!limit.endsWith('%')) return job.results.failed >= Number(limit);
+  return sealed && job.results.failed >= Math.max(1, (Number.parseFloat(limit) * items) / 100);
 }
 
 /**
@@ -76,7 +59,7 @@ function hasStopped(job: TrackedJob): boolean {
   return true;
 }
 
-const exceedsTolerance = (job: TrackedJob): boolean => countFailedItems(job) > countAllowed(job);
+const exceedsTolerance = (job: TrackedJob): boolean => job.results.failed > countAllowed(job);
 
 /** Returns how many items may fail. If `tolerate` is a share of the items, failures are unlimited until the number of items is final. */
 function countAllowed({ record }: TrackedJob): number {
@@ -90,11 +73,11 @@ function countAllowed({ record }: TrackedJob): number {
  * the script works at all. Otherwise, a wrong script would run many more items before the job ends.
  */
 export const mustRetryFirst = (job: TrackedJob): boolean =>
-  job.retrying > 0 && isHopeless(job, countFailedItems(job) + job.retrying);
+  job.parts.retrying > 0 && isHopeless(job, job.results.failed + job.parts.retrying);
 
-function isHopeless({ counts, record, notRun }: TrackedJob, failed: number): boolean {
-  if (record.spec.command !== undefined && notRun < hopelessFailures) return false;
-  if (failed < hopelessFailures || counts.committed > (record.kept ?? 0)) return false;
+function isHopeless({ results, record }: TrackedJob, failed: number): boolean {
+  if (record.spec.command !== undefined && results.notRun < hopelessFailures) return false;
+  if (failed < hopelessFailures || results.committed > (record.kept ?? 0)) return false;
   // The items of an open job are separate calls, so the first ones say nothing about the next.
   if (getOpenInput(record.spec) !== undefined) return false;
   const { tolerate } = record.spec.options;
@@ -105,8 +88,8 @@ function isHopeless({ counts, record, notRun }: TrackedJob, failed: number): boo
 const hintCharsMax = 1_000;
 
 /** Returns the failure of the job: the failure of its first failed item, with a hint if more items failed. */
-function describeFailure({ firstFailure }: TrackedJob, failed: number, hint: string): Failure {
-  const first = firstFailure ?? { code: 'ITEM_FAILED', message: `${failed} items failed` };
+function describeFailure({ results }: TrackedJob, failed: number, hint: string): Failure {
+  const first = results.firstFailure ?? { code: 'ITEM_FAILED', message: `${failed} items failed` };
   return failed === 1
     ? first
     : { ...first, hint: [hint, first.hint].filter(Boolean).join('; ').slice(0, hintCharsMax) };

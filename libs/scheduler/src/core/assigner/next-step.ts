@@ -8,8 +8,7 @@ import {
 } from '@das/contracts';
 import { assertNever } from '@das/kernel';
 import { findItemFailure } from './failed-items.js';
-import type { TrackedJob } from './state.js';
-import { findStoreFailure } from './tracker/store-errors.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
 
 /**
  * The next action of the leader for a job: no action, save the part of a step, or change the state of the job. Parts of `map` are not
@@ -37,7 +36,7 @@ export function decideNextStep(job: TrackedJob): NextStep {
   const { cancelling } = job.record.spec;
   if (cancelling !== undefined)
     return { kind: 'advance', to: 'cancelled', parts: [], failure: createCancelFailure(cancelling.reason) };
-  const fatal = job.fatal ?? findStoreFailure(job);
+  const fatal = job.results.fatal ?? job.storeErrors.failure;
   const reason = fatal === undefined ? findItemFailure(job) : { failure: fatal };
   if (reason !== undefined) return { kind: 'advance', to: 'failed', parts: [], ...reason };
   switch (job.record.state) {
@@ -58,7 +57,7 @@ export function decideNextStep(job: TrackedJob): NextStep {
 }
 
 function decideAfterMain(job: TrackedJob): NextStep {
-  if (!job.ensured.has('main')) return ensure(job, 'main');
+  if (!job.parts.ensured.has('main')) return ensure(job, 'main');
   return job.parts.size === 0 ? successStep : noStep;
 }
 
@@ -80,7 +79,7 @@ function decideAfterMaps(job: TrackedJob): NextStep {
  */
 function decideAfterSteps(job: TrackedJob): NextStep {
   if (job.parts.size > 0) return noStep;
-  return job.ensured.has('gather') ? successStep : ensure(job, 'gather');
+  return job.parts.ensured.has('gather') ? successStep : ensure(job, 'gather');
 }
 
 const successStep: NextStep = { kind: 'advance', to: 'succeeded', parts: [] };
@@ -90,7 +89,7 @@ const successStep: NextStep = { kind: 'advance', to: 'succeeded', parts: [] };
  * job as stale, and the job is reloaded.
  */
 function ensure(job: TrackedJob, kind: PartKind): NextStep {
-  if (job.ensured.has(kind)) return noStep;
+  if (job.parts.ensured.has(kind)) return noStep;
   return { kind: 'save', part: createPart(job, kind, 0) };
 }
 

@@ -1,78 +1,27 @@
-import {
-  type Assignment,
-  type CommittedAttempt,
-  type JobSpec,
-  type NewPart,
-  type OpenPart,
-  type Pin,
-  limits,
-  mayOverlap,
-} from '@das/contracts';
+import { type CommittedAttempt, type OpenPart, type Pin, mayOverlap, toAttemptKey } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import {
-  type AssignerState,
-  type TrackedJob,
-  type LiveAttempt,
-  type TrackedPart,
-  toAttemptKey,
-  trackNode,
-} from './state.js';
-import { canEndWith } from '../first-assignment.js';
-import { getCutConfig, toBudgetMs } from './capacity/budget.js';
+import type { AssignerState } from './state.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import type { LiveAttempt } from './tracker/tracked-node.js';
+import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
 import type { EndCause } from './incidents.js';
 import { beginCopyAttempt } from './conditions/outlook.js';
-import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
-import { calculateTargetMs, updateItemCost } from './part-size.js';
-import { selectLines } from './conditions/added-items.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
-import { noteFailures } from './failed-items.js';
 import { mayHaveRunInPlace } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
-const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
-
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
-export function addPart(
-  state: AssignerState,
-  job: TrackedJob,
-  open: Omit<NewPart, 'job' | 'generation'> & Partial<OpenPart>,
-  now: number,
-): TrackedPart {
+export function addPart(state: AssignerState, job: TrackedJob, open: PartFacts, now: number): TrackedPart {
   const known = job.parts.get(open.part);
   if (known !== undefined) return known;
-  const part: TrackedPart = {
-    part: open.part,
-    kind: open.kind,
-    from: open.from,
-    to: open.to,
-    tries: open.tries,
-    avoid: open.avoid,
-    needsMemory: open.needsMemory === true,
-    returned: open.returns ?? 0,
-    hadSecond: open.hadSecond === true,
-    lastAttempt: open.lastAttempt ?? 0,
-    cooldownUntil: now + (open.cooldownMs ?? 0),
-    live: new Map(),
-    lostOn: open.lostOn,
-    copy: open.copy,
-    pin: open.pin,
-  };
-  job.parts.set(part.part, part);
-  countSuspicion(job, part, 1);
-  if (isRetry(part)) job.retrying += 1;
-  state.changed.add(job.record.spec.job);
-  if (part.kind !== 'map') job.ensured.add(part.kind);
+  const part = job.parts.add(open, now);
+  state.agenda.add(job.record.spec.job);
   for (const { attempt, node } of open.live ?? []) addAttempt(state, job, part, attempt, node, now);
   if (part.live.size === 0) job.pending.push(part, now);
   endAttemptsOnLostNodes(state, part, now);
   adoptAttempt(state, job, part, now);
   return part;
-}
-
-function countSuspicion({ suspicions }: TrackedJob, { pin }: TrackedPart, change: 1 | -1): void {
-  const node = pin?.suspicion?.node;
-  if (node !== undefined) suspicions.set(node, (suspicions.get(node) ?? 0) + change);
 }
 
 /**
@@ -83,11 +32,12 @@ export function adoptAttempt(state: AssignerState, job: TrackedJob, part: Tracke
   const { lostOn, lastAttempt: attempt } = part;
   if (lostOn === undefined) return;
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
-  const reported = state.nodes.get(lostOn)?.reported.get(toAttemptKey(ref));
-  if (reported === undefined || reported.usesLocks === true || state.lost.has(lostOn) || part.live.size > 0) return;
+  const reported = state.nodes.get(lostOn)?.reports.attempts.get(toAttemptKey(ref));
+  if (reported === undefined || reported.usesLocks === true || state.detector.lost.has(lostOn) || part.live.size > 0)
+    return;
   job.pending.delete(part);
   addAttempt(state, job, part, attempt, lostOn, now);
-  state.changed.add(ref.job);
+  state.agenda.add(ref.job);
 }
 
 /**
@@ -102,7 +52,7 @@ export const runsOnce = ({ jobs }: AssignerState, { ref }: LiveAttempt): boolean
 
 /** Returns whether the attempt is a command that runs once and possibly still runs on its lost node. */
 export const mayReturn = (state: AssignerState, live: LiveAttempt, now: number): boolean =>
-  runsOnce(state, live) && now - (state.lost.get(live.node)?.at ?? now) < commandReturnMs;
+  runsOnce(state, live) && now - (state.detector.lost.get(live.node)?.at ?? now) < commandReturnMs;
 
 /**
  * Ends the attempts of the part that were assigned to lost nodes. A new leader may learn that a node is lost before it loads the parts of
@@ -110,7 +60,7 @@ export const mayReturn = (state: AssignerState, live: LiveAttempt, now: number):
  */
 function endAttemptsOnLostNodes(state: AssignerState, part: TrackedPart, now: number): void {
   for (const live of [...part.live.values()]) {
-    const lost = state.lost.get(live.node);
+    const lost = state.detector.lost.get(live.node);
     if (lost !== undefined && !mayReturn(state, live, now))
       endAttempt(state, live, lost.reason, now, { cause: 'nodeLost' });
   }
@@ -126,7 +76,7 @@ export function addAttempt(
   now: number,
 ): LiveAttempt {
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
-  const tracked = trackNode(state, node, now);
+  const tracked = state.nodes.track(node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
   const onCopy = beginCopyAttempt(job, part, node, now);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
@@ -135,12 +85,8 @@ export function addAttempt(
   part.hadSecond ||= live.isSecond;
   part.lostOn = undefined;
   part.live.set(attempt, live);
-  tracked.live.set(toAttemptKey(ref), live);
-  state.rooms.markChanged(tracked);
-  state.liveAttempts += 1;
-  job.liveAttempts += 1;
+  state.nodes.addAttempt(tracked, live);
   job.attempts.add(live);
-  job.liveSlots += live.slots;
   return live;
 }
 
@@ -148,11 +94,10 @@ export function addAttempt(
 export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: number): void {
   const job = slots === live.slots ? undefined : state.jobs.get(live.ref.job);
   if (job === undefined) return;
-  job.liveSlots += slots - live.slots;
-  live.slots = slots;
-  state.changed.add(live.ref.job);
+  job.attempts.resize(live, slots);
+  state.agenda.add(live.ref.job);
   const node = state.nodes.get(live.node);
-  if (node !== undefined) state.rooms.markChanged(node);
+  if (node !== undefined) state.nodes.rooms.markChanged(node);
 }
 
 /** Adds a part that the store has assigned. Its attempt continues `before`, or is the only one of its job. */
@@ -171,13 +116,9 @@ export function addStartedPart(
 
 /** Removes an attempt from its node, and from the counts of its job. */
 function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
-  const node = state.nodes.get(live.node);
-  if (node?.live.delete(toAttemptKey(live.ref)) === true) state.rooms.markChanged(node);
-  state.liveAttempts -= 1;
-  job.slowAttempts.delete(live);
-  job.liveAttempts -= 1;
+  state.nodes.deleteAttempt(live);
   job.attempts.delete(live);
-  job.liveSlots -= live.slots;
+  job.progress.slowAttempts.delete(live);
 }
 
 /** Removes a live attempt. Its part becomes pending if this was the last live attempt. Unknown attempts are ignored. */
@@ -187,21 +128,18 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
   if (job === undefined || part === undefined || !part.live.delete(live.ref.attempt)) return;
   releaseAttempt(state, job, live);
   part.former = live;
-  state.changed.add(live.ref.job);
-  if (part.live.size === 0 && !job.repairs.has(part.part)) job.pending.push(part, now);
+  state.agenda.add(live.ref.job);
+  if (part.live.size === 0 && !job.reads.repairs.has(part.part)) job.pending.push(part, now);
   outdateReads(state, job, part.part);
 }
 
 /** Removes an open part with all its attempts, because it was committed, it failed, or its job was removed. */
 export function removePart(state: AssignerState, job: TrackedJob, part: TrackedPart): void {
   for (const live of part.live.values()) releaseAttempt(state, job, live);
-  state.changed.add(job.record.spec.job);
+  state.agenda.add(job.record.spec.job);
   part.live.clear();
-  if (job.parts.delete(part.part)) {
-    countSuspicion(job, part, -1);
-    if (isRetry(part)) job.retrying -= 1;
-  }
-  job.repairs.delete(part.part);
+  job.parts.delete(part.part);
+  job.reads.repairs.delete(part.part);
   job.pending.delete(part);
 }
 
@@ -235,19 +173,10 @@ export function endAttempt(
   };
   const part = job?.parts.get(ref.part);
   const pinned =
-    job && part && pinPart(job, part, pin ?? (!unstarted && mayHaveRunInPlace(job, live) ? {} : undefined));
-  state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
+    job && part && job.parts.pin(part, pin ?? (!unstarted && mayHaveRunInPlace(job, live) ? {} : undefined));
+  state.outbox.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
   if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);
-}
-
-/** Returns the change that the store must save. A plain pin does not replace a suspicion. */
-function pinPart(job: TrackedJob, part: TrackedPart, pin: Pin | undefined): { pin: Pin } | undefined {
-  if (pin === undefined || (part.pin !== undefined && pin.suspicion === undefined)) return undefined;
-  countSuspicion(job, part, -1);
-  part.pin = pin;
-  countSuspicion(job, part, 1);
-  return { pin };
 }
 
 /**
@@ -255,15 +184,12 @@ function pinPart(job: TrackedJob, part: TrackedPart, pin: Pin | undefined): { pi
  * job has failed. So if this leader crashes earlier, the next leader also fails the job.
  */
 function loseCommand(state: AssignerState, job: TrackedJob, live: LiveAttempt, reason: string): void {
-  job.fatal ??= {
+  job.results.fail({
     code: 'COMMAND_LOST',
-    message: `${live.node}: ${reason}. The result of the command is unknown, and it was not started again`.slice(
-      0,
-      limits.messageChars,
-    ),
+    message: `${live.node}: ${reason}. The result of the command is unknown, and it was not started again`,
     node: live.node,
     hint: 'check what the command has done, and run it again if that is safe',
-  };
+  });
   const part = job.parts.get(live.ref.part);
   if (part !== undefined) removePart(state, job, part);
 }
@@ -281,95 +207,18 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
     removePart(state, job, part);
   }
   state.jobs.delete(id);
-  state.loads.delete(id);
+  state.outbox.loads.delete(id);
   forgetReady(state, id, now);
   if (stopping && nodes.size > 0) state.stopping.set(id, nodes);
 }
 
-function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
-  job.msPerItem = updateItemCost(job, items, busyMs);
-  job.measuredItems = Math.max(job.measuredItems, items);
-  job.itemTimes.add(items, busyMs, job.record.spec.options.itemsPerSlot);
-}
-
 /** Updates the counts of the job after a commit. `isTypical` is false if its duration must not change the estimate. */
 export function updateCounts(job: TrackedJob, finished: CommittedAttempt, isTypical: boolean): void {
-  if (finished.kind === 'map') {
-    job.counts = {
-      ...job.counts,
-      committed: job.counts.committed + finished.items,
-      failed: job.counts.failed + finished.failed.length,
-    };
-    if (isTypical) recordItemCost(job, finished.items, finished.busyMs);
-  } else if (finished.failed[0] !== undefined) job.fatal ??= finished.failed[0];
-  noteFailures(job, finished.failed);
-  job.fatal ??= finished.fatal;
+  job.results.addCommit(finished);
+  if (finished.kind === 'map' && isTypical)
+    job.times.add(finished.items, finished.busyMs, job.record.spec.options.itemsPerSlot);
   if (finished.sealed !== undefined) {
     job.record = { ...job.record, sealed: true, items: finished.sealed.items, state: 'running' };
   }
-  job.progressed = true;
-}
-
-/** Returns whether the job can succeed as soon as this part is committed. The store checks this again. */
-function isLast({ record, parts, ensured }: TrackedJob, { kind }: TrackedPart): boolean {
-  if (parts.size > 1 || record.cut < record.items || (kind === 'gather' && !ensured.has('gather'))) return false;
-  return canEndWith(record, kind);
-}
-
-/**
- * Ratio of the time slice of a part to the expected duration of the part. It is small, so that a slow slot soon returns the items that it
- * has not started. Other slots then run these items.
- */
-const sliceFactor = 1.5;
-
-/** Returns false for a command that reads many items at a time. If it stopped, it would lose the items that it has not finished. */
-export const canStopBetweenItems = ({ command }: JobSpec): boolean => command === undefined || command.perItem;
-
-/**
- * Maximum number of parts for each slot into which the rest of a part is divided. A few slow items predict little about the next ones, and
- * each part has a cost. If the next items are slow too, the time slices of the new parts divide them again.
- */
-const restPartsPerSlot = 2;
-/** The rests of all live attempts of a job become about this many parts at most, because the leader keeps each open part in memory. */
-const restPartsMax = 32_000;
-
-/** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
-function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPart): Assignment['timeSlice'] {
-  if (part.kind !== 'map' || job.record.spec.options.itemsPerPart !== undefined) return undefined;
-  const config = getCutConfig(state, job);
-  const { firstMs, leastMs } = config;
-  const { itemsPerSlot } = job.record.spec.options;
-  const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.msPerItem }, config);
-  const slots = Math.max(1, countUsableSlots(state, job));
-  const partsMax = Math.min(restPartsPerSlot * slots, Math.max(2, Math.floor(restPartsMax / job.liveAttempts)));
-  // If a first part has a rest, its job is large enough for all slots.
-  const partMs = job.msPerItem === undefined ? Math.max(targetMs, toBudgetMs(state, slots)) : targetMs;
-  const rest = { partMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
-  if (job.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), ...rest };
-  const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.msPerItem));
-  return { runMs: sliceFactor * expectedMs, ...rest };
-}
-
-export function toAssignment(state: AssignerState, job: TrackedJob, part: TrackedPart, live: LiveAttempt): Assignment {
-  const { spec, generation, sealed, items } = job.record;
-  const lines = part.kind === 'map' ? selectLines(job, part.from, part.to) : undefined;
-  return {
-    job: spec.job,
-    generation,
-    part: part.part,
-    attempt: live.ref.attempt,
-    kind: part.kind,
-    from: part.from,
-    to: part.to,
-    tries: part.tries,
-    ...(sealed ? { items } : {}),
-    ...(lines === undefined ? {} : { lines }),
-    ...(live.slots === 1 ? {} : { slots: live.slots }),
-    ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
-    ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
-    ...(live.copy === undefined ? {} : { copy: live.copy, ...job.fits.describeTrial(live.node) }),
-    ...(isLast(job, part) ? { mayEndJob: true } : {}),
-    // A second attempt must reach the slow item, so it has no time slice.
-    ...(live.isSecond ? { second: true } : { timeSlice: createTimeSlice(state, job, part) }),
-  };
+  job.progress.isDue = true;
 }

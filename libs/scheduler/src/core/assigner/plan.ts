@@ -1,4 +1,13 @@
-import type { Assignment, AttemptRef, EndedAttempt, Failure, JobSpec, JobState, NewPart } from '@das/contracts';
+import {
+  type Assignment,
+  type AttemptRef,
+  type EndedAttempt,
+  type Failure,
+  type JobSpec,
+  type JobState,
+  type NewPart,
+  toAttemptKey,
+} from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
 import { NodeChooser } from './capacity/choose-node.js';
@@ -8,37 +17,24 @@ import { planNextParts } from './copies/next-parts.js';
 import { explainIdleCopies } from './copies/idle-copies.js';
 import { planTakeBacks } from './copies/take-backs.js';
 import { createPart, decideNextStep } from './next-step.js';
-import {
-  type AssignerState,
-  type TrackedJob,
-  type LiveAttempt,
-  type Note,
-  type RangeRead,
-  type StopRequest,
-  type TrackedNode,
-  type TrackedPart,
-  countFailedItems,
-  toAttemptKey,
-} from './state.js';
-import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
+import type { AssignerState } from './state.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import { type LiveAttempt, type TrackedNode, countFree } from './tracker/tracked-node.js';
+import type { Note, StopRequest, Outbox } from './tracker/outbox.js';
+import type { RangeRead } from './tracker/job-reads.js';
+import type { TrackedPart } from './tracker/job-parts.js';
+import { addAttempt, addPart, resizeAttempt } from './parts.js';
+import { toAssignment, canStopBetweenItems } from './assignments.js';
 import { applyFit } from './fit/reports.js';
 import { hasNodeInPlace, reviewFits } from './fit/verdict.js';
 import { calculatePartItems } from './part-size.js';
-import { finishDeferred, takeDrops, takeEnded, takeFits } from './plan-limits.js';
-import {
-  forgetReady,
-  listJobsToReview,
-  findNextPending,
-  findPendingFor,
-  updateReady,
-} from './conditions/ready-jobs.js';
+import { finishDeferred } from './deferred.js';
+import { forgetReady, findNextPending, findPendingFor, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
-import { countFree } from './tracker/tracked-node.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSecondAttempts } from './second-attempts.js';
 import { awaitFinishedItems } from './stopping.js';
-import { isPaused } from './tracker/store-errors.js';
 
 /**
  * The next actions of the service. The service first saves the changes in one transaction, then sends the assignments, and then requests
@@ -51,7 +47,7 @@ export interface Plan {
     AttemptRef & { readonly node: NodeId; readonly isSecond?: boolean; readonly copy?: Assignment['copy'] }
   >;
   readonly ended: EndedAttempt[];
-  readonly fits: AssignerState['unsavedFits'];
+  readonly fits: Outbox['unsavedFits'];
   readonly sends: Send[];
   readonly drops: StopRequest[];
   readonly advances: Advance[];
@@ -88,16 +84,16 @@ export function plan(state: AssignerState, now: number): Plan {
     parts: [],
     cuts: [],
     attempts: [],
-    ended: takeEnded(state),
+    ended: state.outbox.takeEnded(state.config.batchMax),
     fits: [],
     sends: [],
     drops: [],
     advances: [],
-    loads: [...state.loads],
+    loads: [...state.outbox.loads],
     rangeReads: takeRangeReads(state),
     notes: [],
   };
-  state.loads.clear();
+  state.outbox.loads.clear();
   resend(state, planned);
   const copied = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
@@ -107,22 +103,17 @@ export function plan(state: AssignerState, now: number): Plan {
     planTakeBacks(state, job, now);
     explainIdleCopies(state, job);
   }
-  planned.drops.push(...takeDrops(state));
+  planned.drops.push(...state.outbox.takeStops());
   planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
-  planned.notes.push(...state.notes.splice(0));
-  planned.fits.push(...takeFits(state));
-  state.isPlanFull = isFull(state, planned) || state.ending.length + state.unsavedFits.length > 0;
+  planned.notes.push(...state.outbox.notes.splice(0));
+  planned.fits.push(...state.outbox.takeFits());
+  state.outbox.isPlanFull = isFull(state, planned) || state.outbox.ending.length + state.outbox.unsavedFits.length > 0;
   return planned;
 }
 
 /** Returns whether a plan has something to do after heartbeats. Most heartbeats only confirm what the leader knows. */
-export function needsPlan(state: AssignerState, now: number): boolean {
-  const { changed, watched, loads, ending, resend: lost, stops, notes } = state;
-  const tasks = changed.size + watched.size + loads.size + ending.length + lost.length + stops.length + notes.length;
-  return (
-    tasks > 0 || state.isPlanFull || state.reviews.leastRank <= now || (state.rooms.hasChanges && !state.ready.isEmpty)
-  );
-}
+export const needsPlan = ({ agenda, outbox, watched, nodes, ready }: AssignerState, now: number): boolean =>
+  agenda.hasDue(now) || outbox.needsPlan || watched.size > 0 || (nodes.rooms.hasChanges && !ready.isEmpty);
 
 /** A plan with this many assignment requests is full, because the service sends all of them without a pause. */
 const sendsMax = 500;
@@ -133,7 +124,7 @@ const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): bo
 /** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with copies. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
   const copied: TrackedJob[] = [];
-  for (const id of listJobsToReview(state, now)) {
+  for (const id of state.agenda.listDue(now)) {
     if (planned.parts.length >= state.config.batchMax) break;
     const job = state.jobs.get(id);
     if (job === undefined) {
@@ -199,10 +190,10 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, co
  * saved their assignments.
  */
 function resend(state: AssignerState, planned: Plan): void {
-  for (const live of state.resend.splice(0)) {
+  for (const live of state.outbox.resend.splice(0)) {
     const job = state.jobs.get(live.ref.job);
-    if (job === undefined || job.reload !== undefined || job.repairs.has(live.ref.part)) continue;
-    if (job.stopping !== undefined) continue;
+    if (job === undefined || job.reads.isReloading || job.reads.repairs.has(live.ref.part)) continue;
+    if (job.stop.isWaiting) continue;
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
     if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
@@ -226,7 +217,7 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
 }
 
 function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
-  if (job.reload !== undefined || job.advancing || isPaused(job, now)) return;
+  if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now)) return;
   failLateJob(state, job, now);
   reviewFits(state, job, now);
   const next = decideNextStep(job);
@@ -238,7 +229,7 @@ function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: n
     job.advancing = true;
     const { spec, generation } = job.record;
     const { to, parts, failure, unlessDone } = next;
-    const failed = countFailedItems(job);
+    const failed = job.results.failed;
     planned.advances.push({ job: spec.job, generation, to, parts, failure, failed, unlessDone });
   }
 }
@@ -286,9 +277,9 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
     // A slow copy gets a smaller share of the last items, so that it ends with the other nodes.
     slots: countUsableSlots(state, job) / (job.fits.hasNodeInPlace ? (job.fits.scores.getPace(node) ?? 1) : 1),
     openParts: job.parts.size,
-    msPerItem: job.msPerItem,
-    measuredItems: job.measuredItems,
-    bytesPerItem: job.bytesPerItem,
+    msPerItem: job.times.msPerItem,
+    measuredItems: job.times.measuredItems,
+    bytesPerItem: job.input.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
     // The first items of a copy wait for its files, and no recall frees the items behind them.
     fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),

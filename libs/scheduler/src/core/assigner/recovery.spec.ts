@@ -61,7 +61,7 @@ describe('loading many open parts', () => {
   it('keeps one record for each open part and deletes the records of ended parts', () => {
     const s = loadParts(openParts(1_000, true));
     const job = [...s.state.jobs.values()][0]!;
-    const countParts = () => [job.parts.size, job.liveAttempts, job.pending.size];
+    const countParts = () => [job.parts.size, job.attempts.count, job.pending.size];
     const onNodes = () => [...s.state.nodes.values()].reduce((sum, { live }) => sum + live.size, 0);
     expect([...countParts(), onNodes()]).toEqual([1_000, 1_000, 0, 1_000]);
     s.do({ kind: 'nodeLost', node: nodes[0]!, reason: 'gone' });
@@ -69,7 +69,7 @@ describe('loading many open parts', () => {
     for (const { live } of [...job.parts.values()])
       for (const { ref, node } of [...live.values()]) s.finish({ ...ref, node });
     expect([...countParts(), onNodes()]).toEqual([200, 0, 200, 0]);
-    expect([s.state.ending, s.state.resend, s.state.stopping.size]).toEqual([[], [], 0]);
+    expect([s.state.outbox.ending, s.state.outbox.resend, s.state.stopping.size]).toEqual([[], [], 0]);
   });
 });
 
@@ -94,6 +94,6 @@ describe('reports of a node that does not own the attempt', () => {
     scenario.finish({ ...attempt, attempt: number }, report);
     const job = scenario.state.jobs.get(attempt.job);
     expect(job?.parts.get(attempt.part)?.live.get(1)?.node).toBe(nodes[0]);
-    expect(job?.reload !== undefined || job?.repairs.size === 1).toBe(isRead);
+    expect(job?.reads.reload !== undefined || job?.reads.repairs.size === 1).toBe(isRead);
   });
 });

@@ -1,6 +1,13 @@
 import type { ExecutorHeartbeat, JobSpec, NodeAttempt } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../../testing/assigner.scenario.js';
+import {
+  Scenario,
+  createHeartbeat,
+  createJobRecord,
+  noFunctions,
+  openPart,
+  widen,
+} from '../../testing/assigner.scenario.js';
 import type { Plan } from './plan.js';
 import { ItemTimes } from './tracker/item-times.js';
 
@@ -47,7 +54,7 @@ describe('a slow item', () => {
     const { attempts, sends, notes, ended, drops } = job.runFor(2_000, {}, { slots: 4 });
     expect(attempts).toMatchObject([{ part: 'map:1-2', attempt: 2, node: 'node-2' }]);
     expect(sends[0]?.assignments).toMatchObject([{ second: true }]);
-    expect(sends[0]?.assignments[0]?.timeSlice).toBeUndefined();
+    expect(widen(sends[0]?.assignments[0])?.timeSlice).toBeUndefined();
     expect(notes[0]?.message).toMatch(/^item 2 has run for 2 s on node-1, so it also starts on node-2/);
     expect([ended, drops]).toEqual([[], []]);
     expect(job.runFor(99_000, { itemMs: 99_000 }, { slots: 4 }).attempts).toEqual([]);
@@ -168,7 +175,7 @@ describe('a part with two attempts', () => {
   it.each([0, 1])('stops the other attempt when one commits: %i', (winner) => {
     const [{ node, part, attempt }, won] = winner === 0 ? [second, job.first] : [job.first, second];
     expect(job.finish(won).drops).toMatchObject([{ node, attempts: [{ part, attempt }] }]);
-    expect(job.state.jobs.get(won.job)?.counts.committed).toBe(2);
+    expect(job.state.jobs.get(won.job)?.results.committed).toBe(2);
   });
 
   it('ends an attempt whose failure the store has rejected, and starts no third one', () => {

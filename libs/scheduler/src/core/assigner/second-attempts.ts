@@ -6,16 +6,10 @@ import { findRoom } from './conditions/room.js';
 import { canAssign } from './fit/admission.js';
 import { isHeld } from './fit/transitions.js';
 import { addAttempt, endAttempt } from './parts.js';
-import { countFree } from './tracker/tracked-node.js';
-import {
-  type AssignerState,
-  type ItemProgress,
-  type LiveAttempt,
-  type TrackedJob,
-  type TrackedNode,
-  type TrackedPart,
-  notify,
-} from './state.js';
+import { countFree, type ItemProgress, type LiveAttempt, type TrackedNode } from './tracker/tracked-node.js';
+import type { AssignerState } from './state.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import type { TrackedPart } from './tracker/job-parts.js';
 
 /*
  * Starts a slow item once more in a slot that nothing else needs. The first attempt continues, and the store accepts the first commit.
@@ -79,8 +73,8 @@ export function planSecondAttempts(
 
 function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs: number, now: number): boolean {
   if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
-  if (job.repairs.has(part.part)) return false;
-  const medianMs = job.itemTimes.findMedian();
+  if (job.reads.repairs.has(part.part)) return false;
+  const medianMs = job.times.findMedian();
   // A command that reads many items at a time does not report which of them it is working on.
   const items = job.record.spec.command?.perItem === false ? part.to - part.from : 1;
   return medianMs !== undefined && itemMs >= Math.max(slowFactor * medianMs * items, getBudgetMs(state, job));
@@ -104,7 +98,7 @@ function startSecond(
 ): Located {
   const { job, part } = first;
   const age = `${nameItem(part.from + items)} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
-  notify(state, job, `${age}, so it also starts on ${node.node}; the first result counts`);
+  state.outbox.notify(job.record.spec.job, `${age}, so it also starts on ${node.node}; the first result counts`);
   return { job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) };
 }
 
@@ -124,7 +118,7 @@ function findSpareNode(
     mayRunTwice(job, node) &&
     !nodes.isReserved(node);
   const rank = (node: TrackedNode): number => (node === first ? 0 : countFree(node));
-  const best = state.rooms.listBest((node) => node !== first && isSpare(node));
+  const best = state.nodes.rooms.listBest((node) => node !== first && isSpare(node));
   return best.filter(isSpare).sort((one, other) => rank(other) - rank(one) || one.order - other.order)[0];
 }
 
@@ -132,7 +126,7 @@ function findSpareNode(
 function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live }: Located, now: number): void {
   if (part.live.size < 2 || !(nodes.isReserved(node) || needsSlot(state, node, now))) return;
   part.hadSecond = false;
-  state.stops.push({ node: node.node, attempts: [live.ref] });
+  state.outbox.stops.push({ node: node.node, attempts: [live.ref] });
   endAttempt(state, live, spareReasons.displaced, now, { cause: 'gaveWay' });
 }
 
@@ -145,6 +139,7 @@ function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: numbe
 }
 
 /** Stops the other attempts of a part that the attempt `winner` has committed. The store has already ended them. */
-export function stopLosers({ stops }: AssignerState, part: TrackedPart, winner: number): void {
-  for (const { node, ref } of part.live.values()) if (ref.attempt !== winner) stops.push({ node, attempts: [ref] });
+export function stopLosers({ outbox }: AssignerState, part: TrackedPart, winner: number): void {
+  for (const { node, ref } of part.live.values())
+    if (ref.attempt !== winner) outbox.stops.push({ node, attempts: [ref] });
 }

@@ -1,5 +1,8 @@
 import { countNeededSlots, fitsAnySlot, getHostSlots, isWithheld, limits } from '@das/contracts';
-import { type AssignerState, type TrackedJob, type TrackedNode, type TrackedPart, countOnce } from './state.js';
+import type { AssignerState } from './state.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import type { TrackedNode } from './tracker/tracked-node.js';
+import type { TrackedPart } from './tracker/job-parts.js';
 
 /** Fractions of a slot are multiples of this one. It is a power of two, so that their sums are exact. */
 const slotStep = 2 ** -12;
@@ -17,7 +20,7 @@ const unnamed = {};
 /** Returns the size of the cluster as the job sees it: the sum of {@link countJobSlots}. */
 export function countOfferedSlots(state: AssignerState, job: TrackedJob): number {
   const { hosts, placement } = job.record.spec.options;
-  return countOnce(state, hosts ?? placement ?? unnamed, (node) => countJobSlots(job, node));
+  return state.nodes.countOnce(hosts ?? placement ?? unnamed, (node) => countJobSlots(job, node));
 }
 
 /**

@@ -6,18 +6,23 @@ import { startRepair } from './conditions/repairs.js';
 import { restoreFits } from './fit/reports.js';
 import { createPart } from './next-step.js';
 import { addPart, removeJob, removePart } from './parts.js';
-import { forEachInSteps } from './plan-limits.js';
-import { type AssignerState, type RangeRead, TrackedJob, addJob } from './state.js';
-import { recordStoreError, refusalsMax } from './tracker/store-errors.js';
+import { forEachInSteps } from './deferred.js';
+import type { AssignerState } from './state.js';
+import type { RangeRead } from './tracker/job-reads.js';
+import { TrackedJob } from './tracker/tracked-job.js';
 
 /* Compares the jobs of the leader with the stored jobs, and replaces a range or a whole job if its two versions differ. */
 
 /** Requests a reload of the job and its open parts. The job is not planned until the reload is complete. */
 export function startReload(state: AssignerState, id: JobId, cause: ReadCause): void {
-  const job = state.jobs.get(id);
-  if (job !== undefined) job.reload ??= { cause, changed: new Set(job.repairs.keys()) };
-  state.changed.add(id);
-  state.loads.add(id);
+  state.jobs.get(id)?.reads.beginReload(cause);
+  state.agenda.add(id);
+  state.outbox.loads.add(id);
+}
+
+function recordStoreError(state: AssignerState, job: TrackedJob, refusal: Failure | undefined, now: number): void {
+  const note = job.storeErrors.add(refusal, now);
+  if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
 }
 
 /** Reloads the job after a failed request to the store. `failure` is set if the request can never succeed. */
@@ -43,11 +48,11 @@ export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: 
   const { job: id, failure, unread } = event;
   if (unread === undefined) return reloadAfterError(state, id, failure, now);
   const job = state.jobs.get(id) ?? new TrackedJob(unread.record, unread.counts);
-  if (!state.jobs.has(id)) addJob(state, job);
+  state.jobs.add(job);
   recordStoreError(state, job, failure, now);
-  const mustFail = (job.storeErrors?.refusals ?? 0) >= refusalsMax;
-  job.reload = mustFail ? undefined : (job.reload ?? { cause: 'storeError', changed: new Set(job.repairs.keys()) });
-  state.changed.add(id);
+  if (job.storeErrors.failure === undefined) job.reads.beginReload('storeError');
+  else job.reads.reload = undefined;
+  state.agenda.add(id);
 }
 
 /** The store's reply to a request for the job. `parts` contains the open parts if the request asked for them. */
@@ -65,13 +70,16 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   const known = state.jobs.get(id);
   if (record.finishedAt !== undefined) return removeJob(state, id, now);
   if (known !== undefined && known.record.generation > record.generation) return;
-  if (known !== undefined && known.reload === undefined && known.record.generation === record.generation) {
+  if (known !== undefined && !known.reads.isReloading && known.record.generation === record.generation) {
     return refreshJob(state, known, event, now);
   }
   // The leader needs the parts of the job, but this reply does not contain them. So request the job again, with its parts.
-  if (parts === undefined) return void state.loads.add(id);
-  const first = state.allLoaded ? 'newJob' : 'newState';
-  state.incidents.push({ kind: 'jobRead', cause: known === undefined ? first : (known.reload?.cause ?? 'staleJob') });
+  if (parts === undefined) return void state.outbox.loads.add(id);
+  const first = state.jobs.allLoaded ? 'newJob' : 'newState';
+  state.incidents.push({
+    kind: 'jobRead',
+    cause: known === undefined ? first : (known.reads.reload?.cause ?? 'staleJob'),
+  });
   replaceWithStored(state, event, parts, now);
 }
 
@@ -80,16 +88,18 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   const { record } = event;
   const id = record.spec.job;
   const known = state.jobs.get(id);
-  const reloaded = known?.record.generation === record.generation ? known.reload : undefined;
-  const job = new TrackedJob(record, event.counts);
-  job.bytesPerItem = event.bytesPerItem;
+  const reloaded = known?.record.generation === record.generation ? known.reads.reload : undefined;
+  const job = new TrackedJob(record, event.counts, known);
+  job.input.bytesPerItem = event.bytesPerItem;
   setDeadline(job, now);
   if (known !== undefined) keepChangedOptions(known, job);
   // The reply is older than the items that an open job has received since.
-  if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.loads.add(id);
-  if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
-  else restoreFits(state, job, event.fits ?? [], now);
-  addJob(state, job);
+  if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.outbox.loads.add(id);
+  if (known === undefined) restoreFits(state, job, event.fits ?? [], now);
+  else forEachInSteps(state, [...known.parts.values()], (part) => removePart(state, known, part));
+  if (reloaded !== undefined) for (const kind of known?.parts.ensured ?? []) job.parts.ensured.add(kind);
+  state.jobs.add(job);
+  state.agenda.add(id);
   forEachInSteps(state, parts, (part) => {
     addPart(state, job, part, now);
     if (reloaded?.changed.has(part.part) === true) startRepair(state, job, part.part, 'outdated');
@@ -110,19 +120,16 @@ export interface RangeReply {
 export function onRangeRead(state: AssignerState, { read, reply, refusal }: RangeReply, now: number): void {
   const job = state.jobs.get(read.request.job);
   const part = job?.parts.get(read.part);
-  if (part === undefined || job?.repairs.get(read.part) !== read) return;
+  if (part === undefined || job?.reads.isLatest(read) !== true) return;
   if (reply?.counts === undefined || reply.more) {
     recordStoreError(state, job, refusal, now);
     return startReload(state, read.request.job, reply === undefined ? 'storeError' : 'staleJob');
   }
-  const { committed, failed, firstFailure, fatal } = reply.counts;
   removePart(state, job, part);
   for (const open of reply.parts)
     addPart(state, job, open, now).former ??= open.part === part.part ? part.former : undefined;
-  job.counts = { ...job.counts, committed: job.counts.committed + committed, failed: job.counts.failed + failed };
-  job.firstFailure ??= firstFailure;
-  job.fatal ??= fatal;
-  job.progressed = true;
+  job.results.addRange(reply.counts);
+  job.progress.isDue = true;
 }
 
 const getRevision = ({ spec }: JobRecord): number => spec.revision ?? 0;
@@ -155,18 +162,16 @@ function refreshJob(
   now: number,
 ): void {
   takeChangedOptions(job, record, now);
-  job.fatal ??= counts.fatal;
-  job.firstFailure ??= counts.firstFailure;
-  state.changed.add(record.spec.job);
-  job.failedStored = Math.max(job.failedStored, counts.failed);
+  job.results.refresh(counts);
+  state.agenda.add(record.spec.job);
   if (record.cut > job.record.cut) readNewParts(state, job, record.cut, now);
   if (hasMissedParts(job, counts, now)) startReload(state, record.spec.job, 'poll');
   // Ignore a record that was read before the last change of the job's state.
   if (stages.indexOf(record.state) < stages.indexOf(job.record.state) || record.items < job.record.items) return;
   if (job.record.sealed && !record.sealed) return;
   job.record = { ...record, spec: job.record.spec, cut: Math.max(record.cut, job.record.cut) };
-  job.bytesPerItem = bytesPerItem > 0 ? bytesPerItem : job.bytesPerItem;
-  job.progressed = true;
+  job.input.bytesPerItem = bytesPerItem > 0 ? bytesPerItem : job.input.bytesPerItem;
+  job.progress.isDue = true;
 }
 
 /** Reads the parts that the store has created for new items of an open job. Their announcement is late or lost. */
@@ -182,18 +187,3 @@ const countsLagMs = 2_000;
 /** Returns whether the store has open parts although the leader knows none, for example after a false report. */
 const hasMissedParts = ({ parts, advancing, fits }: TrackedJob, { open }: JobCounts, now: number): boolean =>
   open > 0 && parts.size === 0 && !advancing && now - (fits.ranAt ?? -Infinity) > countsLagMs;
-
-/**
- * Copies the measurements of a job to its reloaded version. The parts are not copied, because the reloaded version gets them from the
- * store.
- */
-function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob, sameGeneration: boolean): void {
-  forEachInSteps(state, [...before.parts.values()], (part) => removePart(state, before, part));
-  after.msPerItem = before.msPerItem;
-  after.storeErrors = before.storeErrors;
-  after.stopping = before.stopping;
-  after.itemTimes = before.itemTimes;
-  after.measuredItems = before.measuredItems;
-  after.fits = before.fits;
-  if (sameGeneration) for (const kind of before.ensured) after.ensured.add(kind);
-}

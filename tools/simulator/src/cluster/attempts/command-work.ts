@@ -1,4 +1,4 @@
-import type { ItemFailure } from '@das/contracts';
+import { type ItemFailure, findTimeSlice } from '@das/contracts';
 import { MapRows, divideRest, planRecovery, toAttemptKey, toCrashOutcome, toPartOutcome } from '@das/execution';
 import { createFailure, encodeText, formatItem, mapLine } from '../../script.js';
 import { submitterNode } from '../../workload.js';
@@ -82,7 +82,8 @@ export class CommandWork implements Work {
   }
 
   #startItem(): void {
-    const { to, timeSlice } = this.run.assignment;
+    const { to } = this.run.assignment;
+    const timeSlice = findTimeSlice(this.run.assignment);
     while (this.#item < to && this.#recovered.has(this.#item))
       this.#addResult(this.#recovered.get(this.#item) === true);
     const isOver = this.countFinished() > 0 && this.#measureBusyMs() >= (timeSlice?.runMs ?? Infinity);
@@ -122,7 +123,7 @@ export class CommandWork implements Work {
     const { assignment } = this.run;
     const busyMs = this.#measureBusyMs();
     const outcome = toPartOutcome(assignment, this.#item, this.#failures);
-    this.#report(divideRest(outcome, assignment, busyMs, assignment.timeSlice ?? { partMs: busyMs }));
+    this.#report(divideRest(outcome, assignment, busyMs, findTimeSlice(assignment) ?? { partMs: busyMs }));
   }
 
   #report(outcome: Worked['outcome']): void {

@@ -1,4 +1,4 @@
-import { type ItemFailure, limits } from '@das/contracts';
+import { type ItemFailure, limits, findTimeSlice, isSecondAttempt } from '@das/contracts';
 import {
   MapRows,
   PairRows,
@@ -98,8 +98,8 @@ export class MapWork implements Work {
 
   #work(): void {
     const { assignment, plan } = this.run;
-    const { from, to, tries, timeSlice } = assignment;
-    const runMs = timeSlice?.runMs ?? Number.POSITIVE_INFINITY;
+    const { from, to, tries } = assignment;
+    const runMs = findTimeSlice(assignment)?.runMs ?? Number.POSITIVE_INFINITY;
     this.#beganMs = this.run.executor.process.readClock();
     let [until, ms] = [from, 0];
     const mayStart = (): boolean => until < to && ms < runMs;
@@ -112,8 +112,10 @@ export class MapWork implements Work {
 
   /** An item is slow only in its first try. An odd item is quick in a second attempt, so that each of the two attempts can win. */
   #findDelayMs(item: number): number {
-    const { tries, second } = this.run.assignment;
-    return tries > 0 || (second === true && item % 2 === 1) ? 0 : (this.run.plan.delaysMs?.get(item) ?? 0);
+    const { assignment } = this.run;
+    return assignment.tries > 0 || (isSecondAttempt(assignment) && item % 2 === 1)
+      ? 0
+      : (this.run.plan.delaysMs?.get(item) ?? 0);
   }
 
   /** Divides the part, because `item` blocks it after the time slice. */
@@ -125,7 +127,7 @@ export class MapWork implements Work {
     if (outcome === undefined || end < item || failures.length >= limits.fullFailuresMax) return;
     this.#afterDivision = () => undefined;
     this.run.handleResult({
-      outcome: divideRest(outcome, assignment, ranMs, assignment.timeSlice ?? { partMs: ranMs }),
+      outcome: divideRest(outcome, assignment, ranMs, findTimeSlice(assignment) ?? { partMs: ranMs }),
       output,
     });
   }
@@ -147,7 +149,7 @@ export class MapWork implements Work {
             toPartOutcome(assignment, end, failures),
             assignment,
             busyMs,
-            assignment.timeSlice ?? { partMs: busyMs },
+            findTimeSlice(assignment) ?? { partMs: busyMs },
           );
     this.run.handleResult({ outcome, output });
   }

@@ -1,7 +1,8 @@
 import { getOpenInput } from '@das/contracts';
 import type { CutConfig } from '../part-size.js';
 import { countOfferedSlots } from '../slots.js';
-import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 
 /*
  * Limits the rate of parts, because each part costs the leader and the store CPU time. If n attempts are live and each lasts n / rate, they
@@ -11,20 +12,21 @@ import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 
 /** Target duration of a part of an open job with little backlog (ms). Its client waits for each result, and its items can differ widely. */
 const openTargetMs = 200;
-/** A save or a tick that takes this long shows that the leader or the store is overloaded (ms). */
-export const slowMs = 1_000;
 
 /** Returns the duration of parts (ms) at which this many attempts use up the budget. */
 export const toBudgetMs = (state: AssignerState, attempts: number): number =>
-  (1_000 * Math.min(attempts, countSlots(state))) / state.config.partsPerSecond;
+  (1_000 * Math.min(attempts, state.nodes.slots)) / state.config.partsPerSecond;
 
 /** Returns the shortest duration of a new part of the job (ms). A job may use an equal share of the budget, whatever the others use. */
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
-  toBudgetMs(state, Math.min(state.liveAttempts, job.liveAttempts * state.jobs.size));
+  toBudgetMs(state, Math.min(state.nodes.liveAttempts, job.attempts.count * state.jobs.size));
 
 /** A client with seconds of waiting work does not wait for a single result. So a part may take half of the backlog of a slot. */
 function getOpenTargetMs(state: AssignerState, job: TrackedJob): number {
-  const { record, msPerItem = 0 } = job;
+  const {
+    record,
+    times: { msPerItem = 0 },
+  } = job;
   const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
   return Math.max(openTargetMs, backlogMs / 2);
 }
@@ -41,15 +43,4 @@ export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
     leastMs: Math.max(leastMs, budgetMs),
     firstMs: Math.max(firstMs, budgetMs),
   };
-}
-
-/** Records how long a save took. Its reply waits behind all messages that the leader has not read yet, so this measures the backlog too. */
-export function recordSave(state: AssignerState, ms: number): void {
-  if (ms > slowMs) state.slowestSaveMs = Math.max(state.slowestSaveMs, ms);
-}
-
-/** Updates `lagMs` at a tick. `gapMs` is the time since the previous tick. */
-export function recordTick(state: AssignerState, gapMs: number): void {
-  state.lagMs = Math.max(state.slowestSaveMs, state.lagMs - Math.max(0, gapMs));
-  state.slowestSaveMs = 0;
 }

@@ -3,9 +3,11 @@ import type { NodeId } from '@das/kernel';
 import { countFreeGpus, findRoom } from '../conditions/room.js';
 import { canAssign, listOwnNodes } from '../fit/admission.js';
 import { isHeld } from '../fit/transitions.js';
-import { countFree, hasRoom } from '../tracker/tracked-node.js';
+import { countFree, hasRoom, type TrackedNode } from '../tracker/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
-import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedPart } from '../tracker/job-parts.js';
 
 /**
  * A plan that has used this many nodes fills each further node before it takes the next. Each node costs a request, so the start of a large
@@ -27,7 +29,7 @@ export class NodeChooser {
   ) {}
 
   get hasRoom(): boolean {
-    return this.state.rooms.countWithRoom() > this.#reserved.size;
+    return this.state.nodes.rooms.countWithRoom() > this.#reserved.size;
   }
 
   isReserved(node: TrackedNode): boolean {
@@ -66,7 +68,7 @@ export class NodeChooser {
       part?.avoid !== node.node;
     const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
     if (last !== undefined && hasRoom(last) && isGood(last)) return [last];
-    const nodes = state.rooms.listBest(isGood);
+    const nodes = state.nodes.rooms.listBest(isGood);
     for (const name of [job.record.spec.contact, ...listPreferred(job)]) {
       const node = state.nodes.get(name);
       if (node !== undefined && hasRoom(node)) nodes.push(node);

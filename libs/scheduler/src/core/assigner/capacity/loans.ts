@@ -1,7 +1,9 @@
 import { canAssign } from '../fit/admission.js';
 import { hasWork } from '../conditions/ready-jobs.js';
 import { hasAllWorkers } from '../conditions/room.js';
-import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
 
 /*
  * An item that submits a job usually waits for it, and keeps its slot. If all slots wait in this way, no nested job could start. So each
@@ -15,13 +17,9 @@ export function planLoans(
   now: number,
   assign: (job: TrackedJob, node: TrackedNode) => void,
 ): void {
-  for (const id of state.nested) {
-    const job = state.jobs.get(id);
-    if (job === undefined) state.nested.delete(id);
-    else if (hasWork(job, now)) {
-      const node = findLender(state, job, now);
-      if (node !== undefined) assign(job, node);
-    }
+  for (const job of state.jobs.nested.values()) {
+    const node = hasWork(job, now) ? findLender(state, job, now) : undefined;
+    if (node !== undefined) assign(job, node);
   }
 }
 

@@ -23,7 +23,7 @@ describe('the slots that jobs want', () => {
   it('are one for each minute of work, if the items are short', () => {
     const cluster = new Scenario();
     cluster.load(createJobRecord('j', 600, { spec: { options } }));
-    cluster.state.jobs.get(parseJobId('j'))!.msPerItem = 500;
+    cluster.state.jobs.get(parseJobId('j'))!.times.msPerItem = 500;
     expect(count(cluster)).toBe(5);
   });
 

@@ -1,6 +1,7 @@
 import { lacksNodes } from '@das/contracts';
 import type { WaitingJob } from '../conditions/waiting.js';
-import type { AssignerState, TrackedJob } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { getAttemptsMax } from '../conditions/usable-slots.js';
 
 /** A further slot is worthwhile if it has work for this time (ms). A new machine needs about as long to start. */
@@ -10,13 +11,17 @@ const workPerSlotMs = 60_000;
 export function countWantedSlots({ jobs }: AssignerState, waiting: readonly WaitingJob[]): number {
   const blocked = new Set(waiting.filter((one) => lacksNodes(one.waiting)).map(({ job }) => job));
   let slots = 0;
-  for (const [id, job] of jobs) slots += job.liveSlots + (blocked.has(id) ? countFurtherSlots(job) : 0);
+  for (const [id, job] of jobs) slots += job.attempts.slots + (blocked.has(id) ? countFurtherSlots(job) : 0);
   return Math.ceil(slots);
 }
 
 function countFurtherSlots(job: TrackedJob): number {
-  const { record, pending, msPerItem = workPerSlotMs } = job;
+  const {
+    record,
+    pending,
+    times: { msPerItem = workPerSlotMs },
+  } = job;
   const uncut = Math.ceil((record.items - record.cut) * Math.min(1, msPerItem / workPerSlotMs));
-  const attempts = Math.min(pending.size + uncut, getAttemptsMax(job) - job.liveAttempts);
+  const attempts = Math.min(pending.size + uncut, getAttemptsMax(job) - job.attempts.count);
   return attempts * (record.spec.options.cpus ?? 1);
 }

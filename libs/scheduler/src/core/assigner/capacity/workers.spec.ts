@@ -18,7 +18,7 @@ describe('the workers of a job on nodes with 2 and 6 slots', () => {
     const cluster = Scenario.withNode(2);
     cluster.sendHeartbeat('node-2', 6);
     cluster.load(createJob('j', options, spec));
-    while (cluster.state.isPlanFull) cluster.do({ kind: 'tick' });
+    while (cluster.state.outbox.isPlanFull) cluster.do({ kind: 'tick' });
     const attempts = cluster.plans.flatMap((plan) => plan.attempts);
     return ['node-1', 'node-2'].map((name) => attempts.filter((attempt) => attempt.node === name).length);
   }

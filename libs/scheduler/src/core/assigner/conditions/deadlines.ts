@@ -1,4 +1,5 @@
-import type { AssignerState, TrackedJob } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { explainWaiting, createWaitingContext } from './waiting.js';
 
 /* Fails jobs that reach their deadline. The store records the age of a job, so a new leader continues with the same deadline. */
@@ -11,13 +12,13 @@ export function setDeadline(job: TrackedJob, now: number): void {
 
 /** Fails the job if its deadline has passed. If no part of the job runs, the message gives the reason, for example that the nodes are drained. */
 export function failLateJob(state: AssignerState, job: TrackedJob, now: number): void {
-  if (job.deadline > now || job.fatal !== undefined) return;
+  if (job.deadline > now || job.results.fatal !== undefined) return;
   const { spec } = job.record;
-  const waiting = job.liveAttempts > 0 ? undefined : explainWaiting(state, job, createWaitingContext(state, now, 0));
+  const waiting = job.attempts.count > 0 ? undefined : explainWaiting(state, job, createWaitingContext(state, now, 0));
   const reason = waiting === undefined ? '' : `. ${waiting.text}`;
-  job.fatal = {
+  job.results.fail({
     code: 'JOB_TIME_LIMIT',
     message: `the job did not end within ${(spec.options.deadlineMs ?? 0) / 1_000} s (--deadline)${reason}`,
     hint: `das retry ${spec.job} --deadline TIME keeps the finished items and runs the others`,
-  };
+  });
 }

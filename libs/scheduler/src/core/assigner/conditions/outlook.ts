@@ -2,7 +2,10 @@ import { backlogMsMin } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Outlook } from '../fit/job-fits.js';
 import { countJobSlots } from '../slots.js';
-import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { LiveAttempt, TrackedNode } from '../tracker/tracked-node.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedPart } from '../tracker/job-parts.js';
 
 /* Decides whether a copy would make a job end sooner (ADR 110). */
 
@@ -30,7 +33,7 @@ export function listNodesInPlace({ nodes }: AssignerState, { record, fits }: Tra
 export function beginCopyAttempt(job: TrackedJob, { copy }: TrackedPart, node: NodeId, now: number) {
   const isFetching = job.fits.isFetching(node);
   if (copy === undefined) job.fits.placedAt = now;
-  job.progressed ||= isFetching;
+  job.progress.isDue ||= isFetching;
   return { copy, isFetching, waitsForFiles: isFetching, isQueued: false };
 }
 
@@ -43,7 +46,11 @@ export const countWaitingItems = ({ record, pending }: TrackedJob): number =>
  * occupy.
  */
 export function assessOutlook(state: AssignerState, job: TrackedJob, now: number): Outlook {
-  const { record, fits, msPerItem } = job;
+  const {
+    record,
+    fits,
+    times: { msPerItem },
+  } = job;
   const stallMs = now - Math.max(fits.waitingSince ?? now, fits.placedAt);
   const itemMs = msPerItem ?? (stallMs < ageMsMin ? 0 : stallMs / (record.spec.options.itemsPerSlot ?? 1));
   const slots = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0) || 1;

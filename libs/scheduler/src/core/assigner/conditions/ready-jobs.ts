@@ -4,24 +4,11 @@ import { assessOutlook } from './outlook.js';
 import { isSerial, canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
-import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
-import { isPaused } from '../tracker/store-errors.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedPart } from '../tracker/job-parts.js';
 
-/*
- * Selects the jobs that a plan must check: jobs that changed, and jobs whose next review is due. All other jobs are skipped, so the cost of
- * a plan does not depend on the number of open jobs.
- */
-
-/** Returns the jobs that may need a step now: jobs that changed, and jobs whose next review is due. */
-export function listJobsToReview({ changed, reviews }: AssignerState, now: number): JobId[] {
-  for (let id = reviews.peek(); id !== undefined && reviews.leastRank <= now; id = reviews.peek()) {
-    reviews.delete(id);
-    changed.add(id);
-  }
-  return [...changed];
-}
-
-/** Updates `changed`, `reviews` and `ready` after the job was checked. */
+/** Updates the agenda and `ready` after the job was checked. */
 export function updateReady(state: AssignerState, job: TrackedJob, now: number): void {
   const { spec } = job.record;
   job.pending.endCooldowns(now);
@@ -30,18 +17,14 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
   job.fits.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
   if (job.fits.limited.size > 0) job.fits.outlook = assessOutlook(state, job, now);
-  state.changed.delete(spec.job);
-  const reviewAt = findNextReview(state, job, now);
-  if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);
-  else state.reviews.delete(spec.job);
+  state.agenda.settle(spec.job, findNextReview(state, job, now));
   const { priority } = spec.options;
-  const demand = { priority, running: job.liveSlots, isWaiting, order: job.order };
+  const demand = { priority, running: job.attempts.slots, isWaiting, order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 
 export function forgetReady(state: AssignerState, id: JobId, now: number): void {
-  state.changed.delete(id);
-  state.reviews.delete(id);
+  state.agenda.settle(id);
   state.ready.delete(id, now);
 }
 
@@ -50,12 +33,7 @@ export function forgetReady(state: AssignerState, id: JobId, now: number): void 
  * next step.
  */
 function findNextReview(state: AssignerState, job: TrackedJob, now: number): number {
-  const times = [
-    job.deadline,
-    job.pending.nextCooling?.cooldownUntil,
-    job.storeErrors?.pausedUntil,
-    job.stopping?.repeatAt,
-  ];
+  const times = [job.deadline, job.pending.nextCooling?.cooldownUntil, job.storeErrors.pausedUntil, job.stop.repeatAt];
   const next = times.reduce<number>(
     (least, at) => (at !== undefined && at > now && at < least ? at : least),
     Number.POSITIVE_INFINITY,
@@ -88,9 +66,9 @@ export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | und
 
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
-  if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
+  if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now) || isHalted(job)) return false;
   if (job.attempts.hasUnnumbered && needsJobSlots(job)) return false;
-  return job.stopping === undefined && job.liveAttempts < getAttemptsMax(job);
+  return !job.stop.isWaiting && job.attempts.count < getAttemptsMax(job);
 }
 
 /** Returns whether the job has a part that a node could run now. */

@@ -38,7 +38,7 @@ describe('the repair of a range', () => {
     cluster.finish(first, { items: 5, failed, children: [openPart('map', 6, 10)] });
     cluster.finish(second, { items: 9, failed });
     expect(cluster.finish(rest!).advances).toMatchObject([{ to: 'succeeded', failed: 2 }]);
-    expect(cluster.state.jobs.get(job)?.counts.committed).toBe(18);
+    expect(cluster.state.jobs.get(job)?.results.committed).toBe(18);
   });
 
   it('is obsolete after the report of the commit', () => {

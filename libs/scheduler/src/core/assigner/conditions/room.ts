@@ -1,6 +1,7 @@
-import { countFree } from '../tracker/tracked-node.js';
+import { countFree, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
 import { countAttemptSlots, countJobSlots, findWorkersMax } from '../slots.js';
-import type { LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedPart } from '../tracker/job-parts.js';
 
 /**
  * - `fits`: the attempt can start at once.

@@ -2,7 +2,9 @@ import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
 import { isSelective, isSuitable } from '../fit/admission.js';
 import { isExcluded } from '../fit/transitions.js';
 import { countJobSlots, countOfferedSlots, findWorkersMax, mayShareSlots } from '../slots.js';
-import { type AssignerState, type TrackedJob, type TrackedNode, countOnce } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
 
 /**
  * Returns how many attempts of the job could run at the same time if the cluster had no other jobs. A wide attempt counts once. The sizes
@@ -40,10 +42,10 @@ const rateItemMs = 5_000;
 const rateMargin = 0.95;
 
 /** Returns how many slots the rate of the job can keep busy (Little's law). Further slots would only wait for their start times. */
-function countRateSlots({ record: { spec, state }, msPerItem = 0, slowAttempts }: TrackedJob): number {
+function countRateSlots({ record: { spec, state }, times: { msPerItem = 0 }, progress }: TrackedJob): number {
   const { rate, itemsPerSlot = 1 } = spec.options;
   if (rate === undefined || (state !== 'running' && state !== 'splitting')) return Number.POSITIVE_INFINITY;
-  const slotMs = Math.max(msPerItem, (slowAttempts.peek()?.itemMs ?? rateItemMs) / itemsPerSlot);
+  const slotMs = Math.max(msPerItem, (progress.slowAttempts.peek()?.itemMs ?? rateItemMs) / itemsPerSlot);
   return Math.ceil((rateMargin * slotMs) / calculateStartGapMs(rate)) + (state === 'splitting' ? 1 : 0);
 }
 
@@ -59,7 +61,7 @@ function countRoom(state: AssignerState, job: TrackedJob): number {
     const forSlots = workers > slots ? workers : slots / countNeededSlots(options, node);
     return slots && Math.floor(Math.min(workers, forSlots, forGpus));
   };
-  let room = isSelective(job) || isPerNode ? countOnce(state, options, countOn) : countOfferedSlots(state, job);
+  let room = isSelective(job) || isPerNode ? state.nodes.countOnce(options, countOn) : countOfferedSlots(state, job);
   for (const [name, fit] of job.fits.limited) if (isExcluded(fit)) room -= countOn(state.nodes.get(name));
   return room;
 }

@@ -1,7 +1,6 @@
 import type { Waiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
-import { recordStoreError } from '../tracker/store-errors.js';
 import { listWaiting } from './waiting.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
@@ -52,8 +51,7 @@ describe('the reason why a job waits', () => {
     const cluster = new Scenario();
     cluster.load(createJobRecord('j', 10, { spec: { options } }));
     // The first failed request causes no pause, so record two.
-    for (const _ of [1, 2])
-      recordStoreError(cluster.state, cluster.state.jobs.get(parseJobId('j'))!, undefined, cluster.now);
+    for (const _ of [1, 2]) cluster.state.jobs.get(parseJobId('j'))!.storeErrors.add(undefined, cluster.now);
     expect(find(cluster)).toEqual({ code: 'store', text: 'The database does not accept changes to this job.' });
   });
 

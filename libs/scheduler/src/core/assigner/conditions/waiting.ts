@@ -1,6 +1,8 @@
 import { calculateStartGapMs, explainPause, formatList, waitingJobsMax, type Waiting } from '@das/contracts';
 import { formatBytes, formatDuration, type JobId } from '@das/kernel';
-import { countOnce, type AssignerState, type TrackedJob, type TrackedNode } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
 import {
   describeMissingClient,
@@ -18,7 +20,6 @@ import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
 import { isHalted } from '../failed-items.js';
-import { isPaused } from '../tracker/store-errors.js';
 
 /** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if no node waits. */
 function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
@@ -31,7 +32,7 @@ function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undef
   const bytes = fetching.reduce((sum, { onCopy }) => sum + (onCopy?.bytes ?? 0), 0);
   const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)})`;
   const text = `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} fetching your files${amount}.`;
-  return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.liveSlots) };
+  return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.attempts.slots) };
 }
 
 /** A job that could use more slots, and the reason why it does not get them. */
@@ -53,7 +54,7 @@ export interface WaitingContext {
 export function createWaitingContext(state: AssignerState, now: number, epochMs: number): WaitingContext {
   let priorities = 0;
   for (const job of state.jobs.values())
-    if (job.liveAttempts > 0 || hasWork(job, now)) priorities += job.record.spec.options.priority;
+    if (job.attempts.count > 0 || hasWork(job, now)) priorities += job.record.spec.options.priority;
   return { now, epochMs, priorities };
 }
 
@@ -77,21 +78,22 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
 
 function findReason(state: AssignerState, job: TrackedJob, context: WaitingContext): Waiting | undefined {
   const { now, epochMs } = context;
-  if (isPaused(job, now)) return { code: 'store', text: 'The database does not accept changes to this job.' };
-  if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
-  const { record, liveAttempts } = job;
+  if (job.storeErrors.isPaused(now))
+    return { code: 'store', text: 'The database does not accept changes to this job.' };
+  if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
+  const { record, attempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
   if (job.fits.inPlace.size === 0 && [...job.fits.limited.values()].some(lacksClient))
     return { code: 'client', text: describeMissingClient(job) };
   if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
-  if (liveAttempts >= getAttemptsMax(job)) return explainLimit(job);
+  if (attempts.count >= getAttemptsMax(job)) return explainLimit(job);
   if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room | undefined =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
   // A node on which the job has all slots of its `hosts` counts as busy.
   const isOpen = (node: TrackedNode): boolean => countHostRoom(job, node) >= countAttemptSlots(job, node);
-  const open = state.rooms.listBest((node) => getRoom(node) === 'fits').filter(isOpen);
+  const open = state.nodes.rooms.listBest((node) => getRoom(node) === 'fits').filter(isOpen);
   const rooms = open.map(getRoom);
   if (rooms.includes('fits')) return undefined;
   if (isAtRate(job)) return explainLimit(job);
@@ -100,25 +102,25 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
-    used: Math.ceil(job.liveSlots),
+    used: Math.ceil(job.attempts.slots),
   };
 }
 
 /** Explains that the concurrency or the rate of the job permits no further attempt. */
-function explainLimit({ record, liveAttempts, liveSlots }: TrackedJob, isOfNodes = false): Waiting {
+function explainLimit({ record, attempts }: TrackedJob, isOfNodes = false): Waiting {
   const { concurrency, rate } = record.spec.options;
-  const used = Math.ceil(liveSlots);
-  return isOfNodes || (typeof concurrency === 'number' && liveAttempts >= concurrency)
-    ? { code: 'concurrency', text: `It has the ${count(liveAttempts, 'worker')} that --jobs allows.`, used }
+  const used = Math.ceil(attempts.slots);
+  return isOfNodes || (typeof concurrency === 'number' && attempts.count >= concurrency)
+    ? { code: 'concurrency', text: `It has the ${count(attempts.count, 'worker')} that --jobs allows.`, used }
     : { code: 'rate', text: `Its items start as fast as its rate of ${rate} allows.`, used };
 }
 
 /** A job that reaches this share of its rate would gain little from more slots. The time of an item includes its wait for the start. */
 const rateShare = 0.8;
 
-function isAtRate({ record, liveAttempts, msPerItem = Infinity }: TrackedJob): boolean {
+function isAtRate({ record, attempts, times: { msPerItem = Infinity } }: TrackedJob): boolean {
   const { rate } = record.spec.options;
-  return rate !== undefined && liveAttempts * calculateStartGapMs(rate) >= rateShare * msPerItem;
+  return rate !== undefined && attempts.count * calculateStartGapMs(rate) >= rateShare * msPerItem;
 }
 
 /** Returns whether the job has only copies, and all that have not left wait for the file service. */
@@ -143,21 +145,21 @@ function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | un
 /** Explains that all slots that may take a part are busy. The share is omitted if other nodes exist, because it refers to all nodes. */
 function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }: WaitingContext): Waiting {
   const slots = countOfferedSlots(state, job);
-  const { record, liveSlots, fits } = job;
+  const { record, attempts, fits } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
     const [own, text] = [
       findAbsentPlace(state, job, now),
       'Only your machine can run its next items, and all slots there are busy.',
     ];
-    return own === undefined ? { code: 'slots', text, used: Math.ceil(liveSlots) } : describeReturn(job, [own]);
+    return own === undefined ? { code: 'slots', text, used: Math.ceil(attempts.slots) } : describeReturn(job, [own]);
   }
-  const placed = countOnce(state, record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
+  const placed = state.nodes.countOnce(record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
   const suitable = withheld.reduce((rest, node) => rest - countJobSlots(job, node), placed);
   if (suitable <= 0) return { code: 'slots', text: 'No node offers it a slot now.', used: 0 };
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   // Attempts that wait for their commit are live too.
-  const used = Math.min(Math.ceil(liveSlots), suitable);
+  const used = Math.min(Math.ceil(attempts.slots), suitable);
   return { code: 'slots', text: describeSlotUse(used, suitable, suitable < slots ? undefined : share), used };
 }
 
@@ -200,7 +202,7 @@ function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {
   const { verdict, limited } = job.fits;
   const refusal = [...limited.values()].find((fit) => 'reason' in fit);
-  const delay = state.requestDelay?.text ?? 'das alloc list or your autoscaler shows the requests';
+  const delay = state.nodeRequests.delay?.text ?? 'das alloc list or your autoscaler shows the requests';
   if (verdict?.kind === 'awaitReturn') return describeReturn(job, verdict.away);
   if (verdict?.kind === 'awaitHosts') {
     const text = `It waits for the connection to ${formatList(verdict.away)}.`.slice(0, 300);

@@ -1,7 +1,9 @@
 import { countWaitingItems, listCopies } from '../conditions/outlook.js';
 import { getAttemptsMax } from '../conditions/usable-slots.js';
 import { type Delay, recordCause, toDelay } from '../fit/causes.js';
-import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
 
 /** Records why a copy has not begun, although the job has enough work for it. Must be called after the plan has assigned all work. */
 export function explainIdleCopies(state: AssignerState, job: TrackedJob): void {
@@ -16,7 +18,7 @@ function findDelay(job: TrackedJob, { node, live }: TrackedNode): Delay | undefi
   const { outlook, hasOnlyPinnedWork } = job.fits;
   if (hasOnlyPinnedWork) return 'pinned';
   if (countWaitingItems(job) === 0) return undefined;
-  if (job.liveAttempts >= getAttemptsMax(job)) return 'limit';
+  if (job.attempts.count >= getAttemptsMax(job)) return 'limit';
   if (!outlook.wantsColdCopy) return 'costly';
   if (!outlook.admitsColdNode) return 'turn';
   return live.size > job.attempts.countOn(node) ? 'busy' : undefined;

@@ -3,8 +3,9 @@ import { hasWork } from '../conditions/ready-jobs.js';
 import { countHostRoom } from '../conditions/room.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import { canAssign } from '../fit/admission.js';
-import { countFree } from '../tracker/tracked-node.js';
-import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import { countFree, type TrackedNode } from '../tracker/tracked-node.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { countWaitingItems, listAttemptsOn, listCopies } from '../conditions/outlook.js';
 import { isStillQueued } from './take-backs.js';
 
@@ -19,7 +20,7 @@ const roundsMin = 1.5;
 function mayQueue({ jobs }: AssignerState, job: TrackedJob, now: number): boolean {
   const { options } = job.record.spec;
   if (options.concurrency !== undefined || options.rate !== undefined || !fitsAnySlot(options)) return false;
-  if (!job.fits.hasNodeInPlace || (job.msPerItem ?? Infinity) > itemMsMax || !hasWork(job, now)) return false;
+  if (!job.fits.hasNodeInPlace || (job.times.msPerItem ?? Infinity) > itemMsMax || !hasWork(job, now)) return false;
   return [...jobs.values()].every((other) => other === job || other.fits.waitingSince === undefined);
 }
 

@@ -182,7 +182,7 @@ describe('a copy on a slow link', () => {
     start(12);
     finish('lab');
     while (listLive('lab').length > 0) finish('lab', { busyMs: 5_000, onCopy: toProgress(5_000, 4_000) });
-    const { msPerItem, record } = [...cluster.state.jobs.values()][0]!;
-    expect([msPerItem, record.items - record.cut]).toEqual([1_000, 4]);
+    const { times, record } = [...cluster.state.jobs.values()][0]!;
+    expect([times.msPerItem, record.items - record.cut]).toEqual([1_000, 4]);
   });
 });

@@ -4,8 +4,9 @@ import { countHostRoom } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
 import { recordCause, slowCopy } from '../fit/causes.js';
 import { endAttempt } from '../parts.js';
-import { countFree } from '../tracker/tracked-node.js';
-import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from '../state.js';
+import { countFree, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { listAttemptsOn, listCopies, listNodesInPlace } from '../conditions/outlook.js';
 
 /* Estimates from the measurements of an attempt on a copy. A wrong estimate only costs time (ADR 110). */
@@ -69,8 +70,8 @@ export function recordCopyProgress(
   if (live.isQueued || (onCopy !== undefined && onCopy === live.onCopy)) return;
   const waitsForFiles = phase === 'running' && onCopy !== undefined && hasMostlyWaited(live.onCopy, onCopy);
   if (waitsForFiles || live.waitsForFiles) {
-    job.progressed = true;
-    state.changed.add(live.ref.job);
+    job.progress.isDue = true;
+    state.agenda.add(live.ref.job);
   }
   Object.assign(live, { onCopy, waitsForFiles });
 }
@@ -84,7 +85,7 @@ export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number
   for (const live of new Set([...listLateAttempts(state, job, now), ...listHopelessAttempts(state, job)])) {
     if (now - (live.askedBackAt ?? -Infinity) < repeatMs) continue;
     live.askedBackAt = now;
-    state.stops.push({ node: live.node, attempts: [live.ref], isTakeBack: true });
+    state.outbox.stops.push({ node: live.node, attempts: [live.ref], isTakeBack: true });
   }
 }
 
@@ -92,7 +93,7 @@ export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number
 const findOffer = ({ copy, onCopy }: LiveAttempt): CopyProgress | undefined =>
   copy === 'trial' && onCopy?.mustStay !== true ? onCopy : undefined;
 
-function estimateWorkMs({ parts, msPerItem = 0 }: TrackedJob, { ref }: LiveAttempt): number {
+function estimateWorkMs({ parts, times: { msPerItem = 0 } }: TrackedJob, { ref }: LiveAttempt): number {
   const part = parts.get(ref.part);
   return part === undefined ? 0 : (part.to - part.from) * msPerItem;
 }
@@ -122,7 +123,11 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
  * they return before a slot is idle, because a slow link also delays the take-back.
  */
 function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
-  const { fits, msPerItem, record } = job;
+  const {
+    fits,
+    times: { msPerItem },
+    record,
+  } = job;
   if (msPerItem === undefined || !record.sealed) return [];
   const { wasteMsMax, wantsColdCopy, leftMs } = fits.outlook;
   const cold = listCopies(state, job).flatMap((node) => (fits.isFetching(node.node) ? listAttemptsOn(node, job) : []));
@@ -140,6 +145,6 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
 export function finishTakeBack(state: AssignerState, job: TrackedJob, live: LiveAttempt, now: number): void {
   if (live.onCopy !== undefined) recordCause(state, job, live.node, slowCopy);
   if (live.onCopy !== undefined && job.fits.isFetching(live.node)) job.fits.wastedMs += calculateServingMs(live.onCopy);
-  job.progressed = true;
+  job.progress.isDue = true;
   endAttempt(state, live, spareReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
 }

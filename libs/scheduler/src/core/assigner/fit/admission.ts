@@ -10,7 +10,9 @@ import {
   namesNodes,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { AssignerState, TrackedJob, TrackedNode } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
 import { type Fit, isExcluded, isHeld } from './transitions.js';
 
 /* Answers whether a node may receive a part of a job now. */
@@ -59,13 +61,19 @@ export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options
 
 /** Returns whether a copy must leave the waiting parts to other nodes. */
 function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
-  const { fits, suspicions, attempts, pending, msPerItem = 0 } = job;
+  const {
+    fits,
+    parts,
+    attempts,
+    pending,
+    times: { msPerItem = 0 },
+  } = job;
   const { outlook, scores } = fits;
   if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
   if (fits.getCopyUse(node) !== 'trial') return false;
   if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
-  if (fits.hasOnlyPinnedWork || (suspicions.get(node) ?? 0) >= slots) return true;
+  if (fits.hasOnlyPinnedWork || (parts.suspicions.get(node) ?? 0) >= slots) return true;
   // The last items stay in place if one of them would end later on the copy than all of them in place.
   return fits.isFetching(node) ? !outlook.wantsColdCopy : msPerItem / (scores.getPace(node) ?? 1) > outlook.leftMs;
 }

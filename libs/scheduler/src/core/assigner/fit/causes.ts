@@ -1,6 +1,7 @@
 import { type Cause, type Failure, type RefusalTopic, accountLimits, hasAccount } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { AssignerState, TrackedJob } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { toStoredFit } from './transitions.js';
 
 /* The leader records for the account of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
@@ -8,7 +9,12 @@ import { toStoredFit } from './transitions.js';
 /** Lets the next plan store the state and the causes of a node. */
 export function saveFit(state: AssignerState, { record, fits }: TrackedJob, node: NodeId): void {
   const causes = fits.causes.get(node);
-  state.unsavedFits.push({ job: record.spec.job, node, fit: toStoredFit(fits.get(node)), ...(causes && { causes }) });
+  state.outbox.unsavedFits.push({
+    job: record.spec.job,
+    node,
+    fit: toStoredFit(fits.get(node)),
+    ...(causes && { causes }),
+  });
 }
 
 /** Records a cause once. Each kind has its own limit, so that many refusals cannot hide a clash. */

@@ -160,11 +160,11 @@ describe('a node that needs a copy', () => {
     expect(listSent(waitForCopies())).toEqual(['lab map:3-4 trial']);
     reportAs('lab', { items: 1, runningMs: 20_000, itemMs: 20_000 });
     const job = cluster.state.jobs.get(createRecord().spec.job)!;
-    expect(job.slowAttempts.size).toBe(0);
+    expect(job.progress.slowAttempts.size).toBe(0);
     commit('lab');
-    expect(job.msPerItem).toBeUndefined();
+    expect(job.times.msPerItem).toBeUndefined();
     commit('lab', { items: 10, busyMs: 50 });
-    expect(job.msPerItem).toBe(5);
+    expect(job.times.msPerItem).toBe(5);
   });
 
   it('gets no second attempt, and neither do its parts', () => {
@@ -485,7 +485,7 @@ describe('the leader records', () => {
       );
       commit('lab');
     }
-    expect([listCauses().length, cluster.state.isPlanFull]).toEqual([10, false]);
+    expect([listCauses().length, cluster.state.outbox.isPlanFull]).toEqual([10, false]);
   });
 
   it('that a copy has waited for its turn to fetch', () => {

@@ -8,9 +8,12 @@ import {
   namesNodes,
   limits,
   temporaryLabel,
+  toAttemptKey,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { type AssignerState, type LiveAttempt, type TrackedJob, notify, toAttemptKey } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { LiveAttempt } from '../tracker/tracked-node.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
 import { recordCause, saveFit, toDelay, toRefusal } from './causes.js';
 import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
@@ -27,10 +30,10 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const after = moved.kind === 'inPlace' && !isInPlace ? untried : moved;
   if (after === before) return;
   const note = describeChange(job, node, before, after);
-  if (note !== undefined) notify(state, job, note);
+  if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
   fits.set(node, after);
-  state.changed.add(record.spec.job);
-  job.progressed ||= isHeld(after) && after.cause === 'files';
+  state.agenda.add(record.spec.job);
+  job.progress.isDue ||= isHeld(after) && after.cause === 'files';
   const isNew = temporaryLabel in (state.nodes.get(node)?.labelled.labels ?? {});
   if (isNew && isExcluded(after) && !isExcluded(before)) fits.newRefusals += 1;
   const fit = toStoredFit(after);
@@ -47,7 +50,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
 export function restoreFits(state: AssignerState, job: TrackedJob, stored: readonly NodeFit[], now: number): void {
   const { state: stage, spec, items, kept = 0 } = job.record;
   const wasSplit = spec.functions.split && items > 0;
-  if (job.counts.committed > kept || wasSplit || stage === 'gathering') job.fits.ranAt = now;
+  if (job.results.committed > kept || wasSplit || stage === 'gathering') job.fits.ranAt = now;
   for (const { node, fit, causes } of stored) {
     if (causes !== undefined) job.fits.causes.set(node, causes);
     if (getMode(spec) === 'sandbox') continue;
@@ -61,7 +64,7 @@ const getEpoch = ({ nodes }: AssignerState, node: NodeId): string => nodes.get(n
 
 /** Lets the next plan check the jobs that cannot run on every node. They possibly wait for a node, or must fail without it. */
 export function reviewRestrictedJobs(state: AssignerState): void {
-  for (const [id, job] of state.jobs) if (isRestricted(job)) state.changed.add(id);
+  for (const [id, job] of state.jobs) if (isRestricted(job)) state.agenda.add(id);
 }
 
 export function recordArrival(state: AssignerState, node: NodeId, epoch: string, now: number): void {

@@ -7,8 +7,8 @@ it('saves many long reasons in several plans, because a request has a maximum si
   const cluster = new Scenario();
   const fit = { kind: 'left', reason: { message: 'x'.repeat(limits.messageChars) } } as const;
   for (let index = 0; index < 20; index += 1)
-    cluster.state.unsavedFits.push({ job: parseJobId('j'), node: parseNodeId(`lab-${index}`), fit });
+    cluster.state.outbox.unsavedFits.push({ job: parseJobId('j'), node: parseNodeId(`lab-${index}`), fit });
   const first = cluster.do({ kind: 'tick' });
-  expect([first.fits.length, mustSave(first), cluster.state.isPlanFull]).toEqual([16, true, true]);
-  expect([cluster.do({ kind: 'tick' }).fits.length, cluster.state.isPlanFull]).toEqual([4, false]);
+  expect([first.fits.length, mustSave(first), cluster.state.outbox.isPlanFull]).toEqual([16, true, true]);
+  expect([cluster.do({ kind: 'tick' }).fits.length, cluster.state.outbox.isPlanFull]).toEqual([4, false]);
 });

@@ -14,7 +14,8 @@ import {
 } from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
 import { awayMs } from '../config.js';
-import type { AssignerState, TrackedJob } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isOffLimits, listOwnNodes } from './admission.js';
 import { repeatsMax } from './copy-scores.js';
 import type { Refusal, Verdict } from './job-fits.js';

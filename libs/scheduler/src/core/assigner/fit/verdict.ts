@@ -1,11 +1,13 @@
 import { getMode, isPermitted, listWantedHosts, namesNodes, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
-import { type AssignerState, type TrackedJob, failJob, notify } from '../state.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
 import type { Refusal, Verdict } from './job-fits.js';
 import { describeFailure, describeWaitNote } from './sentences.js';
 import { isExcluded, isHeld, toStoredFit } from './transitions.js';
+import type { Note } from '../tracker/outbox.js';
 
 /** Every running node sends two heartbeats within this time (ms). */
 const firstHeartbeatsMs = 2_000;
@@ -22,17 +24,17 @@ export function reviewFits(state: AssignerState, job: TrackedJob, now: number): 
   const verdict = (job.fits.verdict = decideVerdict(state, job, now));
   if (verdict === undefined) return;
   if (verdict.kind === 'failUnsuitable' || verdict.kind === 'failWorkspace') {
-    failJob(job, describeFailure(state, job, verdict));
+    job.results.fail(describeFailure(state, job, verdict));
     dropRefusalNotes(state, job, verdict);
   } else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable'))
-    notify(state, job, describeWaitNote(state, job, verdict));
+    state.outbox.notify(job.record.spec.job, describeWaitNote(state, job, verdict));
 }
 
 /** The failure states each refusal, so a note that is not yet sent would repeat it. */
-function dropRefusalNotes({ notes }: AssignerState, { record }: TrackedJob, { refusals }: Verdict): void {
-  const isRepeat = ({ job, message }: (typeof notes)[number]): boolean =>
+function dropRefusalNotes({ outbox }: AssignerState, { record }: TrackedJob, { refusals }: Verdict): void {
+  const isRepeat = ({ job, message }: Note): boolean =>
     job === record.spec.job && refusals.some(({ reason }) => message.includes(reason.message));
-  notes.splice(0, notes.length, ...notes.filter((note) => !isRepeat(note)));
+  outbox.notes = outbox.notes.filter((note) => !isRepeat(note));
 }
 
 /** Decides between waiting and failing. Returns undefined while an available node may run the job. */
@@ -59,7 +61,7 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
   if (forHosts !== undefined) return forHosts;
   if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals, away: [] };
   if (isDrained || (refusals.length === 0 && !isSelective(job))) return undefined;
-  return now < state.graceUntil ? fits.verdict : limitWait(state, job, refusals, now);
+  return now < state.detector.graceUntil ? fits.verdict : limitWait(state, job, refusals, now);
 }
 
 /** The hosts of a job usually connect after its submission, and one after the other. So the refusal of the first must not end the job. */
@@ -103,9 +105,9 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number) {
  */
 function limitWait(state: AssignerState, job: TrackedJob, refusals: readonly Refusal[], now: number): Verdict {
   const { fits, record } = job;
-  const lost = [...state.lost].filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)));
+  const lost = [...state.detector.lost].filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)));
   const since = refusals.length === 0 ? (fits.verdict?.since ?? now) : undefined;
-  const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodesRequestedAt;
+  const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodeRequests.heardAt;
   const starts =
     since === undefined ? [fits.ranAt ?? -Infinity, ...lost.map(([, { at }]) => at)] : [since, requestedAt];
   const facts = { refusals, away: lost.map(([node]) => node), since, until: awayMs + Math.max(...starts) };
@@ -115,14 +117,14 @@ function limitWait(state: AssignerState, job: TrackedJob, refusals: readonly Ref
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
 export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
-  now - state.nodesRequestedAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
+  now - state.nodeRequests.heardAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
 
-const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: number): boolean =>
-  now < graceUntil - config.lostMs + firstHeartbeatsMs;
+const awaitsFirstHeartbeats = ({ detector, config }: AssignerState, now: number): boolean =>
+  now < detector.graceUntil - config.lostMs + firstHeartbeatsMs;
 
 /** A new leader also tracks a node that it has never heard, because the store names its attempts. */
-const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
-  (nodes.get(node)?.epoch ?? '') === '' && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
+const isDown = ({ nodes, detector }: AssignerState, node: NodeId, now: number): boolean =>
+  (nodes.get(node)?.epoch ?? '') === '' && !detector.hearsSlotless(node, now);
 
 /**
  * Returns a node in place that is down, if a part must wait for it. A copy cannot tell which items of a command have run. It would also
@@ -143,7 +145,7 @@ export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: numbe
   for (const node of state.nodes.values())
     if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
   if (findAbsentPlace(state, job, now) !== undefined) return true;
-  const isUnheard = (node: NodeId): boolean => isDown(state, node, now) && !state.lost.has(node);
+  const isUnheard = (node: NodeId): boolean => isDown(state, node, now) && !state.detector.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
 }
 
@@ -152,9 +154,9 @@ export function findNextFitReview(state: AssignerState, job: TrackedJob, now: nu
   const { verdict, limited, waitingSince, outlook } = job.fits;
   const times = [...limited.values()].flatMap((fit) => (isHeld(fit) ? [fit.until] : []));
   if (verdict !== undefined) times.push(verdict.until ?? now + reviewMs);
-  if (isRestricted(job)) times.push(state.graceUntil);
-  const isActive = waitingSince !== undefined || job.liveAttempts > 0;
-  const isFirst = waitingSince !== undefined && job.msPerItem === undefined && !outlook.wantsColdCopy;
+  if (isRestricted(job)) times.push(state.detector.graceUntil);
+  const isActive = waitingSince !== undefined || job.attempts.count > 0;
+  const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !outlook.wantsColdCopy;
   if (limited.size > 0 && isActive && job.record.spec.workspace?.mayCopy === true)
     times.push(now + copyReviewMs[isFirst ? 'first' : 'later']);
   return Math.min(...times.filter((at) => at > now));

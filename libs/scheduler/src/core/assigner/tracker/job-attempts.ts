@@ -6,6 +6,9 @@ import type { LiveAttempt } from './tracked-node.js';
  * Commands get it as {%}. The store does not keep it, so the number of a loaded attempt is unknown until a heartbeat reports it.
  */
 export class JobAttempts {
+  count = 0;
+  /** Sum of the slots that the attempts occupy. */
+  slots = 0;
   readonly #onNode = new Map<NodeId, number>();
   readonly #used = new Set<number>();
   /** No lower number is free. */
@@ -21,7 +24,9 @@ export class JobAttempts {
     return this.#onNode.get(node) ?? 0;
   }
 
-  add({ node }: LiveAttempt): void {
+  add({ node, slots }: LiveAttempt): void {
+    this.count += 1;
+    this.slots += slots;
     this.#onNode.set(node, this.countOn(node) + 1);
     this.#unnumbered += 1;
   }
@@ -35,7 +40,14 @@ export class JobAttempts {
     this.#unnumbered -= 1;
   }
 
-  delete({ node, jobSlot }: LiveAttempt): void {
+  resize(live: LiveAttempt, slots: number): void {
+    this.slots += slots - live.slots;
+    live.slots = slots;
+  }
+
+  delete({ node, slots, jobSlot }: LiveAttempt): void {
+    this.count -= 1;
+    this.slots -= slots;
     if (this.countOn(node) > 1) this.#onNode.set(node, this.countOn(node) - 1);
     else this.#onNode.delete(node);
     if (jobSlot === undefined) return void (this.#unnumbered -= 1);

@@ -1,6 +1,5 @@
 import { type Failure, limits } from '@das/contracts';
 import { DasError, getErrorMessage, getBackoffMs } from '@das/kernel';
-import type { AssignerState, TrackedJob } from '../state.js';
 
 /*
  * Handles failed requests to the store. The leader repeats a failed request after a pause, which grows with each failure. If the store
@@ -31,32 +30,47 @@ export function toRefusal(error: unknown): Failure | undefined {
   return { code, message, ...(hint === undefined ? {} : { hint: hint.slice(0, 1_000) }) };
 }
 
-/** Records a failed request for the job. `failure` is set if the request can never succeed. */
-export function recordStoreError(
-  state: AssignerState,
-  job: TrackedJob,
-  failure: Failure | undefined,
-  now: number,
-): void {
-  const { count = 0, refusals: earlier = 0, failure: before } = job.storeErrors ?? {};
-  const refusals = earlier + (failure === undefined ? 0 : 1);
-  const isGivenUp = refusals >= endRefusalsMax;
-  const pauseMs = count === 0 ? 0 : getBackoffMs(retryPauseMs, count - 1, retryPauseMaxMs);
-  job.storeErrors = {
-    count: count + 1,
-    refusals,
-    failure: failure ?? before,
-    pausedUntil: isGivenUp ? Number.POSITIVE_INFINITY : now + pauseMs,
-  };
-  if (!isGivenUp || failure === undefined) return;
-  const message = `The store refuses to end this job, so it stays open. Cancel it with das cancel. Reason: ${failure.message}`;
-  state.notes.push({ job: job.record.spec.job, message: message.slice(0, limits.messageChars) });
-}
+/** The consecutive failed requests for a job. */
+export class StoreErrors {
+  /** Until this time, no request is sent for the job. */
+  pausedUntil = Number.NEGATIVE_INFINITY;
+  #count = 0;
+  /** Number of failed requests that the store permanently rejected, and the reason of the last one. */
+  #refusals = 0;
+  #refusal: Failure | undefined;
 
-/** Returns the reason of the last refusal if the store rejected {@link refusalsMax} requests for the job in a row. */
-export function findStoreFailure({ storeErrors }: TrackedJob): Failure | undefined {
-  return storeErrors !== undefined && storeErrors.refusals >= refusalsMax ? storeErrors.failure : undefined;
-}
+  get hasAny(): boolean {
+    return this.#count > 0;
+  }
 
-export const isPaused = ({ storeErrors }: TrackedJob, now: number): boolean =>
-  storeErrors !== undefined && now < storeErrors.pausedUntil;
+  /** The reason why the job must fail, after {@link refusalsMax} refusals. */
+  get failure(): Failure | undefined {
+    return this.#refusals >= refusalsMax ? this.#refusal : undefined;
+  }
+
+  isPaused(now: number): boolean {
+    return now < this.pausedUntil;
+  }
+
+  /** Records a failed request. `refusal` is set if it can never succeed. Returns a message for the clients if the leader gives up. */
+  add(refusal: Failure | undefined, now: number): string | undefined {
+    if (refusal !== undefined) [this.#refusals, this.#refusal] = [this.#refusals + 1, refusal];
+    const isGivenUp = this.#refusals >= endRefusalsMax;
+    const pauseMs = this.hasAny ? getBackoffMs(retryPauseMs, this.#count - 1, retryPauseMaxMs) : 0;
+    this.pauseUntil(isGivenUp ? Number.POSITIVE_INFINITY : now + pauseMs);
+    if (!isGivenUp || refusal === undefined) return undefined;
+    return `The store refuses to end this job, so it stays open. Cancel it with das cancel. Reason: ${refusal.message}`;
+  }
+
+  /** Records a failed request, with a pause that the caller has chosen. */
+  pauseUntil(time: number): void {
+    this.#count += 1;
+    this.pausedUntil = time;
+  }
+
+  /** Must be called when the job makes progress. */
+  clear(): void {
+    this.#count = this.#refusals = 0;
+    this.pausedUntil = Number.NEGATIVE_INFINITY;
+  }
+}

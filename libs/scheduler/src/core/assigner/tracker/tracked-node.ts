@@ -1,5 +1,6 @@
-import type { Assignment, AttemptRef, CopyProgress, LabelledNode, NodeAttempt } from '@das/contracts';
+import { type Assignment, type AttemptRef, type CopyProgress, type LabelledNode, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { NodeReports } from './node-reports.js';
 
 /** A live attempt as the leader knows it. */
 export interface LiveAttempt {
@@ -38,42 +39,51 @@ export interface LiveAttempt {
   itemMs: number;
 }
 
-export interface TrackedNode {
-  readonly node: NodeId;
-  /** Position among the nodes of this leader, the oldest first. */
-  readonly order: number;
-  /** The result of `countOpen`. Undefined after a change of the node. */
-  open: number | undefined;
-  epoch: string;
-  /** The epoch in which the attempts of the node were last compared with its heartbeats. */
-  comparedEpoch: string;
-  slots: number;
-  gpus: number;
-  workerMemoryBytes: number | undefined;
+/** How many items an attempt has finished, and how long its current item has run (ms). */
+export interface ItemProgress {
+  readonly items: number;
+  readonly itemMs: number;
+}
+
+/** The properties of a node from which sums and queues are computed. Only `NodeTable.setCapacity` changes them. */
+export class NodeCapacity {
+  /** Empty until the first heartbeat. */
+  readonly epoch: string = '';
+  readonly slots: number = 0;
+  readonly gpus: number = 0;
+  readonly workerMemoryBytes: number | undefined;
+  readonly draining: boolean = false;
+  /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
+  readonly drained: boolean = false;
+  /** The node runs only the jobs that name it. */
+  readonly isReserved: boolean = false;
+}
+
+export class TrackedNode extends NodeCapacity {
   /** The options that the node knows and that the first release lacks. They change only with the epoch. */
   newOptions: readonly string[] | undefined;
-  draining: boolean;
-  /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
-  drained: boolean;
-  /** The node runs only the jobs that name it. */
-  isReserved: boolean;
   /** The sandbox of the node lets a job write only to the folders that the job requests. */
-  isConfined: boolean;
+  isConfined = false;
   /** The labels of the node, for the placement of jobs. */
   labelled: LabelledNode;
-  lastHeartbeat: number;
-  /** The reason of a report that the node is lost, if the report came shortly after the last heartbeat. */
-  reportedLost: string | undefined;
-  /** Level of the group of jobs that received the last slot of the node, see {@link GroupedQueue}. */
-  level: number;
   /** Live attempts on the node, by {@link toAttemptKey}. */
-  readonly live: Map<string, LiveAttempt>;
-  /** The attempts of the node according to its heartbeats, by {@link toAttemptKey}. */
-  readonly reported: Map<string, NodeAttempt>;
-  /** Number of the heartbeat that `reported` reflects. Undefined after a missed heartbeat, until one lists all attempts. */
-  sequence: number | undefined;
-  /** Attempts that the node reports and the leader does not know, with the number of heartbeats that listed them. */
-  unknownAttempts: Map<string, { readonly ref: AttemptRef; heartbeats: number }>;
+  readonly live = new Map<string, LiveAttempt>();
+  /** The result of `countOpen`. Undefined after a change of the node. */
+  open: number | undefined;
+  readonly reports: NodeReports;
+
+  constructor(
+    readonly node: NodeId,
+    /** Position among the nodes of this leader, the oldest first. */
+    readonly order: number,
+    /** Level of the group of jobs that received the last slot of the node, see {@link GroupedQueue}. */
+    public level: number,
+    now: number,
+  ) {
+    super();
+    this.labelled = toLabelledNode(node, undefined);
+    this.reports = new NodeReports(now);
+  }
 }
 
 /**

@@ -1,8 +1,8 @@
 import { limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
+import { Scenario, createJobRecord, openPart, widen } from '../../../testing/assigner.scenario.js';
 import { getCutConfig } from '../capacity/budget.js';
-import { listWaiting } from './waiting.js';
+import { listWaiting } from '../conditions/waiting.js';
 
 const input = { kind: 'blocks', open: { idleMs: 300_000, leaseMs: 30_000 } } as const;
 const record = createJobRecord('j', 0, { sealed: false, spec: { input } });
@@ -21,14 +21,14 @@ describe('an open job', () => {
     const { scenario, add } = start(1);
     for (let item = 0; item < 50; item += 1) {
       const { sends, loads, attempts } = add(item);
-      expect([sends[0]?.assignments[0]?.lines, sends[0]?.assignments[0]?.mayEndJob, loads]).toEqual([
+      expect([widen(sends[0]?.assignments[0])?.lines, sends[0]?.assignments[0]?.mayEndJob, loads]).toEqual([
         `${item}\n`,
         undefined,
         [],
       ]);
       expect(scenario.finish(attempts[0]!).advances).toEqual([]);
     }
-    expect(scenario.state.jobs.get(job)?.lines.texts).toEqual(['49']);
+    expect(scenario.state.jobs.get(job)?.input.lines.texts).toEqual(['49']);
     expect(listWaiting(scenario.state, scenario.now, 0)).toEqual([]);
   });
 
@@ -46,7 +46,8 @@ describe('an open job', () => {
     [100_000, 1_000],
   ])('with %d waiting items of 1 ms for two slots aims at parts of %d ms', (items, targetMs) => {
     const { state } = start(2).scenario;
-    const tracked = { ...state.jobs.get(job)!, record: { ...record, items }, msPerItem: 1 };
+    const tracked = Object.assign(state.jobs.get(job)!, { record: { ...record, items } });
+    tracked.times.msPerItem = 1;
     expect(getCutConfig(state, tracked).targetMs).toBe(targetMs);
   });
 
@@ -57,10 +58,10 @@ describe('an open job', () => {
     add(2);
     const { sends, attempts } = scenario.finish(busy!);
     expect(sends[0]?.assignments).toMatchObject([{ part: 'map:1-3' }]);
-    expect(sends[0]?.assignments[0]?.lines).toBeUndefined();
+    expect(widen(sends[0]?.assignments[0])?.lines).toBeUndefined();
     scenario.finish(attempts[0]!);
     const [long] = add(3, { lines: `${'1'.repeat(limits.inlineCharsMax)}\n` }).sends[0]!.assignments;
-    expect([long?.part, long?.lines]).toEqual(['map:3-4', undefined]);
+    expect([long?.part, widen(long)?.lines]).toEqual(['map:3-4', undefined]);
   });
 
   it('is read again after a lost announcement, and does not assign an item that the store has assigned', () => {

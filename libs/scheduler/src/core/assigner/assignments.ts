@@ -1,0 +1,69 @@
+import type { Assignment, JobSpec, TimeSlice } from '@das/contracts';
+import { canEndWith } from '../first-assignment.js';
+import { getCutConfig, toBudgetMs } from './capacity/budget.js';
+import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
+import { calculateTargetMs } from './part-size.js';
+import type { AssignerState } from './state.js';
+import type { LiveAttempt } from './tracker/tracked-node.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
+import type { TrackedPart } from './tracker/job-parts.js';
+
+/** Returns whether the job can succeed as soon as this part is committed. The store checks this again. */
+function isLast({ record, parts }: TrackedJob, { kind }: TrackedPart): boolean {
+  if (parts.size > 1 || record.cut < record.items || (kind === 'gather' && !parts.ensured.has('gather'))) return false;
+  return canEndWith(record, kind);
+}
+
+/**
+ * Ratio of the time slice of a part to the expected duration of the part. It is small, so that a slow slot soon returns the items that it
+ * has not started. Other slots then run these items.
+ */
+const sliceFactor = 1.5;
+
+/** Returns false for a command that reads many items at a time. If it stopped, it would lose the items that it has not finished. */
+export const canStopBetweenItems = ({ command }: JobSpec): boolean => command === undefined || command.perItem;
+
+/**
+ * Maximum number of parts for each slot into which the rest of a part is divided. A few slow items predict little about the next ones, and
+ * each part has a cost. If the next items are slow too, the time slices of the new parts divide them again.
+ */
+const restPartsPerSlot = 2;
+/** The rests of all live attempts of a job become about this many parts at most, because the leader keeps each open part in memory. */
+const restPartsMax = 32_000;
+
+/** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
+function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPart): TimeSlice | undefined {
+  if (job.record.spec.options.itemsPerPart !== undefined) return undefined;
+  const config = getCutConfig(state, job);
+  const { firstMs, leastMs } = config;
+  const { itemsPerSlot } = job.record.spec.options;
+  const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.times.msPerItem }, config);
+  const slots = Math.max(1, countUsableSlots(state, job));
+  const partsMax = Math.min(restPartsPerSlot * slots, Math.max(2, Math.floor(restPartsMax / job.attempts.count)));
+  // If a first part has a rest, its job is large enough for all slots.
+  const partMs = job.times.msPerItem === undefined ? Math.max(targetMs, toBudgetMs(state, slots)) : targetMs;
+  const rest = { partMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
+  if (job.times.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), ...rest };
+  const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.times.msPerItem));
+  return { runMs: sliceFactor * expectedMs, ...rest };
+}
+
+export function toAssignment(state: AssignerState, job: TrackedJob, part: TrackedPart, live: LiveAttempt): Assignment {
+  const { kind, from, to, tries } = part;
+  const common = {
+    ...live.ref,
+    from,
+    to,
+    tries,
+    ...(job.record.sealed && { items: job.record.items }),
+    ...(live.slots !== 1 && { slots: live.slots }),
+    ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
+    ...(live.gpus > 0 && { gpus: live.gpus }),
+    ...(live.copy !== undefined && { copy: live.copy, ...job.fits.describeTrial(live.node) }),
+    ...(isLast(job, part) && { mayEndJob: true }),
+  };
+  if (kind !== 'map') return { ...common, kind };
+  const lines = job.input.selectLines(from, to);
+  const items = { ...common, kind, ...(lines !== undefined && { lines }) };
+  return live.isSecond ? { ...items, second: true } : { ...items, timeSlice: createTimeSlice(state, job, part) };
+}

@@ -1,0 +1,88 @@
+import type { NewPart, OpenPart, PartKind, Pin } from '@das/contracts';
+import type { NodeId, PartId } from '@das/kernel';
+import type { LiveAttempt } from './tracked-node.js';
+
+export interface TrackedPart {
+  readonly part: PartId;
+  readonly kind: PartKind;
+  readonly from: number;
+  readonly to: number;
+  readonly tries: number;
+  avoid: NodeId | undefined;
+  /** The item was stopped for memory, so its retry gets more slots. */
+  readonly needsMemory: boolean;
+  /** Number of times that a node returned the part unfinished. */
+  returned: number;
+  lastAttempt: number;
+  /** The part has had a second attempt, so it gets no further one. */
+  hadSecond: boolean;
+  /** Time before which no attempt of the part may start: the end of the pause before a retry. */
+  cooldownUntil: number;
+  readonly live: Map<number, LiveAttempt>;
+  /** The attempt that the leader ended last. Its node may have been silent only, and can still commit it. */
+  former?: LiveAttempt | undefined;
+  /** Set while the last attempt has ended with the loss of this node, and no other one has started. */
+  lostOn: NodeId | undefined;
+  /** The field `copy` of the last assignment. */
+  copy: OpenPart['copy'];
+  pin: Pin | undefined;
+}
+
+/** A new part, or one that the store has returned. */
+export type PartFacts = Omit<NewPart, 'job' | 'generation'> & Partial<OpenPart>;
+
+/** The open parts of a job, and the counts that follow from them. */
+export class JobParts extends Map<PartId, TrackedPart> {
+  /** Number of parts with an item that is retried. */
+  retrying = 0;
+  /** For each node, the number of parts whose pin suspects it. */
+  readonly suspicions = new Map<NodeId, number>();
+  /** Steps whose part was saved or loaded. If the job has no open part, these steps have ended. */
+  readonly ensured = new Set<PartKind>();
+
+  /** Adds an unknown part, without its attempts. */
+  add(open: PartFacts, now: number): TrackedPart {
+    const part: TrackedPart = {
+      part: open.part,
+      kind: open.kind,
+      from: open.from,
+      to: open.to,
+      tries: open.tries,
+      avoid: open.avoid,
+      needsMemory: open.needsMemory === true,
+      returned: open.returns ?? 0,
+      hadSecond: open.hadSecond === true,
+      lastAttempt: open.lastAttempt ?? 0,
+      cooldownUntil: now + (open.cooldownMs ?? 0),
+      live: new Map(),
+      lostOn: open.lostOn,
+      copy: open.copy,
+      pin: open.pin,
+    };
+    this.set(part.part, part);
+    this.#count(part, 1);
+    if (part.kind !== 'map') this.ensured.add(part.kind);
+    return part;
+  }
+
+  override delete(id: PartId): boolean {
+    const part = this.get(id);
+    if (part !== undefined) this.#count(part, -1);
+    return super.delete(id);
+  }
+
+  /** Returns the change that the store must save. A plain pin does not replace a suspicion. */
+  pin(part: TrackedPart, pin: Pin | undefined): { pin: Pin } | undefined {
+    if (pin === undefined || (part.pin !== undefined && pin.suspicion === undefined)) return undefined;
+    this.#count(part, -1);
+    part.pin = pin;
+    this.#count(part, 1);
+    return { pin };
+  }
+
+  #count({ kind, tries, pin }: TrackedPart, change: 1 | -1): void {
+    if (kind === 'map' && tries > 0) this.retrying += change;
+    const node = pin?.suspicion?.node;
+    if (node !== undefined) this.suspicions.set(node, (this.suspicions.get(node) ?? 0) + change);
+  }
+}

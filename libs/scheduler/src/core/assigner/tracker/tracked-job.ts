@@ -1,0 +1,78 @@
+import type { JobCounts, JobRecord } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import { JobFits } from '../fit/job-fits.js';
+import { PendingParts } from '../queues/pending-parts.js';
+import { ItemTimes } from './item-times.js';
+import { JobAttempts } from './job-attempts.js';
+import { JobInput } from './job-input.js';
+import { JobParts, type TrackedPart } from './job-parts.js';
+import { JobProgress } from './job-progress.js';
+import { JobReads } from './job-reads.js';
+import { JobResults } from './job-results.js';
+import { JobStop } from './stops.js';
+import { StoreErrors } from './store-errors.js';
+
+/** A job with its open parts. A reload replaces this object. */
+export class TrackedJob {
+  /** Position among the jobs of this leader, the oldest first. */
+  order = 0;
+  /** Time at which the job fails if it has not ended. Infinity if it has no deadline. */
+  deadline = Number.POSITIVE_INFINITY;
+  /** Number of workers for each slot that the `concurrency` of the job needs, at least 1. */
+  crowding = 1;
+  /** A request to change the state of the job is in progress. Until its reply, the job gets no attempt and no other such request. */
+  advancing = false;
+
+  readonly input = new JobInput();
+  readonly parts = new JobParts();
+  /** Open parts without a live attempt. Steps, retried items and pinned parts run on a copy only if no node is in place. */
+  readonly pending: PendingParts<TrackedPart> = new PendingParts(
+    ({ kind, tries, pin }) =>
+      this.record.spec.workspace?.mayCopy === true && kind === 'map' && tries === 0 && pin === undefined,
+  );
+  readonly attempts = new JobAttempts();
+  readonly results: JobResults;
+  readonly progress = new JobProgress();
+  readonly reads = new JobReads();
+
+  // The store does not keep these, so they survive a reload.
+  readonly times: ItemTimes;
+  readonly fits: JobFits;
+  readonly stop: JobStop;
+  readonly storeErrors: StoreErrors;
+
+  /** `before` is the version of the job that this one replaces. */
+  constructor(
+    public record: JobRecord,
+    counts: JobCounts,
+    before?: TrackedJob,
+  ) {
+    this.results = new JobResults(counts);
+    this.times = before?.times ?? new ItemTimes();
+    this.fits = before?.fits ?? new JobFits();
+    this.stop = before?.stop ?? new JobStop();
+    this.storeErrors = before?.storeErrors ?? new StoreErrors();
+  }
+}
+
+/** The unfinished jobs. */
+export class JobTable extends Map<JobId, TrackedJob> {
+  /** The jobs that an item of another job has submitted. */
+  readonly nested = new Map<JobId, TrackedJob>();
+  /** All unfinished jobs are loaded. */
+  allLoaded = false;
+  #added = 0;
+
+  /** Adds a job. If the job is already known, replaces it and keeps its position in the order of jobs. */
+  add(job: TrackedJob): void {
+    const { job: id, options } = job.record.spec;
+    job.order = this.get(id)?.order ?? this.#added++;
+    this.set(id, job);
+    if (options.origin?.parent !== undefined) this.nested.set(id, job);
+  }
+
+  override delete(id: JobId): boolean {
+    this.nested.delete(id);
+    return super.delete(id);
+  }
+}
