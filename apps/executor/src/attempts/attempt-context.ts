@@ -15,7 +15,7 @@ import type { Copies } from '../environments/copies.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
-/** The dependencies that all attempts share. */
+/** The resources of this node. `AttemptStack` gives each object of an attempt only those that it uses. */
 export interface AttemptContext {
   readonly node: NodeId;
   readonly createId: () => string;

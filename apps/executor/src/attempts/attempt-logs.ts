@@ -1,4 +1,4 @@
-import type { OutputPiece, Assignment } from '@das/contracts';
+import type { OutputPiece, Assignment, JobSpec } from '@das/contracts';
 import { freeMemory } from '@das/platform/basics';
 import {
   type LogBounds,
@@ -9,33 +9,73 @@ import {
   formatDroppedNotice,
   newLogBudget,
 } from '@das/workers';
+import type { Clock, NodeId } from '@das/kernel';
+import type { OutputStorage, WritePage } from '@das/objects';
 import type { MaskedStream, SecretMask } from '../script-variables.js';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
 import { Upload } from '../files/upload.js';
-import type { AttemptContext } from './attempt-context.js';
-import type { AttemptScope, Runner } from './attempt-scope.js';
+import type { RunRequest, Runner } from './runner.js';
+import type { JobEnvironment } from '../environments/environment.js';
+import type { JobLogs } from './job-logs.js';
+
+interface LogContext {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly logs: JobLogs;
+  readonly assignment: Assignment;
+  readonly bounds: LogBounds;
+}
+
+interface OutputContext extends LogContext {
+  readonly command: JobSpec['command'];
+  readonly createId: () => string;
+  readonly outputStorage: OutputStorage;
+  readonly writePage: WritePage | undefined;
+  readonly findItemText: (item: number) => string | undefined;
+  /** Called if the output of an item cannot be kept. */
+  readonly onLost: (item: number) => void;
+}
 
 /** Adds all that the worker and its commands print to the log of the job. */
-export function withLogs(inner: Runner): Runner {
-  return async (scope, worker) => {
-    const logs = new AttemptLogs(scope.context, scope.assignment, scope.bounds, scope.environment.mask);
+export class LoggingRunner<Result> implements Runner<Result> {
+  #outputs: ItemOutputs | undefined;
+  #stored: Promise<void> | undefined;
+
+  constructor(
+    private readonly inner: Runner<Result>,
+    private readonly context: OutputContext,
+  ) {}
+
+  /** The output of the items of a command. Undefined before the run. */
+  get outputs(): ItemOutputs | undefined {
+    return this.#outputs;
+  }
+
+  /** Resolves when the lines of the run are stored, also those of a run that has thrown an error. */
+  get stored(): Promise<void> | undefined {
+    return this.#stored;
+  }
+
+  async run(request: RunRequest): Promise<Result> {
+    const { worker, environment } = request;
+    const logs = new AttemptLogs(this.context, environment.mask);
     worker.onPrint = (stream, text) => {
-      if (stream === 'stderr') doubtCopy(scope);
+      if (stream === 'stderr') doubtCopy(environment);
       logs.hear(stream, text);
     };
-    const outputs = (scope.outputs = openOutputs(scope, logs));
+    const outputs = (this.#outputs = openOutputs(this.context, environment, logs));
     try {
-      return await inner(scope, worker);
+      return await this.inner.run(request);
     } finally {
       outputs.close();
-      scope.logged = logs.finish();
+      this.#stored = logs.finish();
     }
-  };
+  }
 }
 
 /** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
-function doubtCopy({ environment: { copy, lowerLimits = [] } }: AttemptScope): void {
+function doubtCopy({ copy, lowerLimits = [] }: JobEnvironment): void {
   if (lowerLimits.length > 0) copy?.doubt(`writes to standard error, and may have reached ${lowerLimits.join(' or ')}`);
 }
 
@@ -48,9 +88,7 @@ class AttemptLogs {
   #inResults = false;
 
   constructor(
-    private readonly context: Pick<AttemptContext, 'logs' | 'clock' | 'node'>,
-    private readonly attempt: Assignment,
-    private readonly bounds: LogBounds,
+    private readonly context: LogContext,
     mask: SecretMask,
   ) {
     this.#masked = { stdout: mask.createStream(), stderr: mask.createStream() };
@@ -86,20 +124,20 @@ class AttemptLogs {
       if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]], true);
       this.#unfinishedLines[stream] = '';
     }
-    const notice = formatDroppedNotice(this.#budget, this.bounds);
+    const notice = formatDroppedNotice(this.#budget, this.context.bounds);
     this.#budget = newLogBudget;
     if (notice !== undefined) this.#log('stderr', [notice]);
-    return this.#printed ? this.context.logs.end(this.attempt) : Promise.resolve();
+    return this.#printed ? this.context.logs.end(this.context.assignment) : Promise.resolve();
   }
 
   #add(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
-    const { budget, kept } = admitLines(this.#budget, lines, this.context.clock.monotonic(), this.bounds);
+    const { budget, kept } = admitLines(this.#budget, lines, this.context.clock.monotonic(), this.context.bounds);
     this.#budget = budget;
     if (kept.length > 0) this.#log(stream, kept, isUnfinished);
   }
 
   #log(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
-    const { job, part, attempt } = this.attempt;
+    const { job, part, attempt } = this.context.assignment;
     this.#printed = true;
     const key = { job, part, attempt, node: this.context.node, stream, ...(this.#inResults && { inResults: true }) };
     this.context.logs.add(key, lines, isUnfinished);
@@ -107,25 +145,23 @@ class AttemptLogs {
 }
 
 /** Connects the output of a command's items to the storage, the log and the events of its job. */
-function openOutputs(scope: AttemptScope, logs: AttemptLogs): ItemOutputs {
-  const { context } = scope;
-  const { job, command } = scope.spec;
-  const slot = scope.assignment.jobSlot;
-  const { node, clock, outputStorage, writePage = scope.environment.copy?.writePage } = context;
+function openOutputs(context: OutputContext, environment: JobEnvironment, logs: AttemptLogs): ItemOutputs {
+  const { job, jobSlot: slot } = context.assignment;
+  const { node, clock, command, outputStorage, writePage = environment.copy?.writePage } = context;
   const run = command?.live === true ? context.createId() : undefined;
   const send = (pieces: OutputPiece[]): Promise<void> =>
     context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
   return new ItemOutputs({
-    logBytesMax: scope.bounds.logBytes,
-    mask: scope.environment.mask,
-    findItemText: scope.items.findText,
-    onLost: (item) => scope.stopper.stop('disk', item),
+    logBytesMax: context.bounds.logBytes,
+    mask: environment.mask,
+    findItemText: context.findItemText,
+    onLost: context.onLost,
     startUpload: () => new Upload((bytes) => outputStorage.store(freeAfterUse(bytes), job, writePage)),
     origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
     log: (text) => {
-      doubtCopy(scope);
+      doubtCopy(environment);
       logs.hearItem(text, command?.results === 'text');
     },
   });

@@ -1,38 +1,51 @@
-import { type Assignment, Fault, type JobSpec, graceMsDefault } from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import { waitUnlessStopped } from '@das/store-client';
-import { NodeIncompatibleError } from '@das/workers';
+import { NodeIncompatibleError, type PooledWorker } from '@das/workers';
+import { withSpan } from '@das/platform';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import type { WorkingAttempt } from '../running-items.js';
 import type { AttemptContext } from './attempt-context.js';
-import { AttemptScope } from './attempt-scope.js';
-import type { CopyAttempt, Slot } from './parts/copy-attempt.js';
+import type { CopyAttempt } from './parts/copy-attempt.js';
+import { type Slot, throwIfStopped } from './runner.js';
 import type { DivisionListener } from './parts/part-recall.js';
 import type { AttemptProgress } from './progress-meter.js';
-import { runAttempt } from './runners.js';
+import { AttemptStack } from './attempt-stack.js';
+import type { JobEnvironment } from '../environments/environment.js';
+import type { PartAttempt } from './parts/part-attempt.js';
+import { checkJobLimits, isWidened } from './job-limits.js';
 
-/** Controls one attempt on this node, from reading its items to the reply of the store. ./runners.ts contains its steps. */
+/** Controls one attempt on this node, from reading its items to the reply of the store. */
 export class AttemptRun {
-  readonly #scope: AttemptScope;
+  readonly #stop = new AbortController();
+  readonly #stack: AttemptStack;
 
   constructor(
-    context: AttemptContext,
+    private readonly context: AttemptContext,
     readonly spec: JobSpec,
     assignment: Assignment,
   ) {
-    this.#scope = new AttemptScope(context, spec, assignment);
+    this.#stack = new AttemptStack(context, spec, assignment, this.#stop.signal);
   }
 
-  /** After a recall, this is the assignment of the kept items. */
+  /** After a recall, this is the attempt of the kept items. */
+  get #attempt(): PartAttempt {
+    return this.#stack.recall.current;
+  }
+
+  get #copy(): JobEnvironment['copy'] {
+    return this.#stack.copyAttempt.environment.copy;
+  }
+
   get assignment(): Assignment {
-    return this.#scope.assignment;
+    return this.#attempt.assignment;
   }
 
   /** Fetches the code and the first items, and opens the journal, in advance. */
   prepare(): void {
-    const { context, journal, items, copyAttempt } = this.#scope;
+    const { journal, items, copyAttempt } = this.#stack;
     journal?.open().catch(() => undefined);
-    context.code.ensure(this.spec).catch(() => undefined);
+    this.context.code.ensure(this.spec).catch(() => undefined);
     items.prepare();
     copyAttempt.prepare(items.pages?.first);
   }
@@ -44,28 +57,76 @@ export class AttemptRun {
    * or WorkerExitedError if this machine cannot start workers.
    */
   async run(slot = 0, onDivided?: DivisionListener, held?: Slot): Promise<Commit> {
-    const scope = this.#scope;
-    scope.attempt.slot = slot;
-    scope.onDivided = (...division) => {
-      scope.progress.restart(scope.attempt.beganMs);
+    const { progress, copyAttempt } = this.#stack;
+    const afterDivision: DivisionListener = (...division) => {
+      progress.restart(this.#attempt.beganMs);
       onDivided?.(...division);
     };
-    scope.attempt.enter('fetch');
+    this.#attempt.slot = slot;
+    this.#attempt.enter('fetch');
     try {
-      const commit = await scope.attempt.locks.guard(runAttempt(scope, held)).finally(() => scope.copyAttempt.end());
-      return scope.attempt.addTiming(commit);
+      // Without a node in place, a part that misses the changes of the part before it could not go home.
+      const running = this.#runSteps(afterDivision, this.assignment.copy === 'trial' ? held : undefined);
+      const commit = await this.#attempt.locks.guard(running).finally(() => copyAttempt.end());
+      return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
-      await scope.environment.copy?.requestHint();
-      const commit = scope.isStopped ? undefined : scope.attempt.part.toErrorCommit(error);
-      if (commit !== undefined) return scope.attempt.addTiming(commit);
+      await this.#copy?.requestHint();
+      const commit = this.#stop.signal.aborted ? undefined : this.#attempt.part.toErrorCommit(error);
+      if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;
     }
   }
 
+  /** Opens the environment and the input, and runs the stack in a worker. Needs no worker if an earlier attempt has left the results. */
+  async #runSteps(onDivided: DivisionListener, slot: Slot | undefined): Promise<Commit> {
+    const { context, spec, assignment } = this;
+    const { copyAttempt, items, journal, stopper, logging } = this.#stack;
+    checkJobLimits(spec, context);
+    const environment = await copyAttempt.start();
+    if (isWidened(spec, assignment, context)) context.pools.stopIdle();
+    const [recovered] = await withSpan('items-read', {}, () =>
+      Promise.all([
+        copyAttempt.measure(Promise.resolve(environment.recover?.())),
+        waitUnlessStopped(this.#stop.signal, context.code.ensure(spec)),
+        items.pages?.waitForFirst(),
+        environment.copy === undefined && journal?.open(),
+      ]),
+    );
+    throwIfStopped(this.#stop.signal);
+    if (recovered !== undefined) return this.#attempt.part.toRecoveredCommit(recovered);
+    this.#attempt.enter('start');
+    const worker = await this.#acquireWorker(environment);
+    stopper.setWorker(worker);
+    const { commit, returning } = await logging.run({ environment, worker, slot, onDivided });
+    if (returning !== undefined) slot?.free();
+    await returning;
+    return commit;
+  }
+
+  /** @throws the errors of `WorkerPools.acquire`. */
+  #acquireWorker({ binding }: JobEnvironment): Promise<PooledWorker> {
+    const { job, generation, slots = 1 } = this.assignment;
+    const {
+      language,
+      options: { python, gpus },
+    } = this.spec;
+    const keepMs = getOpenInput(this.spec)?.idleMs;
+    return this.context.pools.acquire({
+      ...binding,
+      language,
+      job,
+      generation,
+      python,
+      gpus,
+      keepMs,
+      share: Math.min(1, slots),
+    });
+  }
+
   /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
   #explain(thrown: unknown): unknown {
-    const failure = this.#scope.environment.copy?.failure;
+    const failure = this.#copy?.failure;
     if (!(failure instanceof NodeIncompatibleError) || this.preventStart().unstarted !== false)
       return failure ?? thrown;
     return new Fault('WORKSPACE_UNAVAILABLE', failure.message, { hint: failure.hint });
@@ -73,44 +134,46 @@ export class AttemptRun {
 
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
   async finish(commit: Commit): Promise<FinishedAttempt> {
-    const scope = this.#scope;
-    await waitUnlessStopped(scope.signal, scope.command?.waitUntilSent() ?? Promise.resolve());
-    scope.throwIfStopped();
-    return scope.attempt.finish(commit, scope.logged);
+    const { command, logging } = this.#stack;
+    await waitUnlessStopped(this.#stop.signal, command?.waitUntilSent() ?? Promise.resolve());
+    throwIfStopped(this.#stop.signal);
+    return this.#attempt.finish(commit, logging.stored);
   }
 
   /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
   close(isCommitted: boolean): Promise<void> | undefined {
-    this.#scope.environment.copy?.close(isCommitted);
-    return this.#scope.journal?.close(isCommitted);
+    this.#copy?.close(isCommitted);
+    return this.#stack.journal?.close(isCommitted);
   }
 
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
-    const { context, attempt, worker, progress } = this.#scope;
+    const { releasing, progress } = this.#stack;
     return {
-      ...progress.read(this.assignment, worker, context.clock.monotonic()),
-      ...(attempt.locks.isUsed && { usesLocks: true }),
+      ...progress.read(this.assignment, releasing.worker, this.context.clock.monotonic()),
+      ...(this.#attempt.locks.isUsed && { usesLocks: true }),
       ...this.describeCopy(),
     };
   }
 
   describeCopy(): ReturnType<CopyAttempt['describe']> {
-    return this.#scope.copyAttempt.describe();
+    return this.#stack.copyAttempt.describe();
   }
 
   /** Returns undefined while the attempt has no worker. */
   get working(): WorkingAttempt | undefined {
-    const { spec, assignment, worker } = this.#scope;
+    const { spec, assignment } = this;
+    const { worker } = this.#stack.releasing;
     const { itemMs = 0 } = this.getProgress();
     return worker && { spec, assignment, worker, itemMs };
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
-    const { attempt, worker, command, journal } = this.#scope;
-    this.#scope.abort();
-    attempt.part.output.drop();
+    const { releasing, command, journal } = this.#stack;
+    const { worker } = releasing;
+    this.#stop.abort();
+    this.#attempt.part.output.drop();
     if (command === undefined) {
       await worker?.cancel();
       return journal?.close(false);
@@ -122,7 +185,7 @@ export class AttemptRun {
 
   /** Discards an attempt on a copy, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
   takeBack(): Promise<void> | undefined {
-    return this.#scope.copyAttempt.discard() ? this.stop() : undefined;
+    return this.#stack.copyAttempt.discard() ? this.stop() : undefined;
   }
 
   /**
@@ -130,7 +193,7 @@ export class AttemptRun {
    * Returns false if the attempt has no such items, because it is a step or has not begun.
    */
   finishEarly(graceMs?: number): boolean {
-    return this.#scope.early.request(graceMs);
+    return this.#stack.early.request(graceMs);
   }
 
   /**
@@ -138,7 +201,7 @@ export class AttemptRun {
    * Returns `unstarted: false` if the command may have started already. For all other parts, returns an empty object.
    */
   preventStart(): { readonly unstarted?: boolean } {
-    const { command } = this.#scope;
+    const { command } = this.#stack;
     return command === undefined ? {} : { unstarted: command.preventStart() };
   }
 }

@@ -27,7 +27,10 @@ export class EarlyFinish {
   #hasBegun = false;
   readonly #timers: Cancel[] = [];
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    private readonly haltsSoon = false,
+  ) {}
 
   get isRequested(): boolean {
     return this.#cutAtMs < Number.POSITIVE_INFINITY;
@@ -61,8 +64,8 @@ export class EarlyFinish {
   }
 
   /** Ends the worker after its commit was prepared. With `halt: soon`, what its items left running lives on. */
-  async end(worker: PooledWorker, haltsSoon: boolean): Promise<void> {
-    if (haltsSoon && worker.loaded) worker.retire();
+  async end(worker: PooledWorker): Promise<void> {
+    if (this.haltsSoon && worker.loaded) worker.retire();
     await worker.cancel();
   }
 

@@ -6,11 +6,19 @@ import {
   countNeededSlots,
   findLimitExcess,
 } from '@das/contracts';
-import { type EffectiveLimits, NodeIncompatibleError } from '@das/workers';
-import type { AttemptContext } from './attempt-context.js';
+import { type EffectiveLimits, NodeIncompatibleError, type WorkerPools } from '@das/workers';
+import type { NodeId } from '@das/kernel';
+import type { NodeLimits } from '@das/sandbox';
+
+interface NodeSize {
+  readonly node: NodeId;
+  readonly limits: NodeLimits;
+  readonly slots: number;
+  readonly pools: Pick<WorkerPools, 'gpus'>;
+}
 
 /** @throws NodeIncompatibleError if the job requests more than this node permits. The leader then uses other nodes. */
-export function checkJobLimits({ options }: JobSpec, { node, limits, slots, pools }: AttemptContext): void {
+export function checkJobLimits({ options }: JobSpec, { node, limits, slots, pools }: NodeSize): void {
   const excess = findLimitExcess(options, [{ name: node, limits, slots, gpus: pools.gpus }]);
   if (excess !== undefined) throw new NodeIncompatibleError('NODE_NONE_FITS', excess.message, excess.hint);
 }
@@ -23,7 +31,7 @@ export const competesForMemory = ({ memoryBytes, total }: EffectiveLimits, slots
   memoryBytes * slots > total.memoryBytes;
 
 /** Returns whether the attempt has more slots than its job requests, because its item was stopped for memory. */
-export const isWidened = ({ options }: JobSpec, { slots = 1 }: Assignment, node: AttemptContext): boolean =>
+export const isWidened = ({ options }: JobSpec, { slots = 1 }: Assignment, node: NodeSize): boolean =>
   slots > countNeededSlots(options, { slots: node.slots, workerMemoryBytes: node.limits.total.memoryBytes });
 
 /** Requests that a killed item is retried with more slots. Users see the hint only if the item has no retry left. */

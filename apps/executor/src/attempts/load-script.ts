@@ -1,30 +1,57 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Commit } from '@das/execution';
-import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type PooledWorker, type ScriptJob, WorkerExitedError, createImportTimeoutFailure } from '@das/workers';
+import { waitUnlessStopped } from '@das/store-client';
+import {
+  type PooledWorker,
+  type ScriptJob,
+  WorkerExitedError,
+  createImportTimeoutFailure,
+  type EffectiveLimits,
+} from '@das/workers';
 import type { JobSpec } from '@das/contracts';
+import type { Clock, NodeId } from '@das/kernel';
 import { FolderWatch } from '../files/folder-watch.js';
-import type { LoadedCode } from '../code/job-code.js';
+import type { LoadedCode, JobCode } from '../code/job-code.js';
 import { outputFolder } from '../files/collect-files.js';
 import type { InputFiles } from '../files/input-files.js';
-import type { AttemptScope, Runner } from './attempt-scope.js';
+import { throwIfStopped, type RunRequest, type Runner } from './runner.js';
+import type { WorkerStopper } from './worker-stopper.js';
+import type { ProgressMeter } from './progress-meter.js';
+import type { PartCommits } from './parts/part-commits.js';
+
+interface ScriptContext {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly code: JobCode;
+  readonly spec: JobSpec;
+  readonly bounds: EffectiveLimits;
+  readonly stopper: WorkerStopper;
+  readonly progress: ProgressMeter;
+  readonly part: Pick<PartCommits, 'toImportFailureCommit' | 'toImportCrashCommit'>;
+  readonly signal: AbortSignal;
+}
 
 /** Before the first part of a worker: applies the limits of the job, and imports the script. */
-export function withScript(inner: Runner): Runner {
-  return async (scope, worker) => {
-    const { clock } = scope.context;
-    scope.progress.start(clock.monotonic());
-    if (worker.loaded) return inner(scope, worker);
-    void worker.gone.then(new FolderWatch(worker, scope.bounds, clock).start());
-    return (await loadScript(scope, worker)) ?? inner(scope, worker);
-  };
+export class ScriptRunner implements Runner {
+  constructor(
+    private readonly inner: Runner,
+    private readonly context: ScriptContext,
+  ) {}
+
+  async run(request: RunRequest): Promise<Commit> {
+    const { clock, bounds, progress } = this.context;
+    const { worker } = request;
+    progress.start(clock.monotonic());
+    if (worker.loaded) return this.inner.run(request);
+    void worker.gone.then(new FolderWatch(worker, bounds, clock).start());
+    return (await loadScript(this.context, request)) ?? this.inner.run(request);
+  }
 }
 
 /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
-async function loadScript(scope: AttemptScope, worker: PooledWorker): Promise<Commit | undefined> {
-  const { context, spec, environment, bounds, stopper, signal } = scope;
-  const { part } = scope.attempt;
+async function loadScript(context: ScriptContext, { worker, environment }: RunRequest): Promise<Commit | undefined> {
+  const { spec, bounds, stopper, part, signal } = context;
   const taking = context.code.take(spec);
   // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
   taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
@@ -38,7 +65,7 @@ async function loadScript(scope: AttemptScope, worker: PooledWorker): Promise<Co
     worker.loaded = failure === undefined;
     return failure === undefined ? undefined : part.toImportFailureCommit(failure);
   } catch (error) {
-    if (signal.aborted) throw new StoppedError();
+    throwIfStopped(signal);
     if (!(error instanceof WorkerExitedError)) throw error;
     const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
     const { memory } = await stopper.readLimitHits();

@@ -9,60 +9,41 @@ import {
   listBlocks,
   findTimeSlice,
 } from '@das/contracts';
-import type { Commit } from '@das/execution';
-import { createAttemptTraceparent, withSpan } from '@das/platform';
-import type { Overlap, Pages, PooledWorker, RunResult, Work, WorkerJournal } from '@das/workers';
+import { createAttemptTraceparent } from '@das/platform';
+import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
+import type { ObjectClient } from '@das/objects';
 import { createObjectPages, createOutputPages } from './store-pages.js';
-import type { AttemptScope } from './attempt-scope.js';
 import { startedItemsMax } from './parts/part-commits.js';
+import type { RunRequest } from './runner.js';
+import type { PartInput } from './parts/part-input.js';
+import type { AttemptJournal } from './parts/attempt-journal.js';
+import type { PartAttempt } from './parts/part-attempt.js';
 
-/** The innermost runner. Gives the part to a worker that has loaded its script, and converts the end of the run to a commit. */
-export async function runWork(scope: AttemptScope, worker: PooledWorker): Promise<Commit> {
-  const { context, assignment, stopper } = scope;
-  if (scope.command?.start(worker, scope.environment.mask) === false) return scope.attempt.part.toLostCommit();
-  scope.attempt.beganMs = context.clock.monotonic();
-  const attributes = { pid: worker.process.pid, 'das.part': assignment.part };
-  const end = await withSpan(`worker.${assignment.kind}`, { attributes }, () => runWithinLimits(scope, worker));
-  const busyMs = context.clock.monotonic() - scope.attempt.beganMs;
-  // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
-  const { startedUpTo, ...position } = worker.runtime.readPosition();
-  const item = stopper.item ?? position.item;
-  if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
-  else if (end.kind === 'ended') scope.journal?.markReported();
-  const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
-  const isCut = scope.items.files?.isCut === true;
-  const stop = { reason: stopper.reason, isStopped: scope.early.isRequested };
-  const commit = await scope.attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, isCut, ...stop });
-  return scope.attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+/** The sources of the work of one attempt. */
+interface WorkSources {
+  readonly spec: JobSpec;
+  readonly items: PartInput;
+  readonly journal: AttemptJournal | undefined;
+  readonly store: StoreClient;
+  readonly objects: ObjectClient;
+  /** Cancels the reads. */
+  readonly signal: AbortSignal;
 }
 
-async function runWithinLimits(scope: AttemptScope, worker: PooledWorker): Promise<RunResult> {
-  const { context, spec, assignment, items, early } = scope;
-  const { copy } = scope.environment;
-  const pages = await items.open(worker, (stored) => copy?.watchItems(stored) ?? stored);
+/** Opens the input of an attempt for its worker. */
+export async function openWork(sources: WorkSources, attempt: PartAttempt, request: RunRequest): Promise<Work> {
+  const { spec, items, journal, store, objects, signal } = sources;
+  const { worker, environment } = request;
+  const pages = await items.open(worker, (stored) => environment.copy?.watchItems(stored) ?? stored);
   const { stdin } = spec.command ?? {};
-  const work = toWork(spec, assignment, {
-    journal: copy === undefined ? await scope.journal?.handOver(worker.gone) : undefined,
-    store: context.store,
-    signal: scope.inputReads.signal,
-    pages: watchFirstPage(pages, (isRead) => scope.attempt.enter(isRead ? 'run' : 'fetch')),
-    traceparent: createAttemptTraceparent(spec.traceparent, assignment),
-    stdin: stdin === undefined ? undefined : createObjectPages(context.objects.read(stdin)),
+  return toWork(spec, attempt.assignment, {
+    journal: environment.copy === undefined ? await journal?.handOver(worker.gone) : undefined,
+    store,
+    signal,
+    pages: watchFirstPage(pages, (isRead) => attempt.enter(isRead ? 'run' : 'fetch')),
+    traceparent: createAttemptTraceparent(spec.traceparent, attempt.assignment),
+    stdin: stdin === undefined ? undefined : createObjectPages(objects.read(stdin)),
   });
-  const cancel = scope.stopper.watchRun(worker, work);
-  scope.attempt.enter('run');
-  try {
-    scope.throwIfStopped();
-    if (work.kind === 'map') early.open(worker.runtime, work.overlap !== undefined);
-    const end = await scope.recall.run(worker, work, scope.onDivided);
-    scope.throwIfStopped();
-    return end;
-  } finally {
-    early.close();
-    scope.attempt.enter();
-    cancel();
-    void items.files?.close();
-  }
 }
 
 interface Inputs {

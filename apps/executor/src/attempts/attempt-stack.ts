@@ -1,0 +1,154 @@
+import { type Assignment, type JobSpec, getMode } from '@das/contracts';
+import { withSpan } from '@das/platform';
+import { StoppedError } from '@das/store-client';
+import { type EffectiveLimits, combineLimits } from '@das/workers';
+import { CommandRun } from '../commands/command-run.js';
+import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
+import type { AttemptContext } from './attempt-context.js';
+import { LoggingRunner } from './attempt-logs.js';
+import { CopyRunner, type ReturningCommit } from './copy-runner.js';
+import { EarlyFinish } from './early-finish.js';
+import { competesForMemory } from './job-limits.js';
+import { ScriptRunner } from './load-script.js';
+import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
+import { CopyAttempt } from './parts/copy-attempt.js';
+import { PartAttempt, type RunContext } from './parts/part-attempt.js';
+import { PartInput } from './parts/part-input.js';
+import { PartRecall } from './parts/part-recall.js';
+import { ProgressMeter } from './progress-meter.js';
+import { ReleasingRunner } from './releasing-runner.js';
+import type { Runner } from './runner.js';
+import { StartPermits } from './start-times.js';
+import { openWork } from './work.js';
+import { WorkRunner } from './work-runner.js';
+import { WorkerStopper } from './worker-stopper.js';
+
+/** Creates the objects of one attempt, and gives each one what it uses. None of them knows this class. */
+export class AttemptStack {
+  /** Cancels the reads of the input and the lock requests that still wait. Aborted when the worker has finished or the attempt is stopped. */
+  readonly #inputReads = new AbortController();
+  readonly #bounds: EffectiveLimits;
+  readonly items: PartInput;
+  readonly recall: PartRecall;
+  readonly copyAttempt: CopyAttempt;
+  readonly stopper: WorkerStopper;
+  readonly early: EarlyFinish;
+  readonly progress = new ProgressMeter();
+  /** Set if the attempt is a command that runs once. */
+  readonly command: CommandRun | undefined;
+  /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a copy. */
+  readonly journal: AttemptJournal | undefined;
+  readonly releasing: ReleasingRunner<ReturningCommit>;
+  /** The outermost runner. */
+  readonly logging: LoggingRunner<ReturningCommit>;
+
+  /** `signal` is aborted when the attempt is stopped. */
+  constructor(
+    private readonly context: AttemptContext,
+    private readonly spec: JobSpec,
+    private readonly assignment: Assignment,
+    private readonly signal: AbortSignal,
+  ) {
+    const { limits = {}, timeoutMs, halt } = spec.options;
+    const runsOnce = spec.command?.once === true && assignment.kind === 'main';
+    const isWaiting = (): boolean => this.copyAttempt.environment.copy?.isWaiting === true;
+    const hasOtherEffects = (): boolean =>
+      this.recall.current.locks.isUsed || this.logging.outputs?.hasLiveOutput === true;
+    signal.addEventListener('abort', () => this.#inputReads.abort());
+    this.#bounds = combineLimits(limits, context.limits);
+    this.command = runsOnce ? new CommandRun(context, assignment, limits.stepOutputBytes) : undefined;
+    this.journal = createJournal(context, spec, assignment, signal);
+    this.stopper = new WorkerStopper(context.clock, timeoutMs, this.#bounds.wallMs, isWaiting);
+    this.copyAttempt = new CopyAttempt(context, spec, assignment, signal, hasOtherEffects);
+    this.early = new EarlyFinish(context.clock, halt?.startsWith('soon'));
+    this.items = new PartInput(context, spec.input, assignment, this.#inputReads.signal);
+    this.recall = new PartRecall(
+      new PartAttempt(context, spec, assignment, this.#createRunContext()),
+      context.clock,
+      signal,
+    );
+    // The order matters. The log stays open until the worker is released, because a command can print until it has ended. A copy begins
+    // before the import, and returns its changes while the attempt still has the worker.
+    this.releasing = this.#addRelease(new CopyRunner(addTracing(this.#createScriptRunner()), this.recall.current));
+    this.logging = this.#addLogs(this.releasing);
+  }
+
+  #createScriptRunner(): Runner {
+    const { spec, signal, recall, stopper, early, items, journal, command, progress } = this;
+    const { node, clock, code, store, objects } = this.context;
+    const attempt = recall.current;
+    const sources = { spec, items, journal, store, objects, signal: this.#inputReads.signal };
+    const parts = { clock, recall, stopper, early, items, journal, command, signal };
+    const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
+    const [bounds, { part }] = [this.#bounds, attempt];
+    return new ScriptRunner(work, { node, clock, code, spec, bounds, stopper, progress, part, signal });
+  }
+
+  #addRelease<Result>(inner: Runner<Result>): ReleasingRunner<Result> {
+    const { context, assignment: items, early, command, signal } = this;
+    return new ReleasingRunner(inner, {
+      pools: context.pools,
+      items,
+      early,
+      command,
+      signal,
+      inputReads: this.#inputReads,
+    });
+  }
+
+  #addLogs<Result>(inner: Runner<Result>): LoggingRunner<Result> {
+    const { node, clock, logs, createId, outputStorage, writePage } = this.context;
+    const log = { node, clock, logs, assignment: this.assignment, bounds: this.#bounds };
+    const onLost = (item: number): void => this.stopper.stop('disk', item);
+    const [{ command }, findItemText] = [this.spec, this.items.findText];
+    return new LoggingRunner(inner, { ...log, command, createId, outputStorage, writePage, findItemText, onLost });
+  }
+
+  #createRunContext(): RunContext {
+    const { context, spec, assignment, items, stopper, copyAttempt } = this;
+    const inputSignal = this.#inputReads.signal;
+    return {
+      node: context.node,
+      run: context.createId(),
+      sandbox: getMode(spec) === 'sandbox' ? context.sandbox : undefined,
+      store: context.store,
+      ledger: context.ledger,
+      objects: this.#createScriptObjects(),
+      starts: this.early.withhold(new StartPermits(context.starts, assignment.job, inputSignal)),
+      bounds: this.#bounds,
+      competesForMemory: competesForMemory(this.#bounds, context.slots),
+      hasAllSlots: (assignment.slots ?? 1) >= context.slots,
+      signal: this.signal,
+      inputSignal,
+      command: this.command,
+      journal: this.journal,
+      getOutputs: () => this.logging.outputs!,
+      hideSecrets: (failure) => copyAttempt.environment.mask.hideInFailure(failure),
+      onFinished: (item) => items.files?.removeFinished(item),
+      findFileName: (item) => items.files?.findName(item),
+      findItemText: (item) => (spec.command === undefined || items.hasFiles ? undefined : items.findText(item)),
+      readLimitHits: () => stopper.readLimitHits(),
+      readFetchedBytes: () => copyAttempt.environment.copy?.fetchedBytes,
+      onLimitReached: (limit) => stopper.stop(limit),
+    };
+  }
+
+  /** Returns the objects that the script can open and store. */
+  #createScriptObjects(): ScriptObjects {
+    const { context, assignment } = this;
+    const { job, kind, from } = assignment;
+    const open = async (sha256: string): Promise<OpenedObject> => {
+      const { worker } = this.releasing;
+      if (worker === undefined) throw new StoppedError();
+      return context.code.files.openObject(worker, sha256, job);
+    };
+    return new ScriptObjects(job, context.objects, open, context.clock, this.#inputReads.signal, {
+      items: kind === 'map' ? assignment : { from, to: from + 1 },
+      bytesPerItem: this.#bounds.outputFileBytes,
+    });
+  }
+}
+
+const addTracing = (inner: Runner): Runner => ({
+  run: (request) => withSpan('worker-run', {}, () => inner.run(request)),
+});

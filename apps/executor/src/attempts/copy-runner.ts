@@ -1,0 +1,38 @@
+import { recordedBytesMax } from '@das/contracts';
+import type { Commit } from '@das/execution';
+import type { PartAttempt } from './parts/part-attempt.js';
+import type { RunRequest, Runner } from './runner.js';
+
+export interface ReturningCommit {
+  readonly commit: Commit;
+  /** Set if the files still return, without the worker. The commit must wait for it. */
+  readonly returning?: Promise<void>;
+}
+
+/** On a copy: connects the worker to the files of the submitter, and returns its changes afterwards. */
+export class CopyRunner implements Runner<ReturningCommit> {
+  /** A part on a copy is never divided, so its `attempt` stays the same. */
+  constructor(
+    private readonly inner: Runner,
+    private readonly attempt: PartAttempt,
+  ) {}
+
+  async run(request: RunRequest): Promise<ReturningCommit> {
+    const { environment, worker, slot } = request;
+    const { copy } = environment;
+    if (copy === undefined) return { commit: await this.inner.run(request) };
+    this.attempt.part.output.keepRows(recordedBytesMax);
+    await copy.begin(worker);
+    const commit = await this.inner.run(request);
+    return new Promise((resolve, reject) => {
+      const detach = (): void => resolve({ commit, returning });
+      const returning = copy.complete(
+        commit,
+        worker,
+        () => this.attempt.readRows(),
+        slot?.mayFree() ? detach : undefined,
+      );
+      returning.then(() => resolve({ commit }), reject);
+    });
+  }
+}

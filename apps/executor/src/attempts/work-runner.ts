@@ -1,0 +1,71 @@
+import type { Commit } from '@das/execution';
+import type { Clock } from '@das/kernel';
+import { withSpan } from '@das/platform';
+import type { RunResult, Work } from '@das/workers';
+import type { CommandRun } from '../commands/command-run.js';
+import type { EarlyFinish } from './early-finish.js';
+import type { AttemptJournal } from './parts/attempt-journal.js';
+import type { PartInput } from './parts/part-input.js';
+import type { PartRecall } from './parts/part-recall.js';
+import { type RunRequest, type Runner, throwIfStopped } from './runner.js';
+import type { WorkerStopper } from './worker-stopper.js';
+
+interface WorkContext {
+  readonly clock: Clock;
+  readonly recall: PartRecall;
+  readonly stopper: WorkerStopper;
+  readonly early: EarlyFinish;
+  readonly items: Pick<PartInput, 'files'>;
+  readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
+  readonly command: Pick<CommandRun, 'start'> | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** The innermost runner. Gives the part to a worker that has loaded its script, and converts the end of the run to a commit. */
+export class WorkRunner implements Runner {
+  constructor(
+    private readonly openWork: (request: RunRequest) => Promise<Work>,
+    private readonly context: WorkContext,
+  ) {}
+
+  async run(request: RunRequest): Promise<Commit> {
+    const { clock, recall, stopper, early, items, journal, command } = this.context;
+    const { worker, environment } = request;
+    if (command?.start(worker, environment.mask) === false) return recall.current.part.toLostCommit();
+    recall.current.beganMs = clock.monotonic();
+    const { kind, part } = recall.current.assignment;
+    const attributes = { pid: worker.process.pid, 'das.part': part };
+    const end = await withSpan(`worker.${kind}`, { attributes }, () => this.#runWithinLimits(request));
+    const attempt = recall.current;
+    const busyMs = clock.monotonic() - attempt.beganMs;
+    // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
+    const { startedUpTo, ...position } = worker.runtime.readPosition();
+    const item = stopper.item ?? position.item;
+    if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
+    else if (end.kind === 'ended') journal?.markReported();
+    const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
+    const stop = { reason: stopper.reason, isStopped: early.isRequested, isCut: items.files?.isCut === true };
+    const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
+    return attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+  }
+
+  async #runWithinLimits(request: RunRequest): Promise<RunResult> {
+    const { recall, stopper, early, items, signal } = this.context;
+    const { worker, onDivided } = request;
+    const work = await this.openWork(request);
+    const cancel = stopper.watchRun(worker, work);
+    recall.current.enter('run');
+    try {
+      throwIfStopped(signal);
+      if (work.kind === 'map') early.open(worker.runtime, work.overlap !== undefined);
+      const end = await recall.run(worker, work, onDivided);
+      throwIfStopped(signal);
+      return end;
+    } finally {
+      early.close();
+      recall.current.enter();
+      cancel();
+      void items.files?.close();
+    }
+  }
+}
