@@ -87,5 +87,6 @@ export {
   planRecovery,
   subtractRanges,
 } from './core/journal/recovery.js';
-export { type RecordedPart, splitRecordedRows } from './core/journal/recorded-part.js';
+export { readRecordedItems, takeOverJournals } from './finished-work.js';
+export type { RecordedPart } from './core/journal/recorded-part.js';
 export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';

@@ -4,22 +4,13 @@ import { createHash } from 'node:crypto';
 import {
   type JobView,
   type OutputBytes,
-  type Range,
   type SeriesJob,
   describeInterrupted,
   describeUncertain,
   isJobEnded,
   seriesEntriesMax,
 } from '@das/contracts';
-import {
-  type EndRecord,
-  type FoundJournal,
-  decodeResults,
-  findLeftovers,
-  parseJournal,
-  splitRecordedRows,
-} from '@das/execution';
-import { tryOr } from '@das/kernel';
+import { type EndRecord, findLeftovers, readRecordedItems, takeOverJournals } from '@das/execution';
 import { type JobNote, type ProofFolder, readPlace } from '@das/workspace';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
@@ -27,19 +18,9 @@ import { type OwnJobs, findJob } from './abandoned-jobs.js';
 /** Returns whether the nodes write journals for a job. */
 export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
 
-/** A node that is cut off can still run the job. So each journal is fenced first, and its worker starts no further item. */
 async function readJournals(proofs: ProofFolder, id: string, items: number) {
-  const folder = proofs.getJournals(id);
-  const { journals: entries, isLost } = await folder.list();
-  const journals: FoundJournal[] = [];
-  for (const entry of entries) {
-    const text = await folder.fenceAndRead(entry.name);
-    if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
-  }
-  const { finished, interrupted, uncertain } = findLeftovers(
-    { journals, isLost, boot: (await readPlace('/')).boot },
-    items,
-  );
+  const found = await takeOverJournals(proofs.getJournals(id), (await readPlace('/')).boot);
+  const { finished, interrupted, uncertain } = findLeftovers(found, items);
   return {
     finished,
     interrupted: [...new Map(interrupted.map(({ item, text }) => [item, { item, text }])).values()].sort(
@@ -73,12 +54,12 @@ export async function sendLeftovers(
   const found = hasJournals(note) ? await readJournals(own.proofs, id, Number.MAX_SAFE_INTEGER) : undefined;
   const { finished = [], interrupted = [], uncertain = [] } = found ?? {};
   const isJson = finished.length > 0 && (await findJob(own, note.job))?.outputFormat === 'json';
-  const recorded = await readRecords(own.proofs, id);
+  const recorded = await readRecordedItems(await own.proofs.getRecords(id).list());
   const lines = [
-    ...recorded.lines,
+    ...recorded.results.map(({ item, json }) => `{"item":${item},"value":${json}}`),
     ...finished.flatMap((record) => formatEnd(record, isJson, note.grants.variables.length > 0)),
   ];
-  const ranges = [...uncertain, ...recorded.broken].slice(0, seriesEntriesMax);
+  const ranges = [...uncertain, ...recorded.uncertain].slice(0, seriesEntriesMax);
   return {
     lines,
     ...(lines.length > 0 && {
@@ -94,20 +75,6 @@ async function upload({ client, signal = new AbortController().signal }: OwnJobs
   const sha256 = createHash('sha256').update(content).digest('hex');
   await uploadObject(client, { content, sha256, bytes: content.length }, signal);
   return sha256;
-}
-
-/** Returns the results of the parts that copies have returned, and the parts of which only some changes were made. */
-async function readRecords(proofs: ProofFolder, id: string): Promise<{ lines: string[]; broken: Range[] }> {
-  const [lines, broken] = [[] as string[], [] as Range[]];
-  for (const { record, part, from, to } of await proofs.getRecords(id).list()) {
-    if (!part.startsWith('map:')) continue;
-    const [outcome, { results }] = [await record.readOutcome(), await record.read()];
-    const rows = outcome && tryOr(() => decodeResults(results, outcome.failure).rows, undefined);
-    if (rows === undefined) broken.push({ from, to });
-    for (const [item, pieces] of splitRecordedRows(rows ?? []))
-      lines.push(`{"item":${item},"value":${Buffer.concat(pieces).toString().trimEnd()}}`);
-  }
-  return { lines, broken };
 }
 
 /** Only a node can hide the values of `--env` in standard error. So with `hasSecrets`, that stream stays on this machine. */

@@ -1,12 +1,12 @@
 import { type Assignment, type CommitRequest, type JobSpec, findLiveAttempt } from '@das/contracts';
 import {
-  type FoundJournal,
   type Recovery,
   concernsPart,
   formatJournal,
   listRemainingRecords,
   parseJournal,
   planRecovery,
+  takeOverJournals,
 } from '@das/execution';
 import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
@@ -74,13 +74,12 @@ export class AttemptJournal {
     const { tries } = this.assignment;
     const { isShared } = await (this.#folder = folder).prepare();
     await folder.add(this.#name, formatJournal([{ head: { tries, boot: isShared ? undefined : boot } }]));
-    const { journals: entries, isLost } = await folder.list();
-    const journals: FoundJournal[] = [];
-    for (const entry of entries.filter((one) => one.name !== this.#name && concernsPart(one, this.assignment))) {
-      const text = await folder.fenceAndRead(entry.name);
-      if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
-    }
-    return { recovery: planRecovery(this.assignment, { journals, boot, isLost }), isShared };
+    const found = await takeOverJournals(
+      folder,
+      boot,
+      (one) => one.name !== this.#name && concernsPart(one, this.assignment),
+    );
+    return { recovery: planRecovery(this.assignment, found), isShared };
   }
 
   /** Names the items that run again, and returns what the worker needs. `gone` resolves at its exit. @throws the errors of {@link open}. */
