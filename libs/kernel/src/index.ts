@@ -31,4 +31,4 @@ export {
   succeeds,
   tryOr,
 } from './errors.js';
-export { shareRuns } from './share-runs.js';
+export { shareBatches, shareRuns } from './share-runs.js';

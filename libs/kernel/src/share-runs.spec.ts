@@ -1,4 +1,4 @@
-import { shareRuns } from './share-runs.js';
+import { shareBatches, shareRuns } from './share-runs.js';
 
 it('gives the calls during a run the next run, also after a failure', async () => {
   const later: Array<Promise<number>> = [];
@@ -10,4 +10,12 @@ it('gives the calls during a run the next run, also after a failure', async () =
   });
   await expect(call()).rejects.toThrow('first');
   expect([...(await Promise.all(later)), await call()]).toEqual([2, 2, 3]);
+});
+
+it('keeps a task that may not join a batch for the next one, and gives each task its own result', async () => {
+  const batches: string[][] = [];
+  const run = async (batch: string[]) => (batches.push(batch), batch.map((task) => task.toUpperCase()));
+  const submit = shareBatches(run, { mayJoin: (batch, task) => !batch.includes(task) });
+  expect(await Promise.all(['a', 'a', 'b'].map(submit))).toEqual(['A', 'A', 'B']);
+  expect(batches).toEqual([['a', 'b'], ['a']]);
 });

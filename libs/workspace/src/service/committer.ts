@@ -1,5 +1,6 @@
+import { shareBatches } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
-import { type UsedNames, selectGroup } from '../core/replay/groups.js';
+import { type UsedNames, mayJoinGroup } from '../core/replay/groups.js';
 import { divideIntoBatches } from '../core/replay/steps.js';
 import type { RecordDraft } from '../proofs/part-record.js';
 import type { ProofFolder } from '../proofs/proof-folder.js';
@@ -17,7 +18,6 @@ interface Member {
   readonly draft: RecordDraft;
   readonly changes: readonly SealedChange[];
   readonly names: UsedNames;
-  readonly settle: () => void;
   outcome: CommitOutcome | { readonly error: unknown };
 }
 
@@ -32,25 +32,17 @@ interface Planned {
  */
 export class Committer {
   readonly #helper = new Helper();
-  #waiting: Member[] = [];
-  #isBusy = false;
+  // In the pause, further parts join, and the last group deletes its staged files.
+  readonly #submit = shareBatches((group: Member[]) => this.#commitGroup(group), {
+    pause: yieldTurn,
+    mayJoin: mayJoinGroup,
+  });
 
   constructor(private readonly proofs: ProofFolder) {}
 
   /** The caller discards both arguments afterwards. @throws RefusalError and file system errors; the real files are unchanged then. */
   async commit(staged: StagedPart, draft: RecordDraft): Promise<CommitOutcome> {
-    const sealed = await staged.seal();
-    const { outcome } = await new Promise<Member>((resolve) => {
-      const member: Member = {
-        ...sealed,
-        staged,
-        draft,
-        outcome: { isRecorded: false },
-        settle: () => resolve(member),
-      };
-      this.#waiting.push(member);
-      if (!this.#isBusy) void this.#commitAll();
-    });
+    const outcome = await this.#submit({ ...(await staged.seal()), staged, draft, outcome: { isRecorded: false } });
     if ('error' in outcome) throw outcome.error;
     return outcome;
   }
@@ -59,20 +51,7 @@ export class Committer {
     return this.#helper.close();
   }
 
-  async #commitAll(): Promise<void> {
-    this.#isBusy = true;
-    while (this.#waiting.length > 0) {
-      // In this pause, further parts join, and the last group deletes its staged files.
-      await yieldTurn();
-      const [group, rest] = selectGroup(this.#waiting);
-      this.#waiting = rest;
-      await this.#commitGroup(group);
-      for (const { settle } of group) settle();
-    }
-    this.#isBusy = false;
-  }
-
-  async #commitGroup(group: readonly Member[]): Promise<void> {
+  async #commitGroup(group: readonly Member[]): Promise<Member['outcome'][]> {
     const recorded = await this.#record(group).catch((error: unknown) => {
       for (const member of group) member.outcome = { error };
       return [];
@@ -80,6 +59,7 @@ export class Committer {
     const plans = recorded.map(({ plan }) => plan);
     const failures = await replayPlans(this.#helper, this.proofs, plans);
     for (const [at, { member }] of recorded.entries()) member.outcome = { isRecorded: true, failure: failures[at] };
+    return group.map(({ outcome }) => outcome);
   }
 
   /** Takes the lock, and returns the parts that have got a record. @throws if the helper fails; no part has a record then. */

@@ -1,4 +1,5 @@
 import { type JobAttempt, checkedAttemptsMax } from '@das/contracts';
+import { shareBatches } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { LRUCache } from 'lru-cache';
 
@@ -7,21 +8,20 @@ export type FindNodes = (attempts: JobAttempt[]) => Promise<readonly (string | n
 
 const attemptsMax = 4_096;
 
-interface Question {
-  readonly attempts: JobAttempt[];
-  readonly nodes: ReturnType<FindNodes>;
-}
-
 /**
  * A node only claims its attempt in a request, because the switchboard cannot read the stream. So the service asks the cluster. The attempts
  * that arrive during one question share the next.
  */
 export class LiveAttempts {
   readonly #checks = new LRUCache<string, Promise<boolean>>({ max: attemptsMax });
-  #unsent: Question | undefined;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #findNode: (attempt: JobAttempt) => Promise<string | null | undefined>;
 
-  constructor(private readonly findNodes: FindNodes) {}
+  constructor(findNodes: FindNodes) {
+    this.#findNode = shareBatches((attempts) => findNodes(attempts).catch(() => []), {
+      pause: yieldTurn,
+      mayJoin: (batch) => batch.length < checkedAttemptsMax,
+    });
+  }
 
   /**
    * Returns whether an attempt belongs to this node. The calls for one attempt resolve in their order. `isFresh`: a question that was sent
@@ -31,22 +31,9 @@ export class LiveAttempts {
     const key = toCaller(node, attempt);
     const known = this.#checks.get(key);
     if (known !== undefined && !isFresh) return known;
-    const { attempts, nodes } = (this.#unsent ??= this.#queueQuestion());
-    const index = attempts.push(attempt) - 1;
-    if (attempts.length === checkedAttemptsMax) this.#unsent = undefined;
-    const isLive = nodes.then((found) => found[index] === node);
+    const isLive = this.#findNode(attempt).then((found) => found === node);
     this.#checks.set(key, isLive);
     return isLive;
-  }
-
-  #queueQuestion(): Question {
-    const attempts: JobAttempt[] = [];
-    const nodes = this.#turn.then(yieldTurn).then(() => {
-      if (this.#unsent?.attempts === attempts) this.#unsent = undefined;
-      return this.findNodes(attempts).catch(() => []);
-    });
-    this.#turn = nodes;
-    return { attempts, nodes };
   }
 }
 

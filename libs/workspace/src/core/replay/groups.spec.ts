@@ -1,10 +1,15 @@
 import type { FileChange } from '@das/contracts';
-import { listUsedNames, selectGroup } from './groups.js';
+import { type UsedNames, listUsedNames, mayJoinGroup } from './groups.js';
 
 const remove = (path: string): FileChange => ({ kind: 'remove', path, isFolder: false });
 const folder = (path: string): FileChange => ({ kind: 'folder', path, mode: 0o755 });
-const divide = (changes: FileChange[]): number[] =>
-  selectGroup(changes.map((change) => ({ names: listUsedNames([change]) }))).map(({ length }) => length);
+/** Returns the sizes of the first group and of the rest. */
+function divide(changes: FileChange[]): number[] {
+  const group: Array<{ names: UsedNames }> = [];
+  for (const part of changes.map((change) => ({ names: listUsedNames([change]) })))
+    if (mayJoinGroup(group, part)) group.push(part);
+  return [group.length, changes.length - group.length];
+}
 
 it.each<[string, FileChange, FileChange]>([
   ['change neighbours', remove('/p/a'), remove('/p/ab')],
@@ -25,7 +30,5 @@ it('limits a group', () => expect(divide(Array.from({ length: 65 }, () => folder
 
 it('keeps few names of a log with very many folders, and lets it commit alone', () => {
   const names = listUsedNames(Array.from({ length: 5_000 }, (_, at) => remove(`/p/${at}/a`)));
-  expect([names.shared.size, selectGroup([{ names }, { names: listUsedNames([folder('/q')]) }])[1].length]).toEqual([
-    1, 1,
-  ]);
+  expect([names.shared.size, mayJoinGroup([{ names }], { names: listUsedNames([folder('/q')]) })]).toEqual([1, false]);
 });

@@ -34,17 +34,10 @@ export function listUsedNames(log: readonly FileChange[]): UsedNames {
   return { exclusive, shared };
 }
 
-/** Divides the waiting parts into the next group and the rest. The first part is always in the group. */
-export function selectGroup<Part extends { readonly names: UsedNames }>(
-  waiting: readonly Part[],
-): [group: Part[], rest: Part[]] {
-  const [group, rest]: [Part[], Part[]] = [[], []];
-  for (const part of waiting) {
-    const fits = group.length < partsMax && !group.some(({ names }) => areInConflict(names, part.names));
-    (fits ? group : rest).push(part);
-  }
-  return [group, rest];
-}
+type Part = { readonly names: UsedNames };
+
+export const mayJoinGroup = (group: readonly Part[], part: Part): boolean =>
+  group.length < partsMax && !group.some(({ names }) => areInConflict(names, part.names));
 
 const areInConflict = (one: UsedNames, other: UsedNames): boolean =>
   overlap(one.exclusive, other.exclusive) ||
