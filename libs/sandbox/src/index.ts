@@ -13,7 +13,7 @@ export { InterpreterMissingError, NoSandboxError, NotStartedError } from './laun
 export { type Sandbox, type SandboxChoice, openSandbox } from './modes/sandbox.js';
 export { drainEventLoop } from './launch/drain-event-loop.js';
 export { type GroupLimits, type LimitHits, WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
-export { type FoundPython, findPython } from './modes/find-python.js';
+export { type FoundPython, findPython, probeInterpreter } from './modes/find-python.js';
 export { Scratch, removeFolder } from './launch/scratch.js';
 export {
   type PythonModule,

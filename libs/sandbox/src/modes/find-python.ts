@@ -54,7 +54,7 @@ async function tryPython(
   uid: number | undefined,
   clock: Clock,
 ): Promise<FoundPython | { reason: string }> {
-  const { output, reason } = await run(path, uid, clock);
+  const { output, reason } = await probeInterpreter(path, ['-I', '-c', probe], uid, clock);
   if (reason !== undefined) return { reason };
   const [real = '', version = '', ...prefixes] = output.trim().split('\n');
   const [major = 0, minor = 0] = version.split('.').map(Number);
@@ -63,10 +63,16 @@ async function tryPython(
   return { path: real === '' ? path : real, version, prefixes: [...new Set([...prefixes, ...listLibraryFolders()])] };
 }
 
-function run(path: string, uid: number | undefined, clock: Clock): Promise<{ output: string; reason?: string }> {
+/** Runs an interpreter as the user of the workers. `reason` says why it has failed. */
+export function probeInterpreter(
+  path: string,
+  args: readonly string[],
+  uid: number | undefined,
+  clock: Clock,
+): Promise<{ output: string; reason?: string }> {
   return new Promise((resolve) => {
     const account = uid === undefined ? {} : { uid, gid: uid };
-    const child = spawn(path, ['-I', '-c', probe], {
+    const child = spawn(path, args, {
       cwd: '/',
       env: { PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8', ...createLibraryEnvironment() },
       stdio: ['ignore', 'pipe', 'ignore'],

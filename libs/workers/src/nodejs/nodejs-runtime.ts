@@ -1,19 +1,17 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { spawn } from 'node:child_process';
 import process from 'node:process';
-import { type Clock, getErrorMessage, tryOr } from '@das/kernel';
+import { type Clock, tryOr } from '@das/kernel';
 import {
   type Command,
   type LaunchContext,
   type LaunchedProcess,
-  createLibraryEnvironment,
   createScriptEnvironment,
   formatProcessTitle,
+  probeInterpreter,
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
-import { openStateFile } from '../protocol/state-file.js';
 import { readNodeBootstrap, readNodeStart, readHelperFile } from './worker-files.js';
 
 const mib = 1024 * 1024;
@@ -36,8 +34,6 @@ function listLibraryFolders(interpreter: string): string[] {
 
 /** Runs JavaScript and TypeScript with the Node.js that runs this process. */
 export class NodeRuntime implements Runtime {
-  readonly language = 'javascript';
-  readonly createStateFile = openStateFile;
   readonly #bootstrap = readNodeBootstrap();
   readonly #start = readNodeStart();
 
@@ -76,13 +72,11 @@ export class NodeRuntime implements Runtime {
   }
 }
 
-const probeMs = 20_000;
-
 /**
  * Returns the path of the Node.js that runs this process. If the user account of the workers cannot run it, also returns the reason. For
  * example, nvm installs Node.js in a home folder that other users cannot access.
  */
-export function findNode({
+export async function findNode({
   uid,
   clock,
   path = process.execPath,
@@ -91,21 +85,6 @@ export function findNode({
   readonly clock: Clock;
   readonly path?: string;
 }): Promise<{ readonly path: string; readonly missing?: string }> {
-  return new Promise((resolve) => {
-    const child = spawn(path, ['--version'], {
-      cwd: '/',
-      env: createLibraryEnvironment(),
-      stdio: 'ignore',
-      ...(uid === undefined ? {} : { uid, gid: uid }),
-    });
-    const stop = clock.callAfter(probeMs, () => child.kill('SIGKILL'));
-    const finish = (reason?: string): void => {
-      stop();
-      resolve(reason === undefined ? { path } : { path, missing: `${path} ${reason}` });
-    };
-    child.once('error', (error: Error & { code?: string }) =>
-      finish(error.code === 'EACCES' ? 'cannot be accessed by the script user' : getErrorMessage(error)),
-    );
-    child.once('close', (code) => (code === 0 ? finish() : finish(`exited with code ${code ?? '?'}`)));
-  });
+  const { reason } = await probeInterpreter(path, ['--version'], uid, clock);
+  return reason === undefined ? { path } : { path, missing: `${path} ${reason}` };
 }

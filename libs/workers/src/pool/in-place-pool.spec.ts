@@ -6,6 +6,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { FakeProcess, type FakeStart, fakeStart } from '../testing/fake-launch.js';
+import { openStateFile } from '../protocol/state-file.js';
 import { InPlacePool } from './in-place-pool.js';
 import { InPlaceRuntimes } from './in-place-runtimes.js';
 
@@ -38,7 +39,7 @@ async function startIdleWorker(language: keyof typeof scripts, script = scripts[
     clock: new SystemClock(),
   });
   start = await fakeStart(clock, () => new FakeProcess());
-  pool = new InPlacePool({ ...start, slots: 1 }, new InPlaceRuntimes(python));
+  pool = new InPlacePool({ ...start, createStateFile: openStateFile, slots: 1 }, new InPlaceRuntimes(python));
   const [path, filename] = language === 'python' ? [python.path, 'job.py'] : [process.execPath, 'job.mjs'];
   const worker = await pool.acquire({
     job: 'a',

@@ -9,7 +9,6 @@ import {
 import { readHelperFile, readNodeBootstrap, readNodeStart } from '../nodejs/worker-files.js';
 import type { Runtime } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
-import { openStateFile } from '../protocol/state-file.js';
 import { PythonWorker } from '../python/python-worker.js';
 import {
   getUncheckedBootstrap,
@@ -46,8 +45,6 @@ export class InPlaceRuntimes {
     const { path } = this.nodePython;
     const args = [...isolated, '-c', readBootstrapSource()];
     return {
-      language: 'python',
-      createStateFile: openStateFile,
       createCommand: (place) => ({
         file: path,
         args: [...args, formatProcessTitle('worker')],
@@ -80,8 +77,6 @@ export class InPlaceRuntimes {
     const compiled = { version: this.nodePython.version, modules: getWorkerModules(this.nodePython.path) };
     const start = { modules, texts: true, compiled, ownAccount: false };
     return {
-      language: 'python',
-      createStateFile: openStateFile,
       createCommand: (place) => createOwnCommand(own, ['-c', bootstrap, formatProcessTitle('worker')], place),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
@@ -90,8 +85,6 @@ export class InPlaceRuntimes {
   createForJavaScript(own: OwnInterpreter): Runtime {
     const { bootstrap, start } = this.#node;
     return {
-      language: 'javascript',
-      createStateFile: openStateFile,
       createCommand: (place) =>
         createOwnCommand(
           own,

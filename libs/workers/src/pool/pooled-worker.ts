@@ -31,20 +31,25 @@ export interface ExceededLimit {
   readonly item?: number;
 }
 
+/** How a job uses its workers. */
+export interface WorkerUse {
+  readonly job: string;
+  readonly generation: number;
+  /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
+  readonly keepMs?: number | undefined;
+  /** The share of a slot that the worker uses. @default 1 */
+  readonly share?: number | undefined;
+  /** What the items leave running outlives the worker, unless it is killed or its job is cancelled. @default false */
+  readonly sparesChildren?: boolean | undefined;
+  /** A worker that is no longer needed gets time for the exit handlers of its script. @default false */
+  readonly runsExitHandlers?: boolean;
+}
+
 /** A worker process and its state in the pool. */
 export class PooledWorker {
   /** The job and generation for which the worker is used. Undefined until its first use. */
   binding: string | undefined;
-  /** See `Binding.keepMs`. */
-  keepMs: number | undefined;
-  /** See `Binding.share`. */
-  share: number | undefined;
-  /** See `Binding.sparesChildren`. */
-  sparesChildren = false;
-  /** See `Binding.runsExitHandlers`. */
-  runsExitHandlers = false;
-  job: string | undefined;
-  generation = 0;
+  use: WorkerUse | undefined;
   idleSinceMs = 0;
   /** Time when a job took the worker. Undefined for a fresh worker. */
   takenAtMs: number | undefined;
@@ -134,8 +139,8 @@ export class PooledWorker {
 
   /** Ends a worker that is no longer needed. */
   retire(): void {
-    if (this.sparesChildren) this.group.spare();
-    if (!this.runsExitHandlers) return this.kill();
+    if (this.use?.sparesChildren === true) this.group.spare();
+    if (this.use?.runsExitHandlers !== true) return this.kill();
     this.process.channel.end();
     void this.process.exited.then(this.clock.callAfter(exitGraceMs, () => this.kill()));
   }

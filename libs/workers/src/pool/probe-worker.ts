@@ -1,16 +1,10 @@
+import { withTimeout } from '@das/kernel';
 import { NotStartedError } from '@das/sandbox';
 import { WorkerExitedError } from '../ports/errors.js';
 import { type StartOptions, startWorker, withStartupError } from './start-worker.js';
 
 /** A worker that was started as a test must reply within this time (ms). */
 const probeMs = 30_000;
-
-/** The worker did not reply in time. */
-class LateError extends Error {
-  constructor() {
-    super(`it did not respond within ${probeMs} ms`);
-  }
-}
 
 /** The exit code of a worker that cannot start its interpreter, or has lost its connection to the executor. */
 const startupFailed = 70;
@@ -46,13 +40,10 @@ export function isPermanentStartFailure(error: unknown): error is NotStartedErro
  */
 export async function probeWorker(options: StartOptions): Promise<void> {
   const worker = await startWorker(options);
-  let rejectWait: ((error: Error) => void) | undefined;
-  const timeout = new Promise<never>((_resolve, reject) => (rejectWait = reject));
-  const stop = options.clock.callAfter(probeMs, () => rejectWait?.(new LateError()));
+  const onLate = (): Promise<never> => Promise.reject(new Error(`it did not respond within ${probeMs} ms`));
   try {
-    await withStartupError(worker, () => Promise.race([checkReply(worker), timeout]));
+    await withStartupError(worker, () => withTimeout(options.clock, probeMs, checkReply(worker), onLate));
   } finally {
-    stop();
     worker.kill();
     await worker.gone;
   }

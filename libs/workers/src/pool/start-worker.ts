@@ -14,11 +14,14 @@ import {
 import type { ProcessLimits } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
 import { WorkerQuestions } from './worker-questions.js';
+import { openStateFile } from '../protocol/state-file.js';
 import { PooledWorker } from './pooled-worker.js';
 
 export interface StartOptions {
   readonly runtime: Runtime;
   readonly launcher: Launcher;
+  /** @default {@link openStateFile} */
+  readonly createStateFile?: typeof openStateFile;
   readonly reaper: Pick<WorkerReaper, 'claim' | 'release' | 'watch' | 'limit' | 'limitHits' | 'spare' | 'end'>;
   /** If false, the workers of root run as root. @default true */
   readonly hasOwnAccount?: boolean;
@@ -58,7 +61,7 @@ async function startAs(
   uid: number | null,
   access: Pick<Started['place'], 'network' | keyof JobAccess>,
 ): Promise<Started> {
-  const { runtime, launcher, reaper, scratch, createId, onFault } = options;
+  const { runtime, launcher, reaper, scratch, createId, onFault, createStateFile = openStateFile } = options;
   // A worker in place has the limits of its submitter.
   const limits = options.hasOwnAccount === false ? options.limits : allowForOtherThreads(options.limits, launcher);
   const mark = createId();
@@ -67,7 +70,7 @@ async function startAs(
     const folder = await scratch.createFolder(mark, uid);
     undo.unshift(() => scratch.remove(folder));
     const place = { folder, mark, limits, ...access, account: uid === null ? undefined : { uid, gid: uid } };
-    const stateFile = await runtime.createStateFile(place);
+    const stateFile = await createStateFile(place);
     undo.unshift(() => stateFile.close());
     return { process: await launcher.launch(runtime.createCommand(place), place), place, stateFile };
   } catch (error) {

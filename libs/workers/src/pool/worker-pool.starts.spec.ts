@@ -172,7 +172,7 @@ describe('a machine that cannot start workers', () => {
     const waiting = use();
     await until(() => launches === 3);
     able = true;
-    expect((await inTime(waiting)).job).toBe('a');
+    expect((await inTime(waiting)).use?.job).toBe('a');
   });
 
   it('throws after several failed starts', async () => {

@@ -11,13 +11,11 @@ import {
   type StartFailures,
 } from './fresh-workers.js';
 import { obtainWithGpus } from './gpu-workers.js';
-import type { PooledWorker } from './pooled-worker.js';
+import type { PooledWorker, WorkerUse } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 
 /** The job for which a worker is used. */
-export interface Binding {
-  readonly job: string;
-  readonly generation: number;
+export interface Binding extends WorkerUse {
   /** A worker on a copy gets only parts of the edition of the software that it has seen. @default 0 */
   readonly edition?: number | undefined;
   /** The worker may use the network. @default false */
@@ -28,14 +26,6 @@ export interface Binding {
   readonly own?: OwnStart | undefined;
   /** Number of GPUs that only this worker may use, until it exits. @default 0 */
   readonly gpus?: number | undefined;
-  /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
-  readonly keepMs?: number | undefined;
-  /** The share of a slot that the worker uses. @default 1 */
-  readonly share?: number | undefined;
-  /** What the items leave running outlives the worker, unless it is killed or its job is cancelled. @default false */
-  readonly sparesChildren?: boolean | undefined;
-  /** A worker that is no longer needed gets time for the exit handlers of its script. @default false */
-  readonly runsExitHandlers?: boolean;
 }
 
 /** Pause after the failed start of a worker (ms). */
@@ -94,12 +84,7 @@ export class WorkerPool {
     const worker = await this.#obtain(name, kind, binding);
     worker.takenAtMs ??= nowMs;
     worker.binding = name;
-    worker.job = binding.job;
-    worker.keepMs = binding.keepMs;
-    worker.share = binding.share;
-    worker.sparesChildren = binding.sparesChildren === true;
-    worker.runsExitHandlers = binding.runsExitHandlers === true;
-    worker.generation = binding.generation;
+    worker.use = binding;
     this.#replenishSoon(kind);
     return worker;
   }
@@ -140,22 +125,22 @@ export class WorkerPool {
 
   /** Returns whether a worker of the job waits for its next part. */
   hasIdle(job: string): boolean {
-    return [...this.#idle].some((worker) => worker.job === job);
+    return [...this.#idle].some((worker) => worker.use?.job === job);
   }
 
   /** Stops the idle workers of a job. Workers that run a part must be stopped by the callers that have acquired them. */
   endJob(job: string, belowGeneration = Number.POSITIVE_INFINITY, isCancelled = false): void {
     for (const worker of this.#idle) {
-      if (worker.job !== job || worker.generation >= belowGeneration) continue;
+      if (worker.use?.job !== job || worker.use.generation >= belowGeneration) continue;
       this.#idle.delete(worker);
-      if (isCancelled && worker.sparesChildren) worker.kill();
+      if (isCancelled && worker.use.sparesChildren === true) worker.kill();
       else worker.retire();
     }
   }
 
   /** Stops the idle workers of all jobs, so that their memory becomes free. */
   stopIdle(): void {
-    for (const { job } of [...this.#idle]) if (job !== undefined) this.endJob(job);
+    for (const { use } of [...this.#idle]) if (use !== undefined) this.endJob(use.job);
   }
 
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
@@ -196,10 +181,7 @@ export class WorkerPool {
   }
 
   #listIdle(): IdleWorker<PooledWorker>[] {
-    return [...this.#idle].map((id) => {
-      const { binding, idleSinceMs, keepMs, share } = id;
-      return { id, binding, idleSinceMs, keepMs, share };
-    });
+    return [...this.#idle].map((id) => ({ ...id.use, id, binding: id.binding, idleSinceMs: id.idleSinceMs }));
   }
 
   #addIdle(worker: PooledWorker): void {

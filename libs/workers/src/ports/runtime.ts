@@ -5,14 +5,8 @@ import type { RunResult, Work, WorkSink } from './work.js';
 
 /** One kind of worker: a process that loads a script and runs parts of its job. The pools decide which runtime is used for a language. */
 export interface Runtime {
-  readonly language: string;
   /** Returns the command that starts a worker before its job is known. */
   createCommand(place: LaunchContext): Command;
-  /**
-   * Creates the file through which the worker and the executor share state. The executor calls this before the worker starts.
-   * @throws the system error; no file is left open.
-   */
-  createStateFile(place: LaunchContext): Promise<WorkerStateFile>;
   /** Connects to a started worker. */
   attach(process: LaunchedProcess, place: LaunchContext, stateFile: WorkerStateFile): RuntimeWorker;
 }

@@ -11,12 +11,9 @@ import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.j
 import { NodeIncompatibleError } from '../ports/errors.js';
 import { readBootstrapSource, getWorkerModules } from './worker-files.js';
 import { PythonWorker } from './python-worker.js';
-import { openStateFile } from '../protocol/state-file.js';
 
 /** Runs scripts with Python 3.9 or newer. */
 export class PythonRuntime implements Runtime {
-  readonly language = 'python';
-  readonly createStateFile = openStateFile;
   readonly #bootstrap = readBootstrapSource();
   readonly #modules: readonly PythonModule[];
 

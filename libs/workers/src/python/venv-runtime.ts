@@ -8,7 +8,6 @@ import {
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { PythonWorker } from './python-worker.js';
-import { openStateFile } from '../protocol/state-file.js';
 import type { Venv } from './find-venv.js';
 import { getUncheckedBootstrap, readWorkerSources } from './worker-files.js';
 
@@ -18,8 +17,6 @@ import { getUncheckedBootstrap, readWorkerSources } from './worker-files.js';
  * interpreter, and receives the modules as text.
  */
 export class VenvRuntime implements Runtime {
-  readonly language = 'python';
-  readonly createStateFile = openStateFile;
   readonly #bootstrap = getUncheckedBootstrap();
   readonly #modules = readWorkerSources();
 

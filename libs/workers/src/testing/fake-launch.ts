@@ -55,7 +55,7 @@ export interface FakeStart extends StartOptions {
 export async function fakeStart(
   clock: Clock,
   launch: () => LaunchedProcess,
-  more: Partial<Runtime> = {},
+  { createStateFile, ...more }: Partial<Runtime> & Pick<StartOptions, 'createStateFile'> = {},
 ): Promise<FakeStart> {
   const root = await mkdtemp(join(tmpdir(), 'das-start-'));
   const uid = process.getuid?.() ?? null;
@@ -63,14 +63,13 @@ export async function fakeStart(
   const faults: unknown[] = [];
   let marks = 0;
   const runtime: Runtime = {
-    language: 'fake',
     createCommand: () => ({ file: 'fake', args: [], env: {} }),
-    createStateFile: createFakeStateFile(() => void did.push('close')),
     attach: ({ exited }) => attachFakeWorker(exited),
     ...more,
   };
   return {
     runtime,
+    createStateFile: createStateFile ?? createFakeStateFile(() => void did.push('close')),
     clock,
     did,
     faults,
