@@ -1,4 +1,4 @@
-// Writes the generated pages of the reference, the settings of the command line, and the keywords of the Python client.
+// Writes the generated pages of the reference, the settings of the command line, and the types of the Python client and worker.
 // The project must be built. With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { formatErrors } from './reference/errors.mjs';
 import { updateGnuOptions } from './reference/gnu-options.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
+import { formatPythonHeads } from './reference/python-heads.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
@@ -30,6 +31,7 @@ for (const [path, generate] of [
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
   ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
+  ['libs/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.
   ['docs/reference/python.md', () => addNotice(formatPython())],

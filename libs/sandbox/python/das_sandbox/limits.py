@@ -51,7 +51,7 @@ def confine(most: JsonObject) -> None:
     """Sets the limits of the node, which apply until the job of the worker is known."""
     lower(resource.RLIMIT_CORE, 0)
     # The kernel does not apply the limit of processes to root.
-    allow(most, os.getuid() != 0)
+    allow(most['fileBytes'], most['processes'], os.getuid() != 0)
     os.umask(0o077)
 
 
@@ -63,12 +63,12 @@ def become(argv: list[str], env: Mapping[str, str]) -> NoReturn:
     os.execve(argv[0], argv, env)
 
 
-def allow(job_limits: JsonObject, counts_processes: bool) -> None:
+def allow(file_bytes: int, processes: int, counts_processes: bool) -> None:
     """Sets the limits of a job. Limits that are already lower stay unchanged. `counts_processes`: the kernel counts the
     processes of this worker separately from all others."""
-    lower(resource.RLIMIT_FSIZE, job_limits['fileBytes'])
+    lower(resource.RLIMIT_FSIZE, file_bytes)
     if hasattr(resource, 'RLIMIT_NPROC') and counts_processes:
-        lower(resource.RLIMIT_NPROC, job_limits['processes'])
+        lower(resource.RLIMIT_NPROC, processes)
 
 
 def allow_cpu(cpu_ms: float | None) -> None:

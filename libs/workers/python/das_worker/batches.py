@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
     from .channel import Channel
     from .command import Command
+    from .heads import MapHead
 
 # Maximum input of one process (bytes). Some commands read all of their input before they write.
 BATCH_BYTES = 8 * 1024 * 1024
@@ -38,7 +39,7 @@ class Mismatch(Exception):
     """The number of lines that the command has written differs from the number of items that it received."""
 
 
-def map_command(command: Command, channel: Channel, head: JsonObject) -> JsonObject:
+def map_command(command: Command, channel: Channel, head: MapHead) -> JsonObject:
     """Runs a `map` part, in batches if the command allows it. Returns the content of the message `ENDED`."""
     mapper = CommandMapper(channel, command, head)
     is_per_item = command.program.per_item or command.files is not None

@@ -11,7 +11,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import ModuleType
 
-    from das_sandbox.json_types import JsonObject
+    from .heads import ScriptHead
 
 FOLDER = '.das-import'
 DATA = 'job.json'
@@ -69,10 +69,10 @@ def cancelled():
 '''
 
 
-def offer(head: JsonObject, text: str, module: ModuleType) -> None:
+def offer(head: ScriptHead, text: str, module: ModuleType) -> None:
     """Writes the script to the worker's folder, and adds that folder to the module search path. Child processes
     inherit the path."""
-    job = {name: head[name] for name in ('params', 'job', 'node', 'filename')}
+    job: dict[str, object] = {name: head[name] for name in ('params', 'job', 'node', 'filename')}
     job.update(text=text, file=module.__file__, package=module.__package__)
     try:
         os.makedirs(FOLDER, mode=0o700, exist_ok=True)

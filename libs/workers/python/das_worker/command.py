@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import CommandHead, PartHead
     from .state import State
 
 NOT_EXECUTABLE, NOT_FOUND = 126, 127
@@ -46,7 +47,7 @@ class Hopeless(Exception):
 class Command:
     """The code of a job that is a command."""
 
-    def __init__(self, head: JsonObject, state: State) -> None:
+    def __init__(self, head: CommandHead, state: State) -> None:
         self.spec = head['command']
         self.node = head['node']
         self.state = state
@@ -68,13 +69,13 @@ class Command:
             link_files(head.get('folder'), FOLDER)
         enter_folder(head)
 
-    def begin(self, head: JsonObject) -> None:
-        self.has_input = head.get('hasInput', False)
-        self._first_slot = head.get('jobSlot') or 1
-        cpu_ms = head['cpuMs']
+    def begin(self, head: PartHead) -> None:
+        self.has_input = head['kind'] == 'main' and head['hasInput']
+        self._first_slot = head.get('jobSlot', 1) if head['kind'] == 'map' else 1
+        cpu_ms = self.state.cpu_ms
         self.cpu_s = None if cpu_ms is None else cpu_ms / 1000
         self.env = {**self._env, **part_environment(head)}
-        self.state.journal = Journal(head['journal']) if 'journal' in head else None
+        self.state.journal = Journal(head['journal']) if head['kind'] == 'map' and 'journal' in head else None
 
     def end_map(self) -> None:
         """No item may be running."""
@@ -156,7 +157,7 @@ class Orphans:
     """The processes that the items of a command leave running on a copy. The files of a part return when the part
     ends, so it waits for these processes."""
 
-    def __init__(self, head: JsonObject) -> None:
+    def __init__(self, head: CommandHead) -> None:
         self._are_awaited = bool(head.get('workspace', {}).get('isCopy'))
         if self._are_awaited:
             adopt_orphans()

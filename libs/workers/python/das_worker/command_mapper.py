@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import MapHead
+
 PIECE = 64 * 1024
 TICK_MS = int(FLUSH_S * 1000)
 # Errors that fail only the item for which the command runs.
@@ -36,7 +38,7 @@ ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
 class CommandMapper(Reporter):
     """Runs a command for the items of one part."""
 
-    def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
+    def __init__(self, channel: Channel, command: Command, head: MapHead) -> None:
         super().__init__(channel, command.state, head)
         self.command, self.state = command, command.state
         self.items = Items(channel, head, command.spec['items'] == 'json')

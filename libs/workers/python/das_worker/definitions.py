@@ -9,7 +9,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from das_sandbox.json_types import JsonObject
+    from .heads import InspectHead, ScriptHead
 
 FUNCTIONS = ('split', 'map', 'combine', 'reduce', 'gather', 'main')
 # Another name for the function `map` of a script, so that the script can also call the built-in function `map`.
@@ -27,7 +27,7 @@ LITERALS = (
 )
 
 
-def read_source(head: JsonObject) -> str:
+def read_source(head: ScriptHead | InspectHead) -> str:
     """Returns the script's text. Removes the byte order mark with which some editors start a file."""
     return head['text'][1:] if head['text'].startswith('\ufeff') else head['text']
 

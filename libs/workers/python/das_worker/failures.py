@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import LimitMessage
+
 MESSAGE_CHARS = 2_000
 TRACEBACK_CHARS = 7_800
 ITEM_CHARS = 200
@@ -26,7 +28,7 @@ LIMIT_BY_ERRNO = {errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 's
 
 
 # The message for each limit of the job. The executor sends the messages together with the script.
-words: dict[str, dict[str, str]] = {}
+words: dict[str, LimitMessage] = {}
 
 
 class Limit(Exception):
@@ -37,7 +39,7 @@ class Limit(Exception):
         self.kind = kind
 
 
-def set_limit_messages(messages: dict[str, dict[str, str]]) -> None:
+def set_limit_messages(messages: dict[str, LimitMessage]) -> None:
     words.clear()
     words.update(messages)
 

@@ -12,6 +12,8 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import ScriptHead
+
 # Folder for small files. The worker creates such a file only if the script uses its path.
 FOLDER = '.das-files'
 # An empty folder between two items. On ext4, two renames take a fraction of the time of creating and deleting a folder.
@@ -128,6 +130,6 @@ def remove(path: str) -> None:
         pass
 
 
-def open_files(head: JsonObject) -> Files | None:
+def open_files(head: ScriptHead) -> Files | None:
     """Returns the files of the job, or None if its items are not files."""
-    return Files(head['files']) if head.get('files') else None
+    return Files(head['files']) if 'files' in head else None

@@ -11,7 +11,7 @@ from importlib.util import spec_from_file_location
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from das_sandbox.json_types import JsonObject
+    from .heads import ScriptHead
 
 # The node has set these variables when it started the worker.
 OF_THE_NODE = ('DAS_WORKER', 'DAS_WORKER_FOLDER', 'CUDA_VISIBLE_DEVICES')
@@ -20,7 +20,7 @@ SHEBANG = re.compile(r'#![ \t]*(\S+)[ \t]*(.*?)[ \t\r]*$', re.M)
 FIRST_LINE_BYTES_MAX = 4096
 
 
-def adopt_variables(head: JsonObject) -> None:
+def adopt_variables(head: ScriptHead) -> None:
     """Replaces the environment of a worker that was started before its job was known."""
     variables = head.get('workspace', {}).get('variables')
     if variables is None:
@@ -30,13 +30,13 @@ def adopt_variables(head: JsonObject) -> None:
     os.environ.update({**variables, **kept})
 
 
-def enter_folder(head: JsonObject) -> None:
+def enter_folder(head: ScriptHead) -> None:
     """Changes to the folder of the submitter. Does nothing for a sandbox job. Raises OSError."""
     if 'workspace' in head:
         os.chdir(head['workspace']['folder'])
 
 
-def find_code_folder(head: JsonObject) -> str | None:
+def find_code_folder(head: ScriptHead) -> str | None:
     """Returns the real folder of the script or program, or None if the worker has only a copy."""
     return head.get('workspace', {}).get('codeFolder')
 

@@ -13,6 +13,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
+    from .heads import InspectHead
+
 TEXT_CHARS = 300
 NO_LITERAL = 'PARAMS can only contain texts, numbers, True, False, None, lists and dicts, because it is read without running the script'
 # Maximum length of a message (characters). A message can contain a long name from the script.
@@ -27,7 +29,7 @@ FILES_MAX = 2_000
 BYTES_MAX = 2 << 20
 
 
-def inspect(head: JsonObject) -> JsonObject:
+def inspect(head: InspectHead) -> JsonObject:
     if head['language'] == 'command':
         return inspect_command(head['text'])
     folder = head.get('folder')

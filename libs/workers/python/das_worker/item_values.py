@@ -13,7 +13,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from das_sandbox.json_types import JsonObject
+    from .heads import CommandHead, Placeholder
 
 # Maximum length of an item for a placeholder (bytes). The kernel limits an argument or a variable with its name to
 # 128 KiB (MAX_ARG_STRLEN).
@@ -36,7 +36,7 @@ class ItemValues:
     """The values of an item. `head`: the job; `run`: the values of the placeholders that describe the run, such as `#`;
     `path`: the path of the file, if the item is the name of a file. All methods raise BadItem."""
 
-    def __init__(self, head: JsonObject, item: bytes, run: dict[str, str], path: str | None) -> None:
+    def __init__(self, head: CommandHead, item: bytes, run: dict[str, str], path: str | None) -> None:
         rules = head['command'].get('values', {'count': 1})
         self._run, self._path, self._repeats = run, path, bool(rules.get('repeats'))
         self._row = parse_row(item) if head.get('fields') else None
@@ -50,7 +50,7 @@ class ItemValues:
         """Returns all values as one text."""
         return to_argument(' '.join(to_argument(value, 'the item') for value in self._values), 'the item')
 
-    def fill_shell(self, groups: Sequence[str], variables: JsonObject) -> tuple[str, dict[str, str]]:
+    def fill_shell(self, groups: Sequence[str], variables: dict[str, Placeholder]) -> tuple[str, dict[str, str]]:
         """Returns shell text, and the environment variables to which it refers."""
         env: dict[str, str] = {}
 
@@ -71,7 +71,7 @@ class ItemValues:
 
         return ''.join(map(repeat, groups)), env
 
-    def fill_word(self, word: Sequence[str | JsonObject]) -> list[str]:
+    def fill_word(self, word: Sequence[str | Placeholder]) -> list[str]:
         """Returns the arguments for one word of a program. A placeholder without a value gives none."""
         groups = [word] if self._repeats else [[piece] for piece in word]
         words: list[list[str | None]] = [[]]
@@ -83,16 +83,16 @@ class ItemValues:
         is_kept = len(word) == 1
         return [''.join(filter(None, parts)) for parts in words if is_kept or any(part is not None for part in parts)]
 
-    def _count(self, placeholders: Sequence[JsonObject]) -> int:
+    def _count(self, placeholders: Sequence[Placeholder]) -> int:
         """Returns how often a group with these placeholders is written."""
         means_all = any(not ('field' in one or 'position' in one or one['name'] in self._run) for one in placeholders)
         return max(len(self._values), 1) if means_all else 1
 
-    def _find(self, placeholder: JsonObject, at: int) -> str | None:
+    def _find(self, placeholder: Placeholder, at: int) -> str | None:
         """Returns the text for a placeholder in the repetition `at`, or None if the item has no such value."""
         name, position = placeholder['name'], placeholder.get('position', at + 1)
         if 'field' in placeholder:
-            return format_field(field_of(self._row, placeholder['field']), placeholder)
+            return format_field(field_of(self._row, placeholder['field']), placeholder['field'], placeholder)
         if name in self._run:
             return self._run[name]
         if abs(position) > len(self._values):
@@ -117,7 +117,7 @@ def fits_base(value: str, base: int) -> bool:
     return bool(re.fullmatch('(?ai)[%s]{1,64}' % digits, value)) and int(value, base) <= INTEGER_MAX
 
 
-def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
+def format_value(value: str, placeholder: Placeholder, is_file: bool) -> str:
     """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
     base = placeholder.get('base')
     if base and not fits_base(value, base):
@@ -132,9 +132,8 @@ def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
     return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
 
 
-def format_field(value: object, placeholder: JsonObject) -> str:
+def format_field(value: object, field: str, placeholder: Placeholder) -> str:
     """Returns the text for a placeholder that names a field. A file gives its path, and modifiers apply to its name."""
-    field = placeholder['field']
     modifier = placeholder['name'][len(field) :]
     if isinstance(value, File):
         return format_value(modify(value['name'], modifier) if modifier else value['path'], placeholder, True)

@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import MapHead
+
 # Number of integer items that are generated at a time.
 AHEAD = 4_096
 
@@ -33,7 +35,7 @@ class Items:
     """The items of a part that have arrived and are not finished. `at`: the number of the first one; `as_json`: items
     that are text are also encoded as JSON."""
 
-    def __init__(self, channel: Channel, head: JsonObject, as_json: bool) -> None:
+    def __init__(self, channel: Channel, head: MapHead, as_json: bool) -> None:
         self.channel, self.as_json = channel, as_json
         self.at, self.to, self.base = head['from'], head['to'], head.get('base')
         self._read: list[bytes | Refused] = []

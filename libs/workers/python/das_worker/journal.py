@@ -13,6 +13,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
+    from .heads import WorkerJournal
+
 LAST_LINE = b'.\n'
 # Maximum output that the running items keep in memory for their records (bytes).
 HELD_BYTES_MAX = 8 * 1024 * 1024
@@ -25,7 +27,7 @@ encode = json.JSONEncoder(separators=(',', ':')).encode
 class Journal:
     """Any thread may record the output and the end of an item."""
 
-    def __init__(self, head: JsonObject) -> None:
+    def __init__(self, head: WorkerJournal) -> None:
         """Raises OSError."""
         self._fence, self._is_shared = head['fence'], head['isShared']
         self._finished = read_finished(head['replay']) if 'replay' in head else {}

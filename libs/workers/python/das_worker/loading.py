@@ -12,7 +12,9 @@ from .script import Script
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
+    from typing_extensions import TypeGuard
 
+    from .heads import CommandHead, ScriptHead
     from .state import State
 
 
@@ -23,14 +25,18 @@ class UnreachableError(Exception):
         return 'the script user (%d) cannot access %s' % (os.getuid(), self.args[0])
 
 
-def load(head: JsonObject, state: State) -> tuple[Script | Command, None] | tuple[None, JsonObject]:
+def is_command(head: ScriptHead) -> TypeGuard[CommandHead]:
+    return 'command' in head
+
+
+def load(head: ScriptHead, state: State) -> tuple[Script | Command, None] | tuple[None, JsonObject]:
     """Loads the code of a job. Returns the script and None, or None and the failure of the import."""
     try:
         for folder in (head.get('folder'), head.get('files'), head.get('output')):
             if folder and not os.access(folder, os.R_OK | os.X_OK):
                 raise UnreachableError(folder)
         link_files(head.get('folder'), '.')
-        if head.get('command'):
+        if is_command(head):
             return Command(head, state), None
         return Script(head, state), None
     except BaseException as thrown:

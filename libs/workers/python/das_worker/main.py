@@ -40,11 +40,12 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import MapHead, PartHead, ScriptHead
+
 
 class Worker:
     def __init__(self, channel: Channel, state: State, own_account: bool) -> None:
         self.own_account = own_account
-        self.cpu_ms = None
         self.channel = channel
         self.state = state
         self.watcher = Watcher(state)
@@ -68,26 +69,26 @@ class Worker:
                 self.run(json.loads(payload))
             # Other frames are ignored. They contain input for an earlier part, which has already ended.
 
-    def load(self, head: JsonObject) -> None:
+    def load(self, head: ScriptHead) -> None:
         numbers['strict'] = bool(head.get('strictJson'))
-        if head.get('exactParams'):
+        if 'exactParams' in head:
             head['params'] = json.loads(head['exactParams'])
         job_limits = head.get('limits')
         if job_limits:
-            self.cpu_ms = job_limits.get('cpuMs')
+            self.state.cpu_ms = job_limits.get('cpuMs')
             failures.set_limit_messages(job_limits['words'])
             limit_results(job_limits['itemOutputBytes'])
             if 'workspace' not in head:
-                limits.allow(job_limits, self.own_account)
-        if head.get('output'):
+                limits.allow(job_limits['fileBytes'], job_limits['processes'], self.own_account)
+        if 'output' in head:
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
-        if head.get('umask') is not None:
+        if 'umask' in head:
             os.umask(head['umask'])
         adopt_variables(head)
-        if head.get('env'):
-            os.environ.update(head['env'])
+        if env := head.get('env'):
+            os.environ.update(env)
             time.tzset()
-        if head.get('language') != 'command':
+        if head['language'] != 'command':
             self.watcher.start()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
@@ -95,14 +96,13 @@ class Worker:
         flush_prints()
         self.channel.send_json(Message.LOADED, {'failure': failure})
 
-    def run(self, head: JsonObject) -> None:
+    def run(self, head: PartHead) -> None:
         script, left_files = self.script, self.left_files
         assert script and left_files, 'the executor has sent a part before the script was loaded'
-        head['cpuMs'] = self.cpu_ms
         script.begin(head)
         # The limit of a command applies to its own processes, and not to the worker that starts them.
         if not isinstance(script, Command):
-            limits.allow_cpu(self.cpu_ms)
+            limits.allow_cpu(self.state.cpu_ms)
         self.state.locks.begin('overlap' in head)
         self.state.view[0] = head['from']
         self.state.view[3] = 0
@@ -122,8 +122,8 @@ class Worker:
         self.state.view[0] = head['to']
         self.channel.send_json(Message.ENDED, {**done, 'left': self.left} if self.left else done)
 
-    def dispatch(self, script: Script | Command, head: JsonObject) -> JsonObject:
-        if 'overlap' in head:
+    def dispatch(self, script: Script | Command, head: PartHead) -> JsonObject:
+        if head['kind'] == 'map' and 'overlap' in head:
             # Imported late, because asyncio would delay the start of all other workers.
             from .overlap_items import map_at_once
 
@@ -131,8 +131,8 @@ class Worker:
             return map_at_once(self.channel, script, self.state, head)
         return self.command(script, head) if isinstance(script, Command) else self.function(script, head)
 
-    def command(self, command: Command, head: JsonObject) -> JsonObject:
-        if head['kind'] not in ('map', 'main') or head.get('buckets'):
+    def command(self, command: Command, head: PartHead) -> JsonObject:
+        if head['kind'] != 'main' and (head['kind'] != 'map' or head['buckets']):
             return {
                 'fatal': {
                     'code': 'COMMAND_INVALID',
@@ -144,16 +144,16 @@ class Worker:
             raise Closed
         return done
 
-    def function(self, script: Script, head: JsonObject) -> JsonObject:
+    def function(self, script: Script, head: PartHead) -> JsonObject:
         return self.map(script, head) if head['kind'] == 'map' else self.step(script, head)
 
-    def map(self, script: Script, head: JsonObject) -> JsonObject:
+    def map(self, script: Script, head: MapHead) -> JsonObject:
         try:
             mapper = Mapper(self.channel, script, self.state, head)
         except TypeError as fault:
             return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
         try:
-            if head.get('base') is not None:
+            if 'base' in head:
                 mapper.run_range(head['base'])
             while mapper.at < mapper.to:
                 kind, payload = self.channel.read()
@@ -166,14 +166,13 @@ class Worker:
             pass
         return {}
 
-    def step(self, script: Script, head: JsonObject) -> JsonObject:
-        kind = head['kind']
+    def step(self, script: Script, head: PartHead) -> JsonObject:
         try:
-            if kind == 'split':
+            if head['kind'] == 'split':
                 return {'items': split(self.channel, script, self.state, head.get('itemsMax'))}
-            if kind == 'reduce':
+            if head['kind'] == 'reduce':
                 return {'items': reduce_bucket(self.channel, script, self.state)}
-            if kind == 'gather':
+            if head['kind'] == 'gather':
                 return {'items': gather(self.channel, script, head)}
             return {'items': main_step(self.channel, script)}
         except Closed:
@@ -181,7 +180,7 @@ class Worker:
         except Differs as fault:
             return {'differs': str(fault)}
         except BaseException as thrown:
-            return {'failure': step_failure(kind, thrown)}
+            return {'failure': step_failure(head['kind'], thrown)}
 
 
 def run_exit_handlers() -> None:

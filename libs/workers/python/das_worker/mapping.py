@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
     from .files import Files
+    from .heads import MapHead
     from .script import Script
     from .state import State
 
@@ -49,13 +50,13 @@ class Mapper(Reporter):
 
     obeys_stop = True
 
-    def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
+    def __init__(self, channel: Channel, script: Script, state: State, head: MapHead) -> None:
         super().__init__(channel, state, head)
         self.script = script
         self.view = state.view
         self.first = head['from']
         self.call = script.caller('map', 1)
-        self.cpu_ms = head.get('cpuMs')
+        self.cpu_ms = state.cpu_ms
         if self.cpu_ms is not None:
             self.call = self._limited(self.call)
         if head.get('startsAhead'):

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
-    from das_sandbox.json_types import JsonObject
+    from .heads import PartHead
 
 # The folder of the current item, while several items run at once.
 item_folder: ContextVar[str | None] = ContextVar('das_folder', default=None)
@@ -31,7 +31,7 @@ class OutputFolder:
         self._home = os.getcwd()
         self._bundle = [(name, os.path.join(bundle, name)) for name in os.listdir(bundle)] if bundle else []
 
-    def begin(self, head: JsonObject) -> None:
+    def begin(self, head: PartHead) -> None:
         """Deletes the files of the previous part, which the executor has already read. The executor must not delete
         them, because the script could replace a folder by a link during the deletion."""
         for name in os.listdir(self._path):

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import MapHead
     from .state import State
 
 # Maximum time between two checks of the timeouts (seconds).
@@ -39,9 +40,10 @@ class Overlap:
     """Runs one part. It waits in the event loop, so coroutines run while it waits."""
 
     def __init__(
-        self, channel: Channel, state: State, head: JsonObject, loop: asyncio.AbstractEventLoop, runner: Runner
+        self, channel: Channel, state: State, head: MapHead, loop: asyncio.AbstractEventLoop, runner: Runner
     ) -> None:
         self._channel, self._state, self._loop, self._runner = channel, state, loop, runner
+        assert 'overlap' in head
         self._most = head['overlap']
         self._timeout_s = self._most.get('timeoutMs', float('inf')) / 1000
         self._wall_s = self._most.get('wallMs', float('inf')) / 1000

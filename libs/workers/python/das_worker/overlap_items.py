@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
     from .channel import Channel
+    from .heads import MapHead
     from .script import Script
     from .state import State
 
@@ -44,10 +45,13 @@ class NoThread(Exception):
     """The system has refused the thread for an item."""
 
 
-def map_at_once(channel: Channel, code: Script | Command, state: State, head: JsonObject) -> JsonObject:
+def map_at_once(channel: Channel, code: Script | Command, state: State, head: MapHead) -> JsonObject:
     """Runs a `map` part with several items at once. Returns the content of the message `ENDED`."""
     # `Overlap` observes the time slice and the rate, so the mappers must not.
-    plain = {**head, 'runMs': None, 'startsAhead': None}
+    plain = head.copy()
+    plain.pop('runMs', None)
+    plain.pop('startsAhead', None)
+    assert 'overlap' in head
     try:
         runner = (
             CommandItems(channel, code, plain)
@@ -103,13 +107,14 @@ class ScriptItems(Mapper):
     # This mapper only reports items that have already run.
     obeys_stop = False
 
-    def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
+    def __init__(self, channel: Channel, script: Script, state: State, head: MapHead) -> None:
         super().__init__(channel, script, state, head)
         self.loop = script.get_loop()
         self._function = script.functions['map']
         self._extra = (script.params,) if wants_params(self._function, 1) else ()
         self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
         self._output = state.output
+        assert 'overlap' in head
         self._base, self._threads = head.get('base'), head['overlap']['runningMax']
         self._waiting: deque[bytes] = deque()
         # The items that are not reported, with the function that deletes their files.
@@ -169,9 +174,10 @@ class ScriptItems(Mapper):
 
 
 class CommandItems(CommandMapper):
-    def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
+    def __init__(self, channel: Channel, command: Command, head: MapHead) -> None:
         super().__init__(channel, command, head)
         self.loop = get_command_loop()
+        assert 'overlap' in head
         self._threads = head['overlap']['runningMax']
 
     def add_page(self, count: int, block: bytes) -> None:

@@ -20,7 +20,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from das_sandbox.json_types import JsonObject
+    from .heads import CommandHead, PartHead
 
 BASH_PATHS = ('/bin/bash', '/usr/bin/bash', '/usr/local/bin/bash')
 FOLDER = '.das-program'
@@ -42,7 +42,7 @@ class Program:
     """The program of a command. `run`: `shell` (the text is for a shell), `words` (the words are a program and its
     arguments) or `file` (the text is the program)."""
 
-    def __init__(self, head: JsonObject) -> None:
+    def __init__(self, head: CommandHead) -> None:
         self.run = head['command']['run']
         self._head = head
         self.text, self.variables, self.words = head['text'], head['variables'], head['words']
@@ -148,7 +148,7 @@ def find_shell() -> str:
     return next((path for path in BASH_PATHS if os.access(path, os.X_OK)), '/bin/sh')
 
 
-def locate(head: JsonObject) -> str:
+def locate(head: CommandHead) -> str:
     """Returns the path of a program. In place, it runs from its own file, so that it finds the files next to it."""
     folder = find_code_folder(head)
     return os.path.join(folder, head['filename']) if folder else keep(head['text'], head['filename'])
@@ -166,11 +166,11 @@ def keep(text: str, filename: str) -> str:
     return whole if os.access(whole, os.X_OK) else '/proc/self/cwd/' + path
 
 
-def environment(head: JsonObject) -> dict[str, str]:
+def environment(head: CommandHead) -> dict[str, str]:
     """Returns the environment of the command. It contains the worker's own variables, and variables that describe the
     job."""
     env = {**os.environ, 'DAS_JOB': head['job'], 'DAS_NODE': head['node']}
-    params = parse_typed(head['exactParams']) if head.get('exactParams') else head['params']
+    params = parse_typed(head['exactParams']) if 'exactParams' in head else head['params']
     for name, value in params.items():
         text = value if isinstance(value, str) else format_typed(value)
         if VARIABLE.match(name) and '\0' not in text:
@@ -178,8 +178,8 @@ def environment(head: JsonObject) -> dict[str, str]:
     return env
 
 
-def part_environment(head: JsonObject) -> dict[str, str]:
-    traceparent = {'TRACEPARENT': head['traceparent']} if head.get('traceparent') else {}
+def part_environment(head: PartHead) -> dict[str, str]:
+    traceparent = {'TRACEPARENT': head['traceparent']} if 'traceparent' in head else {}
     return {'DAS_PART': head['part'], 'DAS_ATTEMPT': str(head['attempt']), **traceparent}
 
 

@@ -12,6 +12,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
+    from .heads import MapHead
     from .state import State
 
 FAILURES_MAX = 20
@@ -27,7 +28,7 @@ class Reporter:
     """The base of both mappers. `at`: the next item; `sent`: the end of the items that the executor has; `size`: the
     size of the results between them."""
 
-    def __init__(self, channel: Channel, state: State, head: JsonObject) -> None:
+    def __init__(self, channel: Channel, state: State, head: MapHead) -> None:
         self.channel = channel
         self.to = head['to']
         self.at = self.sent = head['from']
@@ -68,11 +69,11 @@ class Reporter:
         return failures.short(text, failures.ITEM_CHARS)
 
 
-def get_failures_max(head: JsonObject) -> int:
+def get_failures_max(head: MapHead) -> int:
     return 1 if head.get('endsAtFailure') else FAILURES_MAX
 
 
-def begin_slice(head: JsonObject, state: State) -> float:
+def begin_slice(head: MapHead, state: State) -> float:
     """Returns the time at which the time slice of the part ends, on the clock of `monotonic`. The progress counter
     shows the executor that the slice has begun. The executor divides a part that an item blocks after its slice. It
     relies on the rule that the worker starts no item after the slice."""

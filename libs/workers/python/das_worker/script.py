@@ -21,8 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from typing import Any
 
-    from das_sandbox.json_types import JsonObject
-
+    from .heads import PartHead, ScriptHead
     from .state import State
 
 MODULE = 'das_job'
@@ -31,7 +30,7 @@ MODULE = 'das_job'
 class Script:
     """A loaded script. `params`: the user's parameters; `das`: the module that the script can import."""
 
-    def __init__(self, head: JsonObject, state: State) -> None:
+    def __init__(self, head: ScriptHead, state: State) -> None:
         self.params = head['params']
         self.files = open_files(head)
         self.module = types.ModuleType(MODULE)
@@ -55,7 +54,7 @@ class Script:
     def has(self, name: str) -> bool:
         return callable(self.functions[name])
 
-    def begin(self, head: JsonObject) -> None:
+    def begin(self, head: PartHead) -> None:
         """Sets the properties of the module `das` that describe the current part."""
         self.das.part = head['part']
         self.das.attempt = head['attempt']
@@ -113,7 +112,7 @@ class Script:
         return list(self.each(generator))
 
 
-def defined_functions(module: types.ModuleType, text: str, head: JsonObject) -> dict[str, Any]:
+def defined_functions(module: types.ModuleType, text: str, head: ScriptHead) -> dict[str, Any]:
     """Returns the functions in FUNCTIONS that the script defines, by name. Omits functions that the script only imports
     from other packages."""
     found = {name: getattr(module, name, None) for name in (*FUNCTIONS, MAP_ALIAS)}
@@ -126,7 +125,7 @@ def defined_functions(module: types.ModuleType, text: str, head: JsonObject) -> 
     return {**found, 'map': found['map'] if callable(found['map']) else alias}
 
 
-def place(head: JsonObject, module: types.ModuleType) -> str:
+def place(head: ScriptHead, module: types.ModuleType) -> str:
     """Returns the path of the script. If the script is in a bundle or in place, also adds its folders to the module
     search path, as if Python had been started with the script."""
     sys.path[:] = head.get('workspace', {}).get('modulePath', sys.path)
@@ -166,7 +165,7 @@ def wants_params(function: Callable[..., Any], given: int) -> bool:
     return following.default is inspect.Parameter.empty or following.name == 'params'
 
 
-def make_das(head: JsonObject, state: State) -> Any:
+def make_das(head: ScriptHead, state: State) -> Any:
     das: Any = types.ModuleType('das', 'Describes the current job to the script.')
     das.params = head['params']
     das.node = head['node']

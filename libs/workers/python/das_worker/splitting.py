@@ -16,6 +16,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
+    from .heads import StoredBlock
     from .script import Script
     from .state import State
 
@@ -42,7 +43,7 @@ class Blocks:
     the same number of items, so that the digests of both blocks can be compared. All later blocks end when they are
     large enough, or after FLUSH_S."""
 
-    def __init__(self, channel: Channel, stored: list[JsonObject]) -> None:
+    def __init__(self, channel: Channel, stored: list[StoredBlock]) -> None:
         self._channel = channel
         self._stored = stored
         self._no = 0
@@ -172,7 +173,7 @@ def check_items(items: object) -> None:
         raise TypeError('split must yield or return a list of items, but it returned a %s' % kind)
 
 
-def stored_blocks(channel: Channel) -> list[JsonObject]:
+def stored_blocks(channel: Channel) -> list[StoredBlock]:
     import json
 
     heads = []

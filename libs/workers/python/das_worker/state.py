@@ -38,6 +38,8 @@ class State:
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.cancelled = False
+        # The limit of CPU time for each item (ms).
+        self.cpu_ms: float | None = None
         # The process groups of the commands that run at the moment.
         self.commands: set[int] = set()
         # Also receives the progress while several items run at once.

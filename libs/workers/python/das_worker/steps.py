@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+    from .heads import GatherHead
     from .script import Script
     from .state import State
 
@@ -97,7 +98,7 @@ def grouped(channel: Channel, state: State) -> dict[object, tuple[object, list[o
     return groups
 
 
-def gather(channel: Channel, script: Script, head: JsonObject) -> int:
+def gather(channel: Channel, script: Script, head: GatherHead) -> int:
     spill = Spill()
     try:
         receive(channel, spill.add)

@@ -1,4 +1,4 @@
-import type { BlockHead } from '@das/contracts';
+import type { BlockHead, Range } from '@das/contracts';
 import type { Work } from '../ports/work.js';
 import type { ScriptJob, ScriptText } from '../ports/script.js';
 import { createFrame, createJsonFrame, createNumberedFrame } from './frames.js';
@@ -6,13 +6,25 @@ import { createFrame, createJsonFrame, createNumberedFrame } from './frames.js';
 /** The content of the first message for a worker. It depends on the language. */
 export type WorkerStart = Readonly<Record<string, unknown>>;
 
+export type InspectHead = ScriptText & { readonly folder: string | undefined };
+
+type HeadOf<Kind> = Range & Omit<Extract<Work, { kind: Kind }>, 'range' | 'items' | 'pages' | 'readStored'>;
+
+/** A part without its input. */
+export type WorkHead =
+  | (HeadOf<'map'> & { readonly base: number | undefined })
+  | HeadOf<'split'>
+  | HeadOf<'reduce'>
+  | HeadOf<'gather'>
+  | (HeadOf<'main'> & { readonly hasInput: boolean });
+
 /** The messages for a worker. It trusts them, and does not validate them. */
 export type ExecutorMessage =
   | { readonly type: 'start'; readonly json: WorkerStart }
-  | { readonly type: 'inspect'; readonly json: ScriptText & { readonly folder: string | undefined } }
+  | { readonly type: 'inspect'; readonly json: InspectHead }
   | { readonly type: 'load'; readonly json: ScriptJob }
   | { readonly type: 'helper'; readonly bytes: Uint8Array }
-  | { readonly type: 'begin'; readonly json: ReturnType<typeof toWorkHead> }
+  | { readonly type: 'begin'; readonly json: WorkHead }
   /** `number`: for `map`, the number of items in the page. For a step, their bucket. */
   | { readonly type: 'page'; readonly number: number; readonly bytes: Uint8Array }
   | { readonly type: 'earlierBlocks'; readonly json: readonly BlockHead[] }
@@ -41,14 +53,14 @@ export function encodeMessage(message: ExecutorMessage): Buffer[] {
 }
 
 /** Returns the fields of a part that the worker reads in `main.py` or `main.mjs`. */
-export function toWorkHead(work: Work) {
+export function toWorkHead(work: Work): WorkHead {
   const { kind, part, attempt, traceparent, range } = work;
-  const head = { kind, part, attempt, traceparent, from: range.from, to: range.to };
-  if (work.kind === 'gather') return { ...head, merge: work.merge, keyed: work.keyed };
-  if (work.kind === 'main') return { ...head, hasInput: work.pages !== undefined };
-  if (work.kind === 'split') return { ...head, itemsMax: work.itemsMax };
-  if (work.kind !== 'map') return head;
+  const head = { part, attempt, traceparent, from: range.from, to: range.to };
+  if (kind === 'gather') return { kind, ...head, merge: work.merge, keyed: work.keyed };
+  if (kind === 'main') return { kind, ...head, hasInput: work.pages !== undefined };
+  if (kind === 'split') return { kind, ...head, itemsMax: work.itemsMax };
+  if (kind === 'reduce') return { kind, ...head };
   const { buckets, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure } = work;
   const base = 'base' in work.items ? work.items.base : undefined;
-  return { ...head, buckets, base, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure };
+  return { kind, ...head, buckets, base, runMs, startsAhead, overlap, journal, jobSlot, endsAtFailure };
 }

@@ -1,18 +1,13 @@
 import { type FieldUse, runsItems } from '@das/contracts';
 import { formatGroup } from '../command/groups.js';
-import { type WordTemplate, parseWords } from '../command/placeholders.js';
+import { parseWords } from '../command/placeholders.js';
 import { type ShellTemplate, compileShell, findShellFields, hasShellSyntax } from '../command/shell-template.js';
 import type { ScriptFailure } from '../core/failures.js';
 import type { Inspection, ScriptJob, ScriptText } from '../ports/script.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
+import type { CommandHead } from './heads.js';
 
-/** A command with parsed placeholders. In the worker, python/das_worker/program.py reads it. */
-interface Template extends Pick<ShellTemplate, 'text' | 'variables' | 'fault'> {
-  readonly words: readonly WordTemplate[];
-  /** The text in parts, which the worker repeats for the values of an item. */
-  readonly groups?: readonly string[];
-  readonly runsItems?: boolean;
-}
+type Template = Omit<CommandHead, keyof ScriptJob> & Pick<ShellTemplate, 'text' | 'fault'>;
 
 /** A worker for Python scripts and commands. It gets commands with parsed placeholders, so it needs no parser for shell text. */
 export class PythonWorker extends FramedWorker {
