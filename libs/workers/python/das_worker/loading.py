@@ -11,8 +11,9 @@ from .script import Script
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from das_sandbox.json_types import JsonObject
     from typing_extensions import TypeGuard
+
+    from das_sandbox.json_types import JsonObject
 
     from .heads import CommandHead, ScriptHead
     from .state import State

@@ -23,10 +23,8 @@ export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
 
 /** A client with seconds of waiting work does not wait for a single result. So a part may take half of the backlog of a slot. */
 function getOpenTargetMs(state: AssignerState, job: TrackedJob): number {
-  const {
-    record,
-    times: { msPerItem = 0 },
-  } = job;
+  const { record } = job;
+  const { msPerItem = 0 } = job.times;
   const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
   return Math.max(openTargetMs, backlogMs / 2);
 }

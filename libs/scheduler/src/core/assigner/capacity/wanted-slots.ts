@@ -16,11 +16,8 @@ export function countWantedSlots({ jobs }: AssignerState, waiting: readonly Wait
 }
 
 function countFurtherSlots(job: TrackedJob): number {
-  const {
-    record,
-    pending,
-    times: { msPerItem = workPerSlotMs },
-  } = job;
+  const { record, pending } = job;
+  const { msPerItem = workPerSlotMs } = job.times;
   const uncut = Math.ceil((record.items - record.cut) * Math.min(1, msPerItem / workPerSlotMs));
   const attempts = Math.min(pending.size + uncut, getAttemptsMax(job) - job.attempts.count);
   return attempts * (record.spec.options.cpus ?? 1);

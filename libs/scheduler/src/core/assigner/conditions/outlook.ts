@@ -46,11 +46,8 @@ export const countWaitingItems = ({ record, pending }: TrackedJob): number =>
  * occupy.
  */
 export function assessOutlook(state: AssignerState, job: TrackedJob, now: number): Outlook {
-  const {
-    record,
-    fits,
-    times: { msPerItem },
-  } = job;
+  const { record, fits } = job;
+  const { msPerItem } = job.times;
   const stallMs = now - Math.max(fits.waitingSince ?? now, fits.placedAt);
   const itemMs = msPerItem ?? (stallMs < ageMsMin ? 0 : stallMs / (record.spec.options.itemsPerSlot ?? 1));
   const slots = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0) || 1;

@@ -123,11 +123,8 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
  * they return before a slot is idle, because a slow link also delays the take-back.
  */
 function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
-  const {
-    fits,
-    times: { msPerItem },
-    record,
-  } = job;
+  const { fits, record } = job;
+  const { msPerItem } = job.times;
   if (msPerItem === undefined || !record.sealed) return [];
   const { wasteMsMax, wantsColdCopy, leftMs } = fits.outlook;
   const cold = listCopies(state, job).flatMap((node) => (fits.isFetching(node.node) ? listAttemptsOn(node, job) : []));

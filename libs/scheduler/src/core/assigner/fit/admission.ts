@@ -61,13 +61,8 @@ export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options
 
 /** Returns whether a copy must leave the waiting parts to other nodes. */
 function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
-  const {
-    fits,
-    parts,
-    attempts,
-    pending,
-    times: { msPerItem = 0 },
-  } = job;
+  const { fits, parts, attempts, pending } = job;
+  const { msPerItem = 0 } = job.times;
   const { outlook, scores } = fits;
   if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
   if (fits.getCopyUse(node) !== 'trial') return false;
