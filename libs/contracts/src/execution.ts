@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
+import { assignmentSchema, occupied } from './assignment.js';
 import { fieldUseSchema } from './values/placeholders.js';
 import { pendingOutputSchema } from './values/output/item-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -16,7 +17,7 @@ import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
 import { refusalTopicSchema } from './values/account.js';
 import { copyProgressSchema } from './values/copies/copy-progress.js';
-import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
+import { exitCodeSchema } from './values/copies/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
@@ -28,80 +29,6 @@ import { leaderRefSchema } from './store/leader.js';
 import type { commitPart } from './store/outputs.js';
 
 const inlineSchema = z.string().max(limits.inlineCharsMax);
-
-/** The share of its node that an attempt occupies while it runs. */
-const occupied = {
-  slots: z
-    .number()
-    .min(0)
-    .optional()
-    .describe(
-      'number of slots that the attempt occupies; a fraction if workers share them, 0 in a lent slot (default: 1)',
-    ),
-  jobSlot: z.int().min(1).optional().describe('number that no other live attempt of the command has (default: 1)'),
-  gpus: count('number of GPUs that the attempt occupies (default: 0)').optional(),
-};
-
-const assigned = attemptRefSchema.extend({
-  from: z.int(),
-  to: z.int(),
-  tries: z.int(),
-  /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
-  items: count('number of items').optional(),
-  ...occupied,
-  mayEndJob: z
-    .boolean()
-    .optional()
-    .describe('no other part is open and no step follows, so the commit of this part may complete the job'),
-  copy: copyUseSchema
-    .optional()
-    .describe('the node may run the part on a copy; after `trial`, it returns the part if an item fails'),
-  confirmedCodes: z
-    .array(exitCodeSchema)
-    .max(255)
-    .optional()
-    .describe('after `trial`, a failure with such an exit code counts if its standard error is empty'),
-});
-
-const assignedItems = assigned.extend({
-  kind: z.literal('map'),
-  lines: inlineSchema
-    .optional()
-    .describe('items of the part, if they are small; the executor then does not read them from the store'),
-});
-
-const timeSliceSchema = z.object({
-  runMs: z.number().positive().describe('time after which the worker stops between two items'),
-  partMs: z.number().positive().describe('duration of the parts into which the remaining items are divided'),
-  partsMax: z.int().positive().optional().describe('maximum number of these parts'),
-});
-export type TimeSlice = z.infer<typeof timeSliceSchema>;
-
-/** An attempt that the leader assigns to a node: of a step, or of the items [from, to) as the only or as a second attempt. */
-export const assignmentSchema = z.discriminatedUnion('kind', [
-  assigned.extend({ kind: partKindSchema.exclude(['map']) }),
-  z.discriminatedUnion('second', [
-    assignedItems.extend({
-      second: z.literal(false).optional(),
-      timeSlice: timeSliceSchema
-        .optional()
-        .describe('limits the duration of the part; the commit returns the remaining items to the leader'),
-    }),
-    // A second attempt must reach the slow item, so it has no time slice.
-    assignedItems.extend({
-      second: z
-        .literal(true)
-        .describe('an earlier attempt of the part still runs; the node returns this one if it requests a lock'),
-    }),
-  ]),
-]);
-export type Assignment = z.infer<typeof assignmentSchema>;
-
-export const isSecondAttempt = (assignment: Assignment): boolean =>
-  assignment.kind === 'map' && assignment.second === true;
-
-export const findTimeSlice = (assignment: Assignment): TimeSlice | undefined =>
-  assignment.kind === 'map' && assignment.second !== true ? assignment.timeSlice : undefined;
 
 /**
  * Assigns attempts of one job to a node. Repeating the request is safe: the node accepts an attempt that it already has, but does not start

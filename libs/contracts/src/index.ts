@@ -8,6 +8,7 @@ export * from './access/tokens.js';
 export * from './values/ids.js';
 export * from './values/limits.js';
 export * from './command.js';
+export { type Assignment, type TimeSlice, assignmentSchema, findTimeSlice, isSecondAttempt } from './assignment.js';
 export * from './values/job-defaults.js';
 export * from './values/language.js';
 export * from './values/resources.js';

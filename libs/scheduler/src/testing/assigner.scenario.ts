@@ -8,7 +8,6 @@ import {
   type NodeFit,
   type OpenPart,
   formatPartId,
-  type TimeSlice,
   type Assignment,
 } from '@das/contracts';
 import { parseJobId, parseNodeId, type NodeId } from '@das/kernel';
@@ -147,5 +146,5 @@ export function createHeartbeat(node: NodeId, slots: number, held: NodeAttempt[]
 }
 
 /** Shows the fields that only some kinds of assignment have, so that a test can also expect their absence. @internal */
-export const widen = (assignment: Assignment | undefined) =>
-  assignment as (Assignment & { lines?: string; timeSlice?: TimeSlice }) | undefined;
+export const widen = (assignment?: Assignment): (Assignment & { lines?: unknown; timeSlice?: unknown }) | undefined =>
+  assignment;
